@@ -104,23 +104,21 @@ void add_limits(Collector& out) {
   for (const agreement::Workload& workload : out.plan.workloads) {
     for (const agreement::Destination& each : workload.destinations) {
       const ledger::Window window = ledger::calendar_window(each.limit.window, out.now);
-      const std::uint64_t used = each.limit.bytes - out.ledger.workloads().left(workload.name, each, out.now);
+      if (out.ledger.workloads().left(workload.name, each, out.now) > 0) continue;  // See add_borders.
       add_budget(out,
-                 {"workload:" + workload.name + "/" + each.name, each.limit.text, each.limit.bytes, used, window.end},
+                 {"workload:" + workload.name + "/" + each.name, each.limit.text, each.limit.bytes, each.limit.bytes,
+                  window.end},
                  window.start);
     }
   }
 }
 
+/// A workload can spell data in its counts, and findings travel by mail, so they have no number that it controls.
 void add_borders(Collector& out) {
-  const bool has_count = out.sees(Access::private_parts);
   for (const Incident& each : out.incidents(Kind::blocked)) {
-    Values values{{"workload", each.name}, {"last", to_rfc3339(each.last.at)}};
-    if (has_count) values["count"] = std::to_string(each.number);
     out.add("workload.blocked", Severity::warning, each, out.overseers(),
-            has_count ? "The gateway of workload {workload} blocked {count connection attempt}, the last by {last}."
-                      : "The gateway of workload {workload} blocked connection attempts, the last by {last}.",
-            values)
+            "The gateway of workload {workload} blocked connection attempts, the last by {last}.",
+            {{"workload", each.name}, {"last", to_rfc3339(each.last.at)}})
         .reported_by = "gateway";
   }
   for (const Incident& each : out.incidents(Kind::border_failed)) {

@@ -44,10 +44,10 @@ std::vector<Finding> collect(const ledger::Ledger& ledger, UnixMillis now, UnixM
   return std::move(out.found);
 }
 
-Access access_of(const agreement::Plan& plan, std::string_view name) {
+Access access_of(const agreement::Plan& plan, std::string_view name, bool is_suspended = false) {
   const auto party = plan.find_party(name);
   if (!party) return Access::public_parts;
-  if (*party == plan.trustee() || plan.is_auditor(*party)) return Access::private_parts;
+  if (*party == plan.trustee() || (plan.is_auditor(*party) && !is_suspended)) return Access::private_parts;
   if (plan.parties[*party].role != agreement::Role::overseer) return Access::public_parts;
   return Access::totals;
 }
@@ -66,7 +66,7 @@ std::vector<Finding> list(const ledger::Ledger& ledger, UnixMillis now, std::opt
 
 std::vector<Finding> list_for(std::string_view party, const ledger::Ledger& ledger, UnixMillis now) {
   if (!ledger.plan()) return {};
-  return collect(ledger, now, now - kRecentMs, access_of(*ledger.plan(), party));
+  return collect(ledger, now, now - kRecentMs, access_of(*ledger.plan(), party, !ledger.may_receive(party, now)));
 }
 
 bool is_partial_for(std::string_view party, const agreement::Plan& plan) {

@@ -282,9 +282,8 @@ TEST_F(FindingsTest, AWorkloadIsFollowedFromItsSubmission) {
   EXPECT_EQ(kinds(), "(snapshot.failed), snapshot.restored");
   since = ++now;
   for (int i = 0; i < 2; ++i) append("site", WorkloadBlocked{"web", instance, {"dns secret.example"}, {3}});
-  EXPECT_EQ(first().values.at("count"), "6");
   EXPECT_EQ(first().reported_by, "gateway");
-  EXPECT_FALSE(list_for("acme", ledger, now).at(0).values.contains("count"));
+  EXPECT_FALSE(first().values.contains("count"));
 }
 
 TEST_F(FindingsTest, AFailedBorderCheckStaysUntilOnePasses) {

@@ -117,10 +117,7 @@ export const findings = {
       "Requests beyond a limit were refused",
       "{party} requested more than the agreement allows[ through “{flow}”], most recently on {last}. Refusals: {count}.",
     ],
-    "workload.blocked": [
-      "A workload’s connections were blocked",
-      "The gateway blocked network attempts of “{workload}”, most recently on {last}.[ Attempts: {count}.]",
-    ],
+    "workload.blocked": ["A workload’s connections were blocked", "The gateway blocked network attempts of “{workload}”, most recently on {last}."],
     "border.failed": [
       "A border check failed",
       "The check on {last} could not confirm that the workload “{workload}” was confined. Data may have left without a log entry.",

@@ -134,7 +134,7 @@ export const findings: typeof english = {
     ],
     "workload.blocked": [
       "Des connexions d’un service ont été bloquées",
-      "La passerelle a bloqué des tentatives de connexion de « {workload} », en dernier lieu le {last}.[ Tentatives : {count}.]",
+      "La passerelle a bloqué des tentatives de connexion de « {workload} », en dernier lieu le {last}.",
     ],
     "border.failed": [
       "Un contrôle de la frontière a échoué",

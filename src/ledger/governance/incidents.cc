@@ -201,9 +201,7 @@ void Incidents::count_burst(const std::string& party, const evidence::Refused& r
 
 void Incidents::take_workload(const evidence::Entry& entry, LogPosition now) {
   if (const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event)) {
-    Incident& run = extend(Kind::blocked, blocked->workload, "", now);
-    if (entry.is_withheld()) return;
-    for (const std::uint64_t count : blocked->counts) add_to(run, count);
+    extend(Kind::blocked, blocked->workload, "", now);
   } else if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
     const bool has_passed = checked->result == "passed";
     open(has_passed ? Kind::border_passed : Kind::border_failed, checked->workload, now);

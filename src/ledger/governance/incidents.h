@@ -39,7 +39,7 @@ struct Incident {
     late_notices,       ///< party, -, the most that were overdue; `first` has the deadline
     incomplete,         ///< party, -, erasures
     residue,            ///< likewise
-    blocked,            ///< workload, -, attempts
+    blocked,            ///< workload
     border_passed,      ///< workload
     border_failed,      ///< workload
     snapshot_failed,    ///< workload
