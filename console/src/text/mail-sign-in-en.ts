@@ -22,7 +22,7 @@ export const mailSignIn = {
 
   mine: {
     title: "Who could get your sign-in code",
-    text: (parties: string) => `Whoever sets your address or carries your e-mail could sign in as you: your mail provider, and ${parties}.`,
+    text: (parties: string) => `Anybody who sets your address or carries your e-mail could sign in as you: your mail provider, and ${parties}.`,
   },
   ways: { mail: "sign-in mail", code: "sign-in code" },
   because: {
@@ -32,6 +32,6 @@ export const mailSignIn = {
   says: {
     mailed: (relay: string) => `A person’s address was released to ${relay}, to deliver a sign-in code`,
     requested: (relay: string) => `A sign-in code was requested. If the address was known, it went to ${relay}`,
-    nobody: "A sign-in code was requested for an unknown or unverified address, and nothing was sent",
+    nobody: "A sign-in code was requested for an unknown or unverified address, so no mail was sent",
   },
 };

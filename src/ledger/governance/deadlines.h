@@ -23,11 +23,10 @@ inline UnixMillis escrow_due(const agreement::Plan& plan, std::string_view party
 /// A snapshot has half an interval to finish. A workload that has never run needs none.
 inline UnixMillis snapshot_due(const Ledger& ledger, std::string_view name, const Custody::Snapshots& last) {
   const agreement::Workload* const workload = ledger.plan()->find_workload(name);
-  const auto terms = workload ? workload->snapshots : std::nullopt;
   const bool has_run = std::ranges::any_of(ledger.workloads().instances(),
                                            [&](const auto& each) { return each.second.workload == name; });
-  if (!terms || !has_run) return kNeverDue;
-  return std::max(last.since, last.saved.at) + std::chrono::milliseconds(terms->every).count() * 3 / 2;
+  if (!workload || !workload->snapshots || !has_run) return kNeverDue;
+  return std::max(last.since, last.saved.at) + std::chrono::milliseconds(workload->snapshots->every).count() * 3 / 2;
 }
 
 }  // namespace holdfast::ledger

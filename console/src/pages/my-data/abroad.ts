@@ -17,7 +17,7 @@ const wayOf = (channel: string): Way => (STATISTICS.includes(channel) ? "statist
 export interface Abroad {
   verdict: "yes" | "possible" | "unrecorded";
   ways: { way: Way; countries: string[] }[];
-  /** Whoever held a link to one of the person's files could open it anywhere. */
+  /** Anybody with a link to one of the person's files could open it anywhere. */
   hasLinks: boolean;
 }
 

@@ -1,1 +1,0 @@
-import{a as t,u as a}from"./main-CG6gk2Rs.js";function o(){return t("p",{class:"panel",children:a().t.staff.notDelegable})}export{o as N};
