@@ -134,6 +134,12 @@ Result<void> read_staff(std::vector<std::string_view> words, Order& out) {
   return {};
 }
 
+Result<void> read_rehearser(std::string_view party, Order& out) {
+  out.name = party;
+  if (out.what == Order::What::party && is_name(out.name) && out.until) return {};
+  return malformed("expected 'rehearse party NAME until TIME'");
+}
+
 /// The words of the line that says what is to be. What stands there in another spelling is found by writing it again.
 Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   const auto wrong = [] {
@@ -168,11 +174,7 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   if (answers != (out.what == Order::What::ticket)) return wrong();
   if ((out.does == Order::Does::declare) != (out.what == Order::What::gap)) return wrong();
   if (out.does == Order::Does::delegate || out.what == Order::What::staff) return read_staff(words, out);
-  if (out.does == Order::Does::rehearse) {
-    out.name = words[2];
-    if (out.what == Order::What::party && is_name(out.name) && out.until) return {};
-    return malformed("expected 'rehearse party NAME until TIME'");
-  }
+  if (out.does == Order::Does::rehearse) return read_rehearser(words[2], out);
   switch (out.what) {
     case Order::What::gap:
       return read_gap(words, out);
