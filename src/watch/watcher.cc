@@ -112,7 +112,7 @@ Result<std::string> Watcher::keep_proof(const verify::Round& round) const {
   namespace fs = std::filesystem;
   const auto verified = round.proof.find("verified-checkpoint");
   const Hash name = sha256(verified == round.proof.end() ? "" : verified->second);
-  const std::string folder =
+  std::string folder =
       fmt::format("{}/proof/{}-{}", options_.folder, round.inconsistency ? round.inconsistency->slug : "gap",
                   to_hex(name.view().substr(0, 8)));
   std::error_code ignored;
