@@ -32,6 +32,7 @@ KINDS = LATE | BUSY | RECOVERED
 
 FLOWS = """flows:
   rescue: {to: bytedance, use: essential.service, gives: {profile: {language: clear}}, limit: 9 subjects per day, by: emergency}
+  survey: {to: bytedance, use: essential.service, gives: {profile: {language: clear}}, limit: 10 records per day}
   desk: {to: bytedance, use: essential.service, gives: {profile: {language: clear}},
          by: request, approved-by: overseer, for-at-most: 4h, subjects-at-most: 20}
 """
@@ -99,6 +100,7 @@ def give_orders(server):
 def be_refused(server):
     operator = server.client("bytedance")
     assert [disclose(operator, "support", subject).status for subject in ("ana", "ben")] == [200, 429]
+    assert {disclose(operator, "survey", "ana").status for _ in range(9)} == {200}
     assert {disclose(operator, "account", "ana").status for _ in range(50)} == {403}
     # The server logs repeated refusals once a second.
     server.wait_for(lambda: any(each["values"].get("count") == "50" for each in server.status()["attention"]))
