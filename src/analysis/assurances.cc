@@ -118,7 +118,7 @@ std::vector<Assurance> workload_assurances(const Plan& plan) {
   }
   if (plan.mail_sign_in) {
     out.push_back(
-        {false, fmt::format("Whoever sets a person's address, or carries or reads their mail, can sign in as "
+        {false, fmt::format("Anyone who sets a person's address, or carries or reads their mail, can sign in as "
                             "that person: {}, and the person's mail provider in any country.{}",
                             fmt::join(names_of(plan, parties_with_codes(plan)), ", "),
                             plan.version > 1 ? " Addresses that were set under earlier versions count too." : "")});

@@ -39,7 +39,7 @@ int wait_after(MailCodes::Clock::time_point oldest, MailCodes::Clock::time_point
 
 tl::unexpected<Error> code_expired() {
   return fail(Code::refused, "sign-in.expired", "",
-              "the code is no longer valid, or was requested in another browser; request a new one");
+              "the code is used or expired, or was requested in another browser; request a new one");
 }
 
 void MailCodes::Address::forget_old(Clock::time_point now) {

@@ -268,7 +268,7 @@ Task<void> enter_code(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::string code, read_member(body, "code", 2));
   HF_CO_TRY(Grant way, service.console->mailer->redeem(address, browser_token(*service.console, exchange), code));
   const Result<void> opened = co_await answer_opened(service, exchange, std::move(way));
-  // Whoever has a former address must not learn whether the person changed it or was erased.
+  // The holder of a former address must not learn whether the person changed it or was erased.
   if (!opened && (opened.error().code == Code::refused || opened.error().code == Code::not_found))
     co_return code_expired();
   co_return opened;
