@@ -73,7 +73,7 @@ std::string describe(const Plan& plan, const Quorum& quorum);
 
 /// One thing that `changes` lets parties do together, for people.
 struct ChangeRule {
-  std::string_view name;  ///< its key in the document: "agreement", "module", "emergency", "suspend"
+  std::string_view name;  ///< its key in the document, such as "agreement", "module" or "suspend"
   std::string_view what;  ///< "a change", "a module", "an emergency", "a suspension"
   std::string signed_by;  ///< as `describe` has it
   std::string besides;    ///< what else holds: "seen by overseer 'treasury'", "lasts at most 4 hours"; or empty

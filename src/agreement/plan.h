@@ -421,6 +421,22 @@ struct Destination {
 };
 std::string_view to_string(Destination::Protocol);  ///< "tls", "tcp", "smtp"
 
+/// Another site that the pages of an HTTPS port may contact. The browser sends to it, so no byte limit applies.
+struct BrowserOrigin {
+  std::string origin;  ///< as a browser writes it: "https://cdn.example", "https://maps.example:8443"
+  PartyIndex party = 0;
+  std::string use;
+  std::uint32_t line = 0;
+};
+
+/// The trustee ends a port's TLS, and tells browsers which sites its pages may contact.
+struct HttpsTerms {
+  std::vector<std::string> hosts;  ///< DNS names in lower case
+  std::vector<BrowserOrigin> origins;
+  bool is_report_only = false;  ///< Browsers show violations in their console, and block nothing.
+  std::uint32_t line = 0;
+};
+
 /// A port of a workload that accepts connections from outside.
 struct PublishedPort {
   std::string name;
@@ -430,6 +446,7 @@ struct PublishedPort {
   std::vector<std::string> from;    ///< address ranges; empty: any address
   ByteLimit limit;                  ///< of what the workload sends to one address, on one machine
   bool proxy_protocol = false;      ///< The workload is told each client's address.
+  std::optional<HttpsTerms> https;
   std::uint32_t line = 0;
 };
 
@@ -559,6 +576,7 @@ struct Channel {
     parent_status,    ///< a flow's child records show that their parents in `collection` still exist
     sign_in_mail,     ///< the mail relay learns a person's address, and that a sign-in code was requested for it
     mailed_code,      ///< a party that writes the address or carries the mail can sign in to the person's My data
+    browser_origin,   ///< a port's pages can send everything that the workload holds to the party behind an origin
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -568,6 +586,7 @@ struct Channel {
   std::optional<WorkloadIndex> workload{};
   /// Index into the workload's destinations or ports, or the flow's queries or counts. Of missing_parent: the children.
   std::uint16_t endpoint = 0;
+  std::uint16_t origin = 0;  ///< of browser_origin: index into the origins of the port `endpoint`
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry

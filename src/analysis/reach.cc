@@ -42,6 +42,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::mailed_code:
       return Source::Kind::exports;
     case Channel::Kind::destination:
+    case Channel::Kind::browser_origin:
     case Channel::Kind::published_port:
     case Channel::Kind::workload_logs:
       return Source::Kind::sends;

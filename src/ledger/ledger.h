@@ -164,7 +164,7 @@ class Ledger {
   /// The time by which the log goes at `now`: never before its newest entry.
   UnixMillis time(UnixMillis now) const;
   /// The entry that would put the order on `note` on record at `now`: it is whole, of this agreement and time, new, and
-  /// signed by those who may. Errors: order.…; agreement.suspend.…, agreement.resume.quorum,
+  /// signed by those who may. Errors: order.…; staff.…; agreement.suspend.…, agreement.resume.quorum,
   /// agreement.emergency.quorum, agreement.review.quorum; note.signature.wrong.
   Result<evidence::OrderGiven> judge_order(const Note& note, UnixMillis now) const;
   /// May anything leave by `flow`, of the agreement in force, at `now`? Refused "flow.ended", "agreement.ended",

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "workload/host/http_route.h"
 #include "workload/host/run_limits.h"
 #include "workload/runner.h"
 
@@ -32,6 +33,8 @@ class Runtime {
   virtual Result<std::string> read(const OutputRequest& request) const = 0;
   /// Where a published port leads on the inside, in the order in which to try.
   virtual std::vector<IpAddress> addresses_of(const std::string& port) const = 0;
+  /// The routes of the release's Ingresses. Without any, an HTTPS port leads to addresses_of().
+  virtual std::vector<HttpRoute> routes() const { return {}; }
 };
 
 /// Both borrow their arguments.

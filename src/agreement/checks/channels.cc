@@ -421,6 +421,7 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::escrow:  // Only together with other shares: see shares.h.
       return with_snapshots(plan, channel, everything_held(plan, channel));
     case ChannelKind::destination:
+    case ChannelKind::browser_origin:
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
@@ -530,6 +531,7 @@ std::string_view to_string(Channel::Kind kind) {
       return "log";
     case ChannelKind::destination:
       return "destination";
+    case ChannelKind::browser_origin:
     case ChannelKind::published_port:
       return "published-port";
     case ChannelKind::workload_host:
@@ -641,6 +643,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return std::string("reads the private parts of all log entries, which link each person's entries by a pseudonym") +
              (plan.mail_sign_in ? " and confirm an address for which it requests a sign-in code" : "");
     case ChannelKind::destination:
+    case ChannelKind::browser_origin:
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
@@ -675,6 +678,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::receipts:
     case ChannelKind::audit:
     case ChannelKind::destination:
+    case ChannelKind::browser_origin:
     case ChannelKind::published_port:
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
@@ -747,6 +751,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::audit:
     case ChannelKind::log:
     case ChannelKind::destination:
+    case ChannelKind::browser_origin:
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:

@@ -128,6 +128,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::count:
     case Channel::Kind::record_ids:
     case Channel::Kind::destination:
+    case Channel::Kind::browser_origin:
     case Channel::Kind::published_port:
     case Channel::Kind::workload_host:
     case Channel::Kind::workload_audit:

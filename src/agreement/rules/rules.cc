@@ -93,6 +93,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::receipts:
     case Kind::audit:
     case Kind::destination:
+    case Kind::browser_origin:
     case Kind::published_port:
     case Kind::workload_host:
     case Kind::workload_audit:

@@ -62,7 +62,7 @@ struct Order {
   Does does = Does::suspend;
   What what = What::party;
   std::string name;                  ///< of what; a certificate's number and an order's hash in hex, a ticket's number
-  std::string party;                 ///< of `certificate`: whose it is, if that is said
+  std::string party;                 ///< of `certificate`: whose it is, if that is said; of `staff`: the employer
   std::optional<UnixMillis> before;  ///< of `certificates`
   std::optional<UnixMillis> until;   ///< the end of a suspension, a rehearsal or a delegation
   std::optional<std::chrono::minutes> lasts;  ///< of `open` and `approve`, from when it is given

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agreement/checks/browser_policy.h"
 #include "agreement/plan.h"
 #include "base/result.h"
 #include "workload/filter/allowances.h"
@@ -29,6 +30,7 @@ struct EndpointRule {
   std::string limit{};
   std::uint64_t limit_bytes = 0;
   bool proxy_protocol = false;
+  bool is_https = false;
   bool operator==(const EndpointRule&) const = default;
 };
 
@@ -36,6 +38,8 @@ struct Policy {
   struct Entry {
     EndpointRule rule;
     std::string closed{};  ///< why nothing may pass now; empty if it is open
+    /// Of an HTTPS port. It is not part of the rule, so that a change resets no byte count.
+    agreement::BrowserPolicy browser{};
   };
   std::string tag;  ///< changes with the rest
   std::uint64_t agreement = 0;
