@@ -1,7 +1,9 @@
 // What an HTTPS port tells browsers. The gateway sends these headers, and `doctor` and `watch` check them.
 #pragma once
 
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace holdfast::agreement {
@@ -12,5 +14,18 @@ struct BrowserPolicy {
   bool is_report_only = false;
   bool operator==(const BrowserPolicy&) const = default;
 };
+
+struct HttpHeader {
+  std::string name, value;
+};
+
+/// The Content-Security-Policy and the Connection-Allowlist of every response, or their report-only forms.
+std::vector<HttpHeader> border_headers(const BrowserPolicy& policy);
+
+/// The app's response headers that an enforcing port removes, because they make a browser report or connect elsewhere.
+std::span<const std::string_view> removed_headers();
+
+/// True if `next` forbids something that `previous` allows.
+bool is_narrowed(const BrowserPolicy& previous, const BrowserPolicy& next);
 
 }  // namespace holdfast::agreement

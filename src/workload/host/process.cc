@@ -36,14 +36,19 @@ struct ChildSetup {
   int input, output, errors, parent;
 };
 
+/// The C library's wrappers would wait for the parent's other threads, which the child does not have.
+bool drop_privileges(uid_t user) {
+  return syscall(SYS_setgroups, 0, nullptr) == 0 && syscall(SYS_setresgid, user, user, user) == 0 &&
+         syscall(SYS_setresuid, user, user, user) == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+}
+
 /// The parent has other threads, so only async-signal-safe calls are made here. The program runs only if every step
 /// succeeded: a container must never start outside its network namespace.
 [[noreturn]] void become_program(const ChildSetup& setup) {
   pollfd parent_ended{setup.parent, POLLIN, 0};
   sigset_t no_signals;
   sigemptyset(&no_signals);
-  bool is_ready = prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && poll(&parent_ended, 1, 0) == 0 && setsid() >= 0 &&
-                  dup2(setup.input, STDIN_FILENO) >= 0 && dup2(setup.output, STDOUT_FILENO) >= 0 &&
+  bool is_ready = setsid() >= 0 && dup2(setup.input, STDIN_FILENO) >= 0 && dup2(setup.output, STDOUT_FILENO) >= 0 &&
                   dup2(setup.errors, STDERR_FILENO) >= 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
                   sigprocmask(SIG_SETMASK, &no_signals, nullptr) == 0;
   if (setup.command.network >= 0) is_ready = is_ready && setns(setup.command.network, CLONE_NEWNET) == 0;
@@ -57,6 +62,9 @@ struct ChildSetup {
     if (setup.command.distrusts_exposed)
       is_ready = is_ready && mount(nullptr, kExposedFolder, nullptr, kInert, nullptr) == 0;
   }
+  if (setup.command.user != 0) is_ready = is_ready && drop_privileges(setup.command.user);
+  // This comes last, because a change of user clears the signal.
+  is_ready = is_ready && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && poll(&parent_ended, 1, 0) == 0;
   if (is_ready && close_range(STDERR_FILENO + 1, ~0U, 0) == 0) {
     const std::array<const char*, 3> environment{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", nullptr};
     execve(setup.words[0], setup.words,
@@ -67,6 +75,8 @@ struct ChildSetup {
   _exit(kSetupFailed);
 }
 
+}  // namespace
+
 std::string end_of_output(int file) {
   const off_t size = lseek(file, 0, SEEK_END);
   std::string out(static_cast<std::size_t>(std::clamp<off_t>(size, 0, kOutputShownBytes)), '\0');
@@ -75,8 +85,6 @@ std::string end_of_output(int file) {
   std::ranges::replace(out, '\n', ' ');
   return to_plain(out);
 }
-
-}  // namespace
 
 tl::unexpected<Error> system_failure(const std::string& action) {
   const std::string reason = std::strerror(errno);

@@ -35,12 +35,16 @@ struct Command {
   bool inherits_environment = false;
   /// True: the kernel follows no link, and opens no device, in the exposed folder.
   bool distrusts_exposed = false;
+  /// Unless it is 0, the child runs as this user and group, and cannot gain privileges.
+  uid_t user = 0;
 };
 
 /// Without `errors`, both its outputs go to `output`. Errors: unavailable "workload.system".
 Result<pid_t> spawn(const Command& command, int input, int output, int errors = -1);
 /// The exit code, or 128 plus the signal.
 int wait_for_exit(pid_t child);
+/// The end of what a program has written to `file`, as one printable line.
+std::string end_of_output(int file);
 
 using ByteSink = std::function<Result<void>(ByteView)>;
 Result<void> write_all(int descriptor, ByteView bytes);
