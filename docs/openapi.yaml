@@ -4162,6 +4162,28 @@ components:
             to: {type: string, description: '`subjects`, or a party'}
             from: {type: array, items: {type: string}, description: The address ranges that may connect. Empty if any address may}
             proxy_protocol: {type: boolean, description: True if the workload gets each client's address}
+            https:
+              type: object
+              description: |
+                Only for an HTTPS port. In a gateway's policy, the port's state is here and the port's own `open` is always false,
+                so that a gateway without HTTPS support keeps it closed.
+              required: [hosts, origins, report_only]
+              properties:
+                hosts: {type: array, items: {type: string}}
+                report_only: {type: boolean}
+                open: {type: boolean, description: Only in a gateway's policy}
+                closed: {type: string}
+                origins:
+                  type: array
+                  items:
+                    type: object
+                    required: [origin, to, use, open]
+                    properties:
+                      origin: {type: string, description: As a browser writes it}
+                      to: {type: string, description: The party behind the origin}
+                      use: {type: string}
+                      open: {type: boolean, description: As for a destination. The headers list only open origins}
+                      closed: {type: string}
     Workload:
       type: object
       required: [workload, party, runs_on, destinations, ports, instances]

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "agreement/checks/shares.h"
+#include "agreement/checks/workload_channels.h"
 #include "agreement/form.h"
 #include "agreement/sections/mail_sign_in.h"
 #include "agreement/taxonomy.h"
@@ -46,6 +47,9 @@ std::string workload_way_name(const Plan& plan, const Channel& channel) {
     const Destination& destination = workload.destinations[channel.endpoint];
     return fmt::format("destination '{}' ({}) of workload '{}'", destination.name, destination.address(),
                        workload.name);
+  }
+  if (const agreement::BrowserOrigin* origin = browser_origin_of(plan, channel)) {
+    return fmt::format("origin {} of port '{}' of workload '{}'", origin->origin, workload.ports[channel.endpoint].name, workload.name);
   }
   if (channel.kind == Channel::Kind::published_port) {
     return fmt::format("port '{}' of workload '{}'", workload.ports[channel.endpoint].name, workload.name);

@@ -8,15 +8,12 @@
 #include "agreement/party_names.h"
 #include "agreement/sections/mail_sign_in.h"
 #include "agreement/span.h"
+#include "analysis/browser_border.h"
 
 namespace holdfast::analysis {
 namespace {
 
 using namespace agreement;
-
-std::string party_and_countries(const Plan& plan, PartyIndex party) {
-  return fmt::format("'{}' ({})", plan.parties[party].name, fmt::join(plan.parties[party].countries, ", "));
-}
 
 void add_enforced(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
   std::vector<std::string> destinations, ports;
@@ -40,6 +37,7 @@ void add_enforced(const Plan& plan, const Workload& workload, std::vector<Assura
                                      fmt::join(destinations, ", ")));
   add("the gateway of ",
       fmt::format("accepts {}{}", ports.empty() ? "no connections" : "connections only on ", fmt::join(ports, ", ")));
+  add_browser_borders(workload, out);
   if (!workload.logs) return;
   out.push_back(
       {true, fmt::format("Holdfast enforces that the output of workload '{}' goes only to the trustee, and to "
@@ -86,6 +84,7 @@ std::string port_assurance(const Plan& plan, const Workload& workload, const Pub
 void add_declared(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
   if (workload.is_kubernetes) add_cluster_limits(workload, out);
   for (const PublishedPort& port : workload.ports) out.push_back({false, port_assurance(plan, workload, port)});
+  add_browser_limits(plan, workload, out);
   if (narrows_collection(plan, workload)) {
     out.push_back(
         {false, fmt::format("It rests on the operator's word that workload '{}' collects {}{} from its "
@@ -166,6 +165,10 @@ std::string collected_text(const Plan& plan, const Workload& workload) {
 std::string approval_text(const Plan& plan, const LogAccess& logs) {
   return fmt::format("approved by '{}' for at most {}", plan.parties[logs.request.approver].name,
                      span_text(logs.request.at_most));
+}
+
+std::string party_and_countries(const Plan& plan, PartyIndex party) {
+  return fmt::format("'{}' ({})", plan.parties[party].name, fmt::join(plan.parties[party].countries, ", "));
 }
 
 std::string ranges_text(const PublishedPort& port) {

@@ -26,6 +26,8 @@ bool narrows_collection(const agreement::Plan& plan, const agreement::Workload& 
 std::string collected_text(const agreement::Plan& plan, const agreement::Workload& workload);
 /// "approved by 'oracle' for at most 4 hours".
 std::string approval_text(const agreement::Plan& plan, const agreement::LogAccess& logs);
+/// "'mailer' (IE, US)".
+std::string party_and_countries(const agreement::Plan& plan, agreement::PartyIndex party);
 /// "192.0.2.0/24, 2001:db8::/32", or "any address".
 std::string ranges_text(const agreement::PublishedPort& port);
 

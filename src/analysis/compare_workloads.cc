@@ -7,6 +7,7 @@
 #include "agreement/party_names.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
+#include "analysis/browser_border.h"
 #include "analysis/danger.h"
 #include "base/address.h"
 
@@ -67,7 +68,7 @@ std::string endpoint_terms(const Plan& plan, const Destination& destination) {
 std::string endpoint_terms(const Plan& plan, const PublishedPort& port) {
   return fmt::format("{} to {}{}{}, from {}, at most {}{}", port.port, audience_text(plan, port.party),
                      port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text,
-                     port.proxy_protocol ? ", with the PROXY protocol" : "");
+                     port.proxy_protocol ? ", with the PROXY protocol" : https_text(port));
 }
 
 /// Collects the changes to one workload, destination or port.
@@ -106,6 +107,63 @@ void compare_endpoint(const Plan& before, const Destination& was, const Destinat
   changes.compare_limits(was.limit, now.limit);
 }
 
+void compare_https(const PublishedPort& was, const PublishedPort& now, const WorkloadChanges& changes) {
+  if (!now.https) {
+    if (was.https)
+      changes.add(Kind::widens, "loses 'https': the trustee does not end its TLS, and its pages can contact any site");
+    return;
+  }
+  if (!was.https) {
+    return changes.add(now.https->is_report_only ? Kind::alters : Kind::narrows,
+                       fmt::format("gains 'https' for {}: {}", fmt::join(now.https->hosts, ", "),
+                                   now.https->is_report_only ? "it is report-only, so browsers block nothing"
+                                                             : "browsers block unlisted sites"));
+  }
+  const HttpsTerms &old = *was.https, &https = *now.https;
+  if (https.is_report_only && !old.is_report_only)
+    changes.add(Kind::widens, "becomes report-only: its pages can contact any site");
+  if (old.is_report_only && !https.is_report_only)
+    changes.add(Kind::narrows, "stops being report-only: browsers block unlisted sites");
+  for (const std::string& host : https.hosts) {
+    if (std::ranges::count(old.hosts, host) == 0)
+      changes.add(Kind::widens,
+                  fmt::format("gains the host {}, which its pages may contact; check who controls that name", host));
+  }
+  for (const std::string& host : old.hosts) {
+    if (std::ranges::count(https.hosts, host) == 0) changes.add(Kind::narrows, "loses the host " + host);
+  }
+}
+
+/// An origin as an endpoint of its workload.
+struct PortOrigin : BrowserOrigin {
+  std::string name;  ///< "https://cdn.example of port 'web'"
+};
+
+std::vector<PortOrigin> port_origins(const Workload& workload) {
+  std::vector<PortOrigin> out;
+  for (const PublishedPort& port : workload.ports) {
+    if (!port.https) continue;
+    for (const BrowserOrigin& each : port.https->origins)
+      out.push_back({each, fmt::format("{} of port '{}'", each.origin, port.name)});
+  }
+  return out;
+}
+
+std::string endpoint_name(const Workload& workload, const PortOrigin& origin) {
+  return fmt::format("origin {} of workload '{}'", origin.name, workload.name);
+}
+
+std::string endpoint_terms(const Plan& plan, const PortOrigin& origin) {
+  return fmt::format("to {}, for {}, without a byte limit", audience_text(plan, origin.party), origin.use);
+}
+
+void compare_endpoint(const Plan& before, const PortOrigin& was, const PortOrigin& now,
+                      const WorkloadChanges& changes) {
+  changes.add_if_other(Kind::opens, "belongs to", audience_text(changes.plan, now.party),
+                       audience_text(before, was.party));
+  changes.add_if_other(Kind::opens, "is for", now.use, was.use);
+}
+
 void compare_endpoint(const Plan& before, const PublishedPort& was, const PublishedPort& now,
                       const WorkloadChanges& changes) {
   const auto use = [](const PublishedPort& port) { return port.use.empty() ? "no stated use" : port.use; };
@@ -113,8 +171,10 @@ void compare_endpoint(const Plan& before, const PublishedPort& was, const Publis
   changes.add_if_other(Kind::opens, "is published to", audience_text(changes.plan, now.party),
                        audience_text(before, was.party));
   changes.add_if_other(Kind::opens, "is for", use(now), use(was));
-  if (now.proxy_protocol && !was.proxy_protocol) changes.add(Kind::widens, "tells the workload each client's address");
-  if (was.proxy_protocol && !now.proxy_protocol) {
+  compare_https(was, now, changes);
+  const auto tells_address = [](const PublishedPort& port) { return port.proxy_protocol || port.https.has_value(); };
+  if (tells_address(now) && !tells_address(was)) changes.add(Kind::widens, "tells the workload each client's address");
+  if (tells_address(was) && !tells_address(now)) {
     changes.add(Kind::narrows, "no longer tells the workload each client's address");
   }
   const bool is_narrower = are_ranges_within(now.from, was.from);
@@ -125,25 +185,26 @@ void compare_endpoint(const Plan& before, const PublishedPort& was, const Publis
   changes.compare_limits(was.limit, now.limit);
 }
 
-/// Compares the destinations or the ports of two versions of a workload, by name.
+/// Compares the destinations, ports or origins of two versions of a workload, by name.
 template <class Endpoint>
 void compare_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
-                       std::vector<Endpoint> Workload::*list, std::vector<Change>& out) {
+                       const std::vector<Endpoint>& earlier, const std::vector<Endpoint>& current,
+                       std::vector<Change>& out) {
   const auto party_of = [](const Workload& workload, std::optional<PartyIndex> party) {
     return party.value_or(workload.party);
   };
-  for (const Endpoint& endpoint : now.*list) {
+  for (const Endpoint& endpoint : current) {
     WorkloadChanges changes{endpoint_name(now, endpoint), after, party_of(now, endpoint.party), endpoint.line, 0, out};
-    const auto old = std::ranges::find(was.*list, endpoint.name, &Endpoint::name);
-    if (old == (was.*list).end()) {
+    const auto old = std::ranges::find(earlier, endpoint.name, &Endpoint::name);
+    if (old == earlier.end()) {
       changes.add(Kind::opens, "is new: " + endpoint_terms(after, endpoint));
       continue;
     }
     changes.old_line = old->line;
     compare_endpoint(before, *old, endpoint, changes);
   }
-  for (const Endpoint& old : was.*list) {
-    if (std::ranges::count(now.*list, old.name, &Endpoint::name) > 0) continue;
+  for (const Endpoint& old : earlier) {
+    if (std::ranges::count(current, old.name, &Endpoint::name) > 0) continue;
     const WorkloadChanges changes{endpoint_name(was, old), before, party_of(was, old.party), 0, old.line, out};
     changes.add(Kind::closes, "is removed: " + endpoint_terms(before, old));
   }
@@ -177,8 +238,9 @@ void compare_log_access(const Plan& before, const Workload& was, const Plan& aft
 
 void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
                            std::vector<Change>& out) {
-  compare_endpoints(before, was, after, now, &Workload::destinations, out);
-  compare_endpoints(before, was, after, now, &Workload::ports, out);
+  compare_endpoints(before, was, after, now, was.destinations, now.destinations, out);
+  compare_endpoints(before, was, after, now, was.ports, now.ports, out);
+  compare_endpoints(before, was, after, now, port_origins(was), port_origins(now), out);
   compare_log_access(before, was, after, now, out);
 }
 

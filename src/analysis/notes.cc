@@ -244,8 +244,10 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
   std::vector<std::string> claims, clusters;
   for (const Workload& workload : plan.workloads) {
     for (const PublishedPort& port : workload.ports) {
-      if (port.party) continue;
-      claims.push_back(fmt::format("port '{}' of workload '{}' serves only subjects", port.name, workload.name));
+      const std::string name = fmt::format("port '{}' of workload '{}'", port.name, workload.name);
+      if (!port.party) claims.push_back(name + " serves only subjects");
+      if (port.https && port.https->is_report_only)
+        claims.push_back("the pages of " + name + ", which is report-only, contact no unlisted site");
     }
     if (const auto& mail = plan.mail_sign_in; mail && plan.collections[mail->collection].has_depositor(workload.party))
       claims.push_back(fmt::format("workload '{}' sets only people's own addresses for sign-in codes", workload.name));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agreement/checks/shares.h"
+#include "agreement/checks/workload_channels.h"
 #include "agreement/form.h"
 #include "agreement/sections/emergency.h"
 #include "agreement/sections/mail_sign_in.h"
@@ -97,7 +98,8 @@ class WayLister {
     }
     item.channel = channel.kind;
     // A suspension stops fetches, but does not take back a copy.
-    item.while_suspended = !closes_on_suspension(channel.kind) || channel.kind == Channel::Kind::escrow;
+    item.while_suspended = !closes_on_suspension(channel.kind) || channel.kind == Channel::Kind::escrow ||
+                           is_report_only_origin(plan_, channel);
     item.while_restricted = !closes_on_restriction(plan_, channel);
     ways_[place->second].items.push_back(std::move(item));
   }

@@ -264,7 +264,7 @@ class Map {
     lane += arrowhead(x, y);
     lane += text_at(kVaultEnd + 8, y - 6, "flow", fitted(name, room, 11.5));
     lane += text_at(kVaultEnd + 8, y + 12, "small", fitted(row.where, room, 9.5));
-    lane += text_at(kVaultEnd + 8, y + 23, "small", fitted("limit " + row.limit, room, 9.5));
+    lane += text_at(kVaultEnd + 8, y + 23, "small", fitted((row.is_limited ? "limit " : "") + row.limit, room, 9.5));
     front_ += links_ ? fmt::format(R"(<a href="#workloads">{}</a>)", lane) : fmt::format("<g>{}</g>", lane);
   }
 

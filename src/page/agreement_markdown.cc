@@ -62,7 +62,7 @@ std::string workloads_markdown(const Sheet& sheet) {
   const agreement::Plan& plan = *sheet.plan;
   if (plan.workloads.empty()) return "";
   std::string out =
-      "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination and port, "
+      "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination, port and origin, "
       "and to each reader of its logs.\n";
   for (const agreement::Workload& workload : plan.workloads) {
     out += fmt::format("\n**{}** (line {}) {}.\n", plain(workload.name), workload.line,

@@ -188,6 +188,7 @@ json::array export_workload_rows(const json::object& held) {
       const json::object& said = each.as_object();
       destinations.push_back(json::object{{"to", said.at("to")},
                                           {"is_logs", member_text(said, "channel") == "workload-logs"},
+                                          {"is_origin", member_text(said, "channel") == "browser-origin"},
                                           {"legal_name", member_text(said, "legal-name")},
                                           {"countries", member_text(said, "countries")},
                                           {"address", member_text(said, "address")},

@@ -17,6 +17,7 @@
 #include "page/template.h"
 #include "report/countries.h"
 #include "report/custody_text.h"
+#include "report/origins.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
 
@@ -186,6 +187,7 @@ class Page {
     put_tiles(out);
     put_caveats(out);
     put_findings(out);
+    out["has_origins"] = has_origins(report_);
     out["has_countries"] = !report_.countries.empty();
     out["country_totals"] = country_rows(report_);
     put_recipients(out);
@@ -339,7 +341,7 @@ class Page {
     }
     for (const Disclosure& each : report_.disclosures) add(each);
     for (const PassedOn& each : report_.rights.passed_on) add(each);
-    bool has_workload_abroad = false;
+    bool has_workload_abroad = has_origin_abroad(report_);
     for (const Endpoint& each : report_.workloads.endpoints) {
       if (!each.party) continue;
       recipients.insert(each.party->name);
@@ -354,7 +356,7 @@ class Page {
           json::object{{"value", with_commas(value)}, {"label", std::string(value == 1 ? one : many) + rest}});
     };
     tile(releases, "release", "releases");
-    tile(abroad.size(), "recipient", "recipients", fmt::format(" abroad, of {}", recipients.size()));
+    tile(abroad.size(), "recipient", "recipients", fmt::format(" abroad, of {}{}", recipients.size(), has_origins(report_) ? ", not counting origins" : ""));
     tile(reached_abroad.count(), "subject", "subjects", " whose data went abroad");
     const auto is_count_abroad = [](const Disclosure& each) { return each.party.abroad && each.channel == "count"; };
     if (std::ranges::any_of(report_.disclosures, is_count_abroad)) {

@@ -4,6 +4,7 @@
 
 #include "agreement/span.h"
 #include "analysis/assurances.h"
+#include "analysis/browser_border.h"
 
 namespace holdfast::page {
 
@@ -15,10 +16,16 @@ std::vector<EndpointRow> endpoint_rows(const agreement::Plan& plan, const agreem
                    each.party, plan.parties[each.party].name, each.use, each.limit.text, each.line});
   }
   for (const agreement::PublishedPort& each : workload.ports) {
-    const std::string where = fmt::format("{}, from {}{}", each.port, analysis::ranges_text(each),
-                                          each.proxy_protocol ? ", with the PROXY protocol" : "");
+    const std::string where =
+        fmt::format("{}, from {}{}", each.port, analysis::ranges_text(each),
+                    each.proxy_protocol ? ", with the PROXY protocol" : analysis::https_text(each));
     out.push_back({"port", each.name, where, each.party, each.party ? plan.parties[*each.party].name : "subjects",
                    each.use, each.limit.text, each.line});
+    if (!each.https) continue;
+    for (const agreement::BrowserOrigin& origin : each.https->origins) {
+      out.push_back({"origin", "of " + each.name, origin.origin + ", from visitors' browsers", origin.party,
+                     plan.parties[origin.party].name, origin.use, "no byte limit", origin.line, false});
+    }
   }
   if (!workload.logs) return out;
   const agreement::LogAccess& logs = *workload.logs;

@@ -10,9 +10,9 @@
 
 namespace holdfast::page {
 
-/// A destination, a published port or a reader of logs.
+/// A destination, a published port, an origin or a reader of logs.
 struct EndpointRow {
-  std::string kind;  ///< "destination", "port" or "logs"
+  std::string kind;  ///< "destination", "port", "origin" or "logs"
   std::string name;
   std::string where;                           ///< "mail.example:587 (smtp)" or "8000, from any address"
   std::optional<agreement::PartyIndex> party;  ///< nothing for a port to subjects
@@ -20,6 +20,7 @@ struct EndpointRow {
   std::string use;                             ///< may be empty for subjects
   std::string limit;
   std::uint32_t line = 0;
+  bool is_limited = true;  ///< Otherwise `limit` says that there is none.
 };
 
 /// Destinations first, each in the document's order.

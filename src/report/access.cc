@@ -152,7 +152,7 @@ class AccessTracker final : public verify::Listener {
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
         const bool is_named_by_flow = way.workload.empty() && !way.is_sign_in;
-        const Key key{way.party, is_named_by_flow ? way.flow : endpoint_key(way.workload, way.endpoint), way.ticket};
+        const Key key{way.party, is_named_by_flow ? way.flow : endpoint_key(way.workload, way.endpoint + way.origin), way.ticket};
         if (const auto was = ended.find(key); was != ended.end() && out_.spans[was->second].way == way) {
           current_.insert(ended.extract(was));
         } else {
@@ -207,8 +207,8 @@ class AccessTracker final : public verify::Listener {
       add_flow(ledger, flow, std::move(way), at, out);
     }
     for (const agreement::Workload& workload : plan.workloads) {
-      const auto add = [&](const std::string& endpoint, agreement::PartyIndex party, bool is_port) {
-        AccessWay& way = out.emplace_back(way_to(plan.parties[party], ledger.may_send(workload, party, at)));
+      const auto add = [&](const std::string& endpoint, agreement::PartyIndex party, bool is_port, const Result<void>& open) {
+        AccessWay& way = out.emplace_back(way_to(plan.parties[party], open));
         way.workload = workload.name;
         way.endpoint = endpoint;
         way.is_port = is_port;
@@ -216,9 +216,18 @@ class AccessTracker final : public verify::Listener {
         const auto release = modules_.find(workload.name);
         if (way.shut.empty() && release != modules_.end()) way.grounds.push_back(release->second);
       };
-      for (const agreement::Destination& each : workload.destinations) add(each.name, each.party, false);
+      for (const agreement::Destination& each : workload.destinations)
+        add(each.name, each.party, false, ledger.may_send(workload, each.party, at));
       for (const agreement::PublishedPort& each : workload.ports) {
-        if (each.party) add(each.name, *each.party, true);
+        const Result<void> open = ledger.may_send(workload, each.party, at);
+        if (each.party) add(each.name, *each.party, true, open);
+        if (!each.https) continue;
+        const agreement::HttpsTerms& https = *each.https;
+        for (const agreement::BrowserOrigin& origin : https.origins) {
+          // On a report-only port, the suspension of an origin's party blocks nothing.
+          add(each.name, origin.party, true, !open || https.is_report_only ? open : ledger.may_send(workload, origin.party, at));
+          out.back().origin = origin.origin;
+        }
       }
       if (!workload.logs) continue;
       for (const agreement::PartyIndex reader : workload.logs->readers) {
@@ -304,7 +313,7 @@ Result<Access> find_access(verify::Options options, Period period) {
   });
   std::erase_if(out.spans, [](const AccessSpan& span) { return span.from == span.until && span.releases == 0; });
   std::ranges::sort(out.spans, {}, [](const AccessSpan& span) {
-    return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.flow, span.way.is_sign_in,
+    return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.origin, span.way.flow, span.way.is_sign_in,
                     span.from, span.until, span.way.ticket);
   });
   return out;

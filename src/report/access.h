@@ -35,6 +35,7 @@ struct AccessWay {
   /// What a flow allows besides `gives`, such as "receives exact counts of visits.by-day by flow 'tally'".
   std::vector<std::string> besides{};
   bool is_sign_in = false;  ///< The party can obtain mailed codes. `flow` is then empty, and nothing is counted.
+  std::string origin{};     ///< Set for an origin that the pages of the port `endpoint` may contact.
   /// True for a workload's output under a ticket. The span then counts reads.
   bool is_logs() const { return !workload.empty() && endpoint.empty(); }
   bool operator==(const AccessWay&) const = default;

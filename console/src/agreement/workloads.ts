@@ -1,13 +1,14 @@
 import { hoursOf } from "./span";
 import { at, listAt, membersAt, type Node, textAt } from "./yaml";
 
-/** A destination that a workload may connect to, a port that it publishes, or a party that may read its output under a ticket. */
+/** A destination that a workload may connect to, a port that it publishes, an origin of its pages, or a reader of its output. */
 export interface Endpoint {
-  kind: "destination" | "port" | "logs";
+  kind: "destination" | "port" | "origin" | "logs";
   workload: string;
+  /** An origin has the name of its port. */
   name: string;
   line: number;
-  /** "mail.example:587" for a destination, "8000" for a port, "" for logs. */
+  /** "mail.example:587" for a destination, "8000" for a port, "https://cdn.example" for an origin, "" for logs. */
   address: string;
   /** Only a destination has one. */
   protocol: string;
@@ -19,6 +20,8 @@ export interface Endpoint {
   limit: string;
   /** True if a port tells the workload each client's address. */
   hasProxyProtocol: boolean;
+  /** Set for an HTTPS port and its origins. */
+  https?: { hosts: string[]; isReportOnly: boolean };
 }
 
 /** Who approves a ticket, and for how much at most. `subjects` is 0 for a workload's output, which can be about anybody. */
@@ -41,9 +44,13 @@ export interface Workload {
   snapshots?: { everyHours: number; keepHours: number };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
-  /** Destinations first, then ports, then log readers. */
+  /** Destinations first, then each port with its origins, then log readers. */
   endpoints: Endpoint[];
 }
+
+/** Spells a valid origin as src/agreement/sections/https.cc does. */
+const normaliseOrigin = (text: string): string =>
+  text.toLowerCase().replace(/\/$/, "").replace(/:0+/, ":").replace(/:443$/, "");
 
 function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: boolean): Endpoint[] {
   const common = ({ name, line, value }: ReturnType<typeof membersAt>[number]) => ({
@@ -66,15 +73,21 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
       party: textAt(member.value, "party"),
     };
   });
-  const ports = membersAt(node, "ports").map((member): Endpoint => {
+  const ports = membersAt(node, "ports").flatMap((member): Endpoint[] => {
     const to = textAt(member.value, "to");
-    return {
+    const port: Endpoint = {
       ...common(member),
       kind: "port",
       address: textAt(member.value, "port"),
       protocol: "",
       party: to === "subjects" && !hasPartyNamedSubjects ? "" : to,
     };
+    const terms = at(member.value, "https");
+    if (!terms) return [port];
+    const https = { hosts: listAt(terms, "hosts").map(({ text = "" }) => text.toLowerCase()), isReportOnly: textAt(terms, "report-only") === "true" };
+    const origins = membersAt(terms, "origins").map((origin): Endpoint => ({
+      ...common(origin), kind: "origin", name: port.name, address: normaliseOrigin(origin.name), protocol: "", party: textAt(origin.value, "to"), https }));
+    return [{ ...port, https }, ...origins];
   });
   const logs = at(node, "logs");
   const readers = logs
@@ -118,6 +131,8 @@ export const labelOf = ({ workload, name, address }: Pick<Endpoint, "workload" |
 
 /** The destination or port of this name. */
 export const findEndpoint = (workload: Workload | undefined, name: string | undefined): Endpoint | undefined =>
-  workload?.endpoints.find((one) => one.kind !== "logs" && one.name === name);
+  workload?.endpoints.find((one) => (one.kind === "destination" || one.kind === "port") && one.name === name);
+
+export const originsOf = (workloads: Workload[]): Endpoint[] => workloads.flatMap(({ endpoints }) => endpoints).filter(({ kind }) => kind === "origin");
 
 export const logReadersOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "logs").map(({ party }) => party);

@@ -52,7 +52,8 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       {cell.mark === "asked" && !cell.signIn && <p>{because.asked}</p>}
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
       {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
-      {cell.endpoint && cell.endpoint.kind !== "logs" && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {cell.endpoint?.kind === "origin" && <p>{t.workloads.browser.because(plain(cell.endpoint.address), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {(cell.endpoint?.kind === "destination" || cell.endpoint?.kind === "port") && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {lastDay && <p><LastDay until={lastDay} /></p>}
       {request && <p>{t.tickets.terms(plain(request.approver), t.tickets.extent(request.subjects, number(request.subjects), duration(request.minutes * 60)))}</p>}
       {eraseHours > 0 && <p>{t.notices.terms(duration(eraseHours * 3600))}</p>}
@@ -99,7 +100,7 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
                       {cell.index && <small>{t.dataModel.indexes.cell[cell.index.access]}</small>}
                       {cell.by && <small>{t.agreement.because.alone[cell.by]}</small>}
                       {cell.signIn && <small>{t.mailSignIn.ways[cell.signIn]}</small>}
-                      {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.name)}</small>}
+                      {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.kind === "origin" ? cell.endpoint.address.replace("https://", "") : cell.endpoint.name)}</small>}
                       {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.endpoint?.name ?? cell.flow))}</small>}
                     </button>
                   </td>

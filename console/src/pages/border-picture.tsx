@@ -56,7 +56,8 @@ interface Layout {
 /** `linesOf`: what is said of a lane on a phone. */
 function place(recipients: Recipient[], isNarrow: boolean, linesOf: (lane: Lane) => number): Layout {
   const total = recipients.flatMap(({ lanes }) => lanes).reduce((sum, { passage }) => sum + passage.releases, 0);
-  const bandOf = ({ passage }: Lane): number => (passage.releases ? Math.max((BANDS * passage.releases) / total, BAND_MIN) : passage.connections === undefined ? 0 : BAND_OF_WORKLOAD);
+  const bandOf = ({ passage, endpoint }: Lane): number =>
+    (passage.releases ? Math.max((BANDS * passage.releases) / total, BAND_MIN) : passage.connections === undefined && endpoint?.kind !== "origin" ? 0 : BAND_OF_WORKLOAD);
   const heads: Layout["heads"] = [], bands: Placed[] = [];
   let y = PAD + 18;
   const add = (recipient: Recipient): void => {
@@ -101,7 +102,7 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
     const { passage, refused } = lane;
     if (isOfWorkload(lane)) {
       const traffic = passage.connections === 0 ? t.workloads.someTraffic : (lane.endpoint?.kind === "logs" ? t.workloads.logs.reads : t.workloads.connections)(number(passage.connections ?? 0));
-      return [traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
+      return [lane.endpoint?.kind === "origin" ? t.workloads.browser.uncounted : traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
     }
     if (isHeld(lane) && !passage.releases) return [t.orders.mark];
     return [

@@ -149,7 +149,8 @@ function Crossing({ log }: { log: Open }): VNode {
   // The agreement that was in force at the end of the period; before the first there is nothing to show.
   const [plan = log.adoptions.at(-1)!.plan, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
   const link = ({ flow, party, isInForce, passage, endpoint }: Lane): string => (isOfWorkload(passage)
-    ? linkTo("evidence", endpoint?.kind === "port" ? { kind: "workload.traffic", since, until } : { kind: endpoint?.kind === "logs" ? "workload.log-read" : "workload.connected", party, since, until })
+    ? linkTo("evidence", endpoint?.kind === "port" || endpoint?.kind === "origin" ? { kind: "workload.traffic", since, until }
+      : { kind: endpoint?.kind === "logs" ? "workload.log-read" : "workload.connected", party, since, until })
     : flow.startsWith(HANDOVER_MARK)
     ? linkTo("evidence", { ...(flow.endsWith("mail") ? { kind: "sign-in.mailed" } : { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party }), since, until })
     : linkTo("evidence", { kind: isInForce || passage.releases ? "" : "refused", flow, party, since, until }));

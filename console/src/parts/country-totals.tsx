@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import type { Party, Plan } from "../agreement/plan";
+import { originsOf } from "../agreement/workloads";
 import { type CountryTotal, sumByCountry } from "../log/countries";
 import { useWords } from "../state";
 import { countriesOf, useCountry } from "./country-filter";
@@ -11,6 +12,10 @@ function tieOf(party: Party | undefined, country: string): "controlled" | "viewe
   if (!party || party.country === country) return undefined;
   return party.controlledBy.includes(country) ? "controlled" : party.viewedFrom.includes(country) ? "viewed" : "indirect";
 }
+
+/** True if a version lets browsers send to a party of this country, which no entry counts. */
+const hasOriginIn = (country: string, plans: Plan[]): boolean =>
+  plans.some(({ workloads, parties }) => originsOf(workloads).some(({ party }) => parties.some(({ name, countries }) => name === party && countries.includes(country))));
 
 function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): VNode {
   const { t: common, number } = useWords();
@@ -32,6 +37,7 @@ function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): V
       {total.parties.length > 0 ? total.parties.map(tied) : "–"}
       {total.exact_counts > 0 && <small>{t.counts(total.exact_counts, number(total.exact_counts))}</small>}
       {total.has_workload_traffic && <small>{t.workloads}</small>}
+      {hasOriginIn(total.country, plans) && <small>{common.workloads.browser.omitted}</small>}
     </>
   );
 }
@@ -56,7 +62,7 @@ export function CountryTotals({ totals, plans, link }: Properties): VNode {
     .sort((a, b) => Number(b.abroad) - Number(a.abroad) || b.releases - a.releases);
   const figures = (row: CountryTotal): [string, string][] => {
     // Aggregates, counts and workload traffic name no person, so a 0 would read as if no data had gone there.
-    const gotData = row.releases > 0 || row.exact_counts > 0 || row.has_workload_traffic;
+    const gotData = row.releases > 0 || row.exact_counts > 0 || row.has_workload_traffic || hasOriginIn(row.country, plans);
     const counted = (count: number | null, write = number): string =>
       count === null ? common.partial.unknown : count === 0 && gotData ? "–" : write(count);
     return [

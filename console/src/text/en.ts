@@ -857,6 +857,7 @@ export const en = {
         notices: "Is notified when your data is deleted, if it received any", custody: "Stores your data and its encryption keys", receipts: "Reads the private parts of its own log entries",
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
+        "browser-origin": "Can receive your IP address and any of the app’s data from browsers",
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
         "missing-parent": "Can tell whether one of your records exists when it attaches another record to it",

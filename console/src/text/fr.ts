@@ -843,6 +843,7 @@ const texts: Texts = {
         notices: "Apprend que vos données sont supprimées, s’il en a reçu", custody: "Garde vos données et leurs clés", receipts: "Lit les parties privées de ses propres entrées",
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
+        "browser-origin": "Peut recevoir des navigateurs votre adresse IP et toute donnée de l’application",
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
         "missing-parent": "Voit si l’une de vos fiches existe lorsqu’il y rattache une autre fiche",

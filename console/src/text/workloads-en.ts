@@ -44,7 +44,7 @@ export const workloads = {
   because: (endpoint: string, workload: string, use: string) =>
     `The workload “${workload}” can hold this data and send it through “${endpoint}”, for ${use}. Holdfast limits the bytes, and does not inspect their content.`,
   matrixText:
-    "Whatever a workload can hold counts as given to the party behind each of its destinations and ports, and to each party that may read its logs.",
+    "Whatever a workload can hold counts as given to the party behind each of its destinations, ports and origins, and to each party that may read its logs.",
   matrixOwn: (party: string, workload: string) =>
     `The column of ${party} shows only what it receives from Holdfast and other parties. Its workload “${workload}” also collects data from users directly, even where the column shows “–”.`,
   matrixAuditors: (auditors: string) =>
@@ -60,6 +60,21 @@ export const workloads = {
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
   trafficTotals:
     "Byte counts and inbound connections are the totals that gateways reported. They are lower bounds: gateways report once a minute, and an instance that crashes does not report its last minute.",
+
+  browser: {
+    hosts: (hosts: string) => `HTTPS for ${hosts}`,
+    origin: (origin: string) => `From visitors’ browsers to ${origin}`,
+    reportOnly: "Report-only: browsers block nothing",
+    unlimited: "No byte limit",
+    uncounted: "not counted",
+    omitted: "What browsers send there is not counted",
+    because: (origin: string, workload: string, use: string) =>
+      `The pages of the workload “${workload}” can send this data to ${origin}, for ${use}. Holdfast does not limit or count it.`,
+    enforced: "An HTTPS port tells browsers to contact only the listed sites, unless it is report-only.",
+    dns: "The host names of an HTTPS port lead only to that port.",
+    gaps: "Some browsers apply the list of sites only in part, and phone apps ignore it. Open or cached pages keep their old list.",
+    none: "Pages can contact any site if their port is report-only or is not declared as HTTPS.",
+  },
 
   rests: {
     title: "What the assurances rest on",
@@ -278,6 +293,7 @@ export const workloads = {
     title: "Who may have received your data from the app",
     text: "It is allowed to send data to these parties. Holdfast cannot see whose data it sends, and your choices below do not stop it.",
     none: "The agreement lists no other party that it may send data to.",
+    origin: "The app’s pages can send it data from any visitor’s browser. It also sees your IP address.",
     logs: "Its engineers can read the logs of the app’s server, with approval and for a limited time. Logs may contain your data.",
     database: "The app’s server may keep its own copy of your data, which this page does not show.",
     choices: "Choices and pauses apply to the data stored here. They do not control what the app’s server does with its own copy.",

@@ -45,7 +45,7 @@ export const workloads: typeof english.workloads = {
   because: (endpoint, workload, use) =>
     `Le service confiné « ${workload} » peut détenir ces données et les envoyer par « ${endpoint} ». Finalité : ${use}. Holdfast limite les octets, sans en examiner le contenu.`,
   matrixText:
-    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports, et à chaque partie qui peut lire ses logs.",
+    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et origines et chacun de ses ports, et à chaque partie qui peut lire ses logs.",
   matrixOwn: (party: string, workload: string) =>
     `La colonne de ${party} ne montre que ce que cette partie reçoit de Holdfast et des autres parties. Son service confiné « ${workload} » collecte aussi des données directement auprès des utilisateurs, même là où la colonne indique « – ».`,
   matrixAuditors: (auditors: string) =>
@@ -62,6 +62,21 @@ export const workloads: typeof english.workloads = {
   trafficPrivate: "Les octets et les connexions entrantes figurent dans les parties privées des entrées.",
   trafficTotals:
     "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ce sont des minimums : les passerelles les déclarent une fois par minute, et une instance qui tombe en panne ne déclare jamais sa dernière minute.",
+
+  browser: {
+    hosts: (hosts) => `HTTPS pour ${hosts}`,
+    origin: (origin) => `Du navigateur des visiteurs vers ${origin}`,
+    reportOnly: "Signalement seul : les navigateurs ne bloquent rien",
+    unlimited: "Aucune limite d’octets",
+    uncounted: "non compté",
+    omitted: "Ce que les navigateurs y envoient n’est pas compté",
+    because: (origin, workload, use) =>
+      `Les pages du service confiné « ${workload} » peuvent envoyer ces données à ${origin}. Finalité : ${use}. Holdfast ne limite ni ne compte ces envois.`,
+    enforced: "Un port HTTPS ordonne aux navigateurs de ne contacter que les sites prévus, sauf en signalement seul.",
+    dns: "Les noms d’hôte d’un port HTTPS ne mènent qu’à ce port.",
+    gaps: "Certains navigateurs n’appliquent la liste des sites qu’en partie, et les applications mobiles l’ignorent. Les pages ouvertes ou en cache gardent l’ancienne liste.",
+    none: "Les pages peuvent contacter tout site si leur port est en signalement seul ou n’est pas déclaré HTTPS.",
+  },
 
   rests: {
     title: "Sur quoi reposent les garanties",
@@ -278,6 +293,7 @@ export const workloads: typeof english.workloads = {
     title: "Qui a pu recevoir vos données de l’application",
     text: "Il a le droit d’envoyer des données à ces parties. Holdfast ne voit pas qui elles concernent, et vos choix ci-dessous ne l’en empêchent pas.",
     none: "L’accord ne prévoit aucune autre partie à qui il puisse en envoyer.",
+    origin: "Les pages de l’application peuvent lui envoyer des données depuis le navigateur de tout visiteur. Votre adresse IP lui parvient aussi.",
     logs: "Ses ingénieurs peuvent lire les logs du serveur de l’application, sur approbation et pour un temps limité. Vos données peuvent y figurer.",
     database: "Le serveur de l’application peut garder sa propre copie de vos données, que cette page ne montre pas.",
     choices:

@@ -532,6 +532,7 @@ std::string_view to_string(Channel::Kind kind) {
     case ChannelKind::destination:
       return "destination";
     case ChannelKind::browser_origin:
+      return "browser-origin";
     case ChannelKind::published_port:
       return "published-port";
     case ChannelKind::workload_host:
@@ -801,6 +802,7 @@ std::string_view use_of(const Plan& plan, const Channel& channel) {
   if (!channel.workload) return {};
   const Workload& workload = plan.workloads[*channel.workload];
   if (channel.kind == ChannelKind::destination) return workload.destinations[channel.endpoint].use;
+  if (const BrowserOrigin* origin = browser_origin_of(plan, channel)) return origin->use;
   if (channel.kind == ChannelKind::published_port) return workload.ports[channel.endpoint].use;
   if (channel.kind == ChannelKind::workload_logs && workload.logs) return workload.logs->use;
   return {};

@@ -51,6 +51,12 @@ class Holdings {
   std::map<std::tuple<Datum::Kind, CollectionIndex, FieldIndex>, std::vector<Datum>> by_item_;
 };
 
+const HttpsTerms* https_of_origin(const Plan& plan, const Channel& channel) {
+  if (channel.kind != Channel::Kind::browser_origin) return nullptr;
+  const auto& https = plan.workloads[channel.workload.value_or(0)].ports[channel.endpoint].https;
+  return https ? &*https : nullptr;
+}
+
 }  // namespace
 
 void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
@@ -65,6 +71,12 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
     for (std::size_t i = 0; i < workload.ports.size(); ++i) {
       const PublishedPort& port = workload.ports[i];
       if (port.party) add(Channel::Kind::published_port, *port.party, port.line, i);
+      if (!port.https) continue;
+      std::uint16_t origin = 0;
+      for (const BrowserOrigin& each : port.https->origins) {
+        add(Channel::Kind::browser_origin, each.party, each.line, i);
+        out.back().origin = origin++;
+      }
     }
     add(Channel::Kind::workload_host, plan.trustee(), workload.line);
     for (const PartyIndex auditor : plan.auditors) add(Channel::Kind::workload_audit, auditor, workload.line);
@@ -160,12 +172,28 @@ std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel)
   return out;
 }
 
+const BrowserOrigin* browser_origin_of(const Plan& plan, const Channel& channel) {
+  const HttpsTerms* https = https_of_origin(plan, channel);
+  return https ? &https->origins[channel.origin] : nullptr;
+}
+
+bool is_report_only_origin(const Plan& plan, const Channel& channel) {
+  const HttpsTerms* https = https_of_origin(plan, channel);
+  return https && https->is_report_only;
+}
+
 std::string describe_workload_channel(const Plan& plan, const Channel& channel) {
   const Workload& workload = plan.workloads[channel.workload.value_or(0)];
   if (channel.kind == Channel::Kind::destination) {
     const Destination& destination = workload.destinations[channel.endpoint];
     return fmt::format("receives whatever workload '{}' sends to its destination '{}' ({})", workload.name,
                        destination.name, destination.address());
+  }
+  if (const BrowserOrigin* origin = browser_origin_of(plan, channel)) {
+    return fmt::format(
+        "receives each visitor's address and whatever the pages of workload '{}' send to origin {} of port '{}', "
+        "without a byte limit or a log entry",
+        workload.name, origin->origin, workload.ports[channel.endpoint].name);
   }
   if (channel.kind == Channel::Kind::published_port) {
     return fmt::format("receives whatever workload '{}' sends from its port '{}'", workload.name,

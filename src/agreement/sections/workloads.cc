@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "agreement/sections/https.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 #include "agreement/taxonomy.h"
@@ -106,11 +107,21 @@ void read_ranges(const Node& node, PublishedPort& out, Draft& draft) {
   }
 }
 
+/// For a port that tells the workload each client's address. The address then also counts as given to each origin.
+void require_collected_address(Position at, const Workload& workload, Draft& draft) {
+  const auto covers_address = [&](FieldIndex each) {
+    return covers(draft.plan.collected[each].category, "user.device.ip_address");
+  };
+  if (std::ranges::any_of(workload.collects, covers_address)) return;
+  draft.findings.add("agreement.port.proxy", at,
+                     "the workload would learn its clients' addresses; add user.device.ip_address to 'collects'");
+}
+
 void read_published_port(const Node::Member& member, Workload& workload, Draft& draft) {
   PublishedPort out;
   out.name = member.key;
   out.line = member.at.line;
-  const Terms terms(member.value, "a published port", {"port", "to", "use", "from", "limit", "proxy-protocol"},
+  const Terms terms(member.value, "a published port", {"port", "to", "use", "from", "limit", "proxy-protocol", "https"},
                     draft.findings);
   out.port = read_port_number(terms, draft);
   if (out.port >= kGatewayPortFirst && out.port <= kGatewayPortLast) {
@@ -127,12 +138,15 @@ void read_published_port(const Node::Member& member, Workload& workload, Draft& 
   out.limit = read_byte_limit(terms, true, draft);
   if (const Node* node = terms.optional("proxy-protocol")) {
     out.proxy_protocol = boolean_of(*node, "agreement.port.proxy", draft.findings);
-    const auto covers_address = [&](FieldIndex each) {
-      return covers(draft.plan.collected[each].category, "user.device.ip_address");
-    };
-    if (out.proxy_protocol && std::ranges::none_of(workload.collects, covers_address)) {
-      draft.findings.add("agreement.port.proxy", node->at,
-                         "the workload would learn its clients' addresses; add user.device.ip_address to 'collects'");
+    if (out.proxy_protocol) require_collected_address(node->at, workload, draft);
+  }
+  if (const Node::Member* term = member.value.find("https")) {
+    out.https = read_https(*term, draft);
+    if (out.proxy_protocol) {
+      draft.findings.add("agreement.port.proxy", term->at,
+                         "an HTTPS port gives the client's address in X-Forwarded-For; remove 'proxy-protocol'");
+    } else {
+      require_collected_address(term->at, workload, draft);
     }
   }
   if (workload.find_destination(out.name)) {

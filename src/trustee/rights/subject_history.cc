@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "agreement/checks/workload_channels.h"
 #include "agreement/span.h"
 #include "ledger/subjects/disclosed.h"
 
@@ -169,8 +170,8 @@ void add_snapshot_terms(const agreement::Workload& workload, bool in_force, json
       agreement::span_text(workload.snapshots->keep) + ", and in a backup of them until it is replaced.");
 }
 
-/// One item of `destinations`: a server that the workload connects to, a party that connects to the workload, or a
-/// party that can read its logs.
+/// One item of `destinations`: a server that the workload or its pages connect to, a party that connects to the
+/// workload, or a party that can read its logs.
 json::object describe_destination(const Plan& plan, const agreement::Channel& channel,
                                   const agreement::Workload& workload, agreement::PartyIndex to) {
   json::object out{{"channel", to_string(channel.kind)}};
@@ -181,6 +182,7 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
     out["name"] = "logs";
   } else {
     out["name"] = workload.ports[channel.endpoint].name;
+    if (const agreement::BrowserOrigin* origin = browser_origin_of(plan, channel)) out["address"] = origin->origin;
   }
   out["to"] = plan.parties[to].name;
   if (!plan.parties[to].legal_name.empty()) out["legal-name"] = plan.parties[to].legal_name;
@@ -285,7 +287,7 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
     }
     for (const agreement::Channel& channel : plan.channels) {
       const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port ||
-                             channel.kind == Kind::workload_logs;
+                             channel.kind == Kind::workload_logs || channel.kind == Kind::browser_origin;
       if (!is_outlet || !channel.workload || !channel.to) continue;
       const agreement::Workload& workload = plan.workloads[*channel.workload];
       json::object item = describe_destination(plan, channel, workload, *channel.to);

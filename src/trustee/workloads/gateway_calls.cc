@@ -51,6 +51,17 @@ bool is_in_grace(const ledger::Ledger& ledger, const Workloads::InstanceId& id, 
          ledger.time(now) < release->at + kUpgradeGraceMs;
 }
 
+/// A gateway of an earlier release ignores `https`, and would relay the port as plain TCP. It therefore sees a closed
+/// port, and the true state moves into `https`.
+void close_for_earlier_gateways(json::object& port) {
+  if (!port.contains("https")) return;
+  for (const char* key : {"open", "closed"}) {
+    if (const json::value* state = port.if_contains(key)) port.at("https").as_object()[key] = *state;
+  }
+  port["open"] = false;
+  port["closed"] = "this gateway cannot serve an HTTPS port; upgrade Holdfast on its machine and restart it";
+}
+
 Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
                                const Workloads::PolicyRequest& request, UnixMillis now) {
   HF_CHECK(check_machine(ledger.workloads(), id, request.machine));
@@ -60,6 +71,7 @@ Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::In
   if (!is_superseded) HF_CHECK(current);
   json::object out = describe_endpoints(ledger, *ledger.plan()->find_workload(id.workload), now);
   out["agreement"] = ledger.plan()->version;
+  for (json::value& port : out["ports"].as_array()) close_for_earlier_gateways(port.as_object());
   if (!is_superseded) return out;
   out["superseded"] = true;
   // A cluster's pods run on during a rollout, and its gateway logs the new start at once.

@@ -61,6 +61,18 @@ void add_endpoint_state(json::object& endpoint, const Result<void>& may_send) {
   if (!may_send) endpoint["closed"] = may_send.error().text();
 }
 
+json::object describe_https(const ledger::Ledger& ledger, const agreement::Workload& workload,
+                            const agreement::HttpsTerms& https, UnixMillis now) {
+  json::array origins;
+  for (const agreement::BrowserOrigin& each : https.origins) {
+    origins.push_back(
+        json::object{{"origin", each.origin}, {"to", ledger.plan()->parties[each.party].name}, {"use", each.use}});
+    add_endpoint_state(origins.back().as_object(), ledger.may_send(workload, each.party, now));
+  }
+  return {
+      {"hosts", json::value_from(https.hosts)}, {"origins", std::move(origins)}, {"report_only", https.is_report_only}};
+}
+
 json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
   json::object out = describe_endpoints(ledger, workload, now);
   out["workload"] = workload.name;
@@ -119,6 +131,7 @@ json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::W
   }
   for (const agreement::PublishedPort& each : workload.ports) {
     ports.push_back(describe_port(plan, each));
+    if (each.https) ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, now);
     add_endpoint_state(ports.back().as_object(), ledger.may_send(workload, each.party, now));
   }
   return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},

@@ -121,7 +121,7 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
     return true;
   });
   Result<void> out;
-  for (const auto& [rule, closed] : policy.endpoints) {
+  for (const auto& [rule, closed, browser] : policy.endpoints) {
     std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
     if (!closed.empty() || steady_now() < lease_end) set_closed(*endpoint, closed);

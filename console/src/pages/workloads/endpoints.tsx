@@ -13,9 +13,11 @@ import type { Standing } from "../orders/order";
 import { isStopped } from "../orders/standing";
 
 /** Why the gateway refuses an endpoint now, as in Ledger::may_send. Nothing if it does not. */
-export function closedBy(standing: Standing[], plan: Plan, { workload, party }: Endpoint): "expired" | "suspended" | undefined {
+export function closedBy(standing: Standing[], plan: Plan, { workload, party, kind, https }: Endpoint): "expired" | "suspended" | undefined {
   if (hasEnded(plan.until, Date.now())) return "expired";
-  const parties = [plan.workloads.find(({ name }) => name === workload)?.party ?? "", party];
+  const parties = [plan.workloads.find(({ name }) => name === workload)?.party ?? ""];
+  // In report-only mode, browsers still contact a suspended party's origin.
+  if (kind !== "origin" || !https?.isReportOnly) parties.push(party);
   return parties.some((to) => isStopped(standing, plan, { name: "", to, module: "", runsWith: "" })) ? "suspended" : undefined;
 }
 
@@ -36,7 +38,7 @@ interface Row {
   request: TicketTerms | undefined;
 }
 
-/** The endpoints of `plan`, then those of earlier versions that had traffic. */
+/** The endpoints of `plan`, then those of earlier versions that had traffic. The log cannot rule that out for an origin. */
 function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
   const rows: Row[] = [];
   for (const version of [plan, ...(traffic?.earlier ?? [])]) {
@@ -45,7 +47,8 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
       const passage = traffic?.passages.find(
         (one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place),
       );
-      if (version === plan || (passage && !rows.some((row) => row.passage === passage)))
+      const isSame = (row: Row): boolean => labelOf(row.endpoint) === labelOf(endpoint) && row.endpoint.party === endpoint.party && keyOf(row.place) === keyOf(place);
+      if (version === plan || (endpoint.kind === "origin" && !rows.some(isSame)) || (passage && !rows.some((row) => row.passage === passage)))
         rows.push({
           endpoint,
           place,
@@ -61,12 +64,14 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
 function Usage({ row: { endpoint, passage, request }, traffic: { since, until } }: { row: Row; traffic: Traffic }): VNode {
   const {
     t: {
-      workloads: { columns, logs },
+      workloads: { columns, logs, browser },
       partial,
     },
     number,
     binaryBytes,
   } = useWords();
+  if (endpoint.kind === "origin")
+    return (<>{[columns.connections, columns.sent].map((label) => (<td key={label} data-label={label} class="n">{browser.uncounted}</td>))}</>);
   const isPort = endpoint.kind === "port",
     count = number(passage?.connections ?? 0),
     connections = request ? logs.reads(count) : count;
@@ -127,6 +132,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
             const { endpoint, place, isInForce, request } = row,
               closed = isInForce && standing && closedBy(standing, plan, endpoint);
             const address = plain(endpoint.address);
+const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
             return (
               <tr key={i}>
                 <th scope="row">
@@ -137,10 +143,12 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                       ? t.logs.access
                       : endpoint.kind === "port"
                         ? t.port(address)
-                        : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
+                        : endpoint.kind === "origin" ? t.browser.origin(address) : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
                   </small>
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
-                  {endpoint.hasProxyProtocol && <small>{t.proxyProtocol}</small>}
+                  {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
+{(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
+{endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}
                   {!isInForce && <small>{common.border.earlier}</small>}
                 </th>
@@ -157,7 +165,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                 </td>
                 <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
                 <td data-label={columns.limit}>
-                  {request ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60)) : byteLimit(endpoint.limit)}
+                  {request ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60)) : endpoint.kind === "origin" ? t.browser.unlimited : byteLimit(endpoint.limit)}
                 </td>
                 {traffic && <Usage row={row} traffic={traffic} />}
               </tr>
@@ -173,7 +181,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
 export function WorkloadTraffic({ plan, standing, traffic, country = "" }: Properties & { traffic: Traffic }): VNode | null {
   const { workloads: t, partial } = useWords().t;
   const own = traffic.passages.filter(({ flow }) => flow.startsWith(ENDPOINT_MARK));
-  if (plan.workloads.length === 0 && own.length === 0) return null;
+  if (plan.workloads.length === 0 && own.length === 0 && rowsOf(plan, traffic).length === 0) return null;
   return (
     <>
       <h2>{t.trafficTitle}</h2>

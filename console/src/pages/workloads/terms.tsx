@@ -69,22 +69,25 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
 
 /** Says which assurances Holdfast enforces, which rest on a party's word, and what confinement does not cover. */
 export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
-  const t = useWords().t.workloads.rests;
+  const { rests: t, browser } = useWords().t.workloads;
   const endpoints = workloads.flatMap((one) => one.endpoints);
   const hasCluster = workloads.some(({ isKubernetes }) => isKubernetes);
+  const borders = endpoints.filter(({ kind }) => kind === "port").map(({ https }) => https?.isReportOnly === false);
+  const hasBorder = borders.includes(true);
   const words = [
     t.trustee,
     hasCluster && t.cluster,
-    endpoints.some(({ kind }) => kind === "destination") && t.host,
+    endpoints.some(({ kind }) => kind === "destination" || kind === "origin") && t.host,
+    hasBorder && browser.dns,
     endpoints.some(({ kind, party }) => kind === "port" && party) && t.partyPort,
     endpoints.some(({ party }) => !party) && t.subjectsPort,
     workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
     workloads.some(({ request }) => request) && t.engineer,
   ].filter(Boolean);
   const groups = [
-    [t.enforced, t.enforcedItems],
+    [t.enforced, [...t.enforcedItems, ...(hasBorder ? [browser.enforced] : [])]],
     [t.word, words],
-    [t.open, [...t.openItems, ...(hasCluster ? t.openInCluster : [])]],
+    [t.open, [...t.openItems, ...(hasCluster ? t.openInCluster : []), ...(hasBorder ? [browser.gaps] : []), ...(borders.includes(false) ? [browser.none] : [])]],
   ] as const;
   return (
     <ul class="cards assurances" aria-label={t.title}>

@@ -63,6 +63,7 @@ json::object span_json(const report::AccessSpan& span) {
   if (!way.workload.empty()) {
     out["workload"] = way.workload;
     if (!way.is_logs()) out[way.is_port ? "port" : "destination"] = way.endpoint;
+    if (!way.origin.empty()) out["origin"] = way.origin;
     out["releases"] = 0;
     if (!way.is_port) out[way.is_logs() ? "reads" : "connections"] = span.releases;
   }
@@ -74,6 +75,9 @@ std::string way_text(const report::AccessWay& way) {
   if (way.is_sign_in) return "can sign in as a person with a mailed code: all their data";
   if (way.is_logs()) {
     return fmt::format("by the output of workload {}: everything that the workload holds", way.workload);
+  }
+  if (!way.origin.empty()) {
+    return fmt::format("by origin {} of port {} of workload {}: everything that the workload holds", way.origin, way.endpoint, way.workload);
   }
   if (!way.workload.empty()) {
     return fmt::format("by {} {} of workload {}: everything that the workload holds",
@@ -110,6 +114,9 @@ void print_spans(const std::vector<report::AccessSpan>& spans, const report::Per
 }
 
 void add_workload_notes(const report::Access& access, std::vector<std::string>& notes) {
+  if (std::ranges::any_of(access.spans, [](const report::AccessSpan& each) { return !each.way.origin.empty(); })) {
+    notes.emplace_back("no log entry counts what browsers send to an origin, and pages that were already open or cached can reach it after it is shut");
+  }
   for (const auto& [name, workload] : access.workloads) {
     for (const std::string& port : workload.subject_ports) {
       notes.push_back(

@@ -14,6 +14,14 @@ namespace {
 
 namespace json = boost::json;
 
+json::object agreed_https_json(const agreement::Plan& plan, const agreement::HttpsTerms& https) {
+  json::array origins;
+  for (const agreement::BrowserOrigin& each : https.origins)
+    origins.push_back(json::object{{"origin", each.origin}, {"to", plan.parties[each.party].name}, {"use", each.use}});
+  return {
+      {"hosts", json::value_from(https.hosts)}, {"origins", std::move(origins)}, {"report_only", https.is_report_only}};
+}
+
 json::object agreed_workload_json(const agreement::Plan& plan, const agreement::Workload& workload) {
   json::array collects, destinations, ports;
   for (const agreement::FieldIndex each : workload.collects) collects.emplace_back(plan.collected[each].category);
@@ -34,6 +42,7 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
                      {"limit", each.limit.text}};
     if (!each.use.empty()) one["use"] = each.use;
     if (each.proxy_protocol) one["proxy_protocol"] = true;
+    if (each.https) one["https"] = agreed_https_json(plan, *each.https);
     ports.push_back(std::move(one));
   }
   json::object out{{"name", workload.name},
@@ -61,8 +70,8 @@ void print_agreed_workloads(const agreement::Plan& plan) {
   for (const agreement::Workload& workload : plan.workloads) {
     print_line(fmt::format("  {:16} {}", workload.name, page::workload_summary(plan, workload)));
     for (const page::EndpointRow& row : page::endpoint_rows(plan, workload)) {
-      print_line(fmt::format("  {:16}   {} {}: {}, to {}{}{}; at most {}", "", row.kind, row.name, row.where, row.to,
-                             row.use.empty() ? "" : " for ", row.use, row.limit));
+      print_line(fmt::format("  {:16}   {} {}: {}, to {}{}{}; {}{}", "", row.kind, row.name, row.where, row.to,
+                             row.use.empty() ? "" : " for ", row.use, row.is_limited ? "at most " : "", row.limit));
     }
   }
   print_line("\nassurances");

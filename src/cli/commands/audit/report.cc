@@ -15,6 +15,7 @@
 #include "findings/text.h"
 #include "page/report_page.h"
 #include "report/custody_text.h"
+#include "report/origins.h"
 #include "verify/skipped_checks.h"
 
 namespace holdfast::cli {
@@ -89,6 +90,7 @@ void print_counted(const report::Report& report, const std::string& out) {
       if (each.traffic.is_destination()) connections += each.traffic.connections;
     }
     fmt::print(stderr, "workloads made {} to destinations\n", counted(connections, "connection", "connections"));
+    if (has_origins(report)) fmt::print(stderr, "no log entry counts what browsers sent to the agreed origins\n");
   }
   if (report.ends_before_period()) {
     fmt::print(stderr, "NO EVIDENCE OF THIS PERIOD: the log ends at {}, before the period begins\n",

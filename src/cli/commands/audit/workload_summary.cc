@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "agreement/checks/workload_channels.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
@@ -32,7 +33,17 @@ void print_endpoint_traffic(const verify::EndpointTraffic& row) {
 
 }  // namespace
 
+void WorkloadSummary::note_origins(const ledger::Ledger& ledger) {
+  if (!ledger.plan()) return;
+  const agreement::Plan& plan = *ledger.plan();
+  for (const agreement::Channel& channel : plan.channels) {
+    if (const agreement::BrowserOrigin* each = browser_origin_of(plan, channel))
+      origins_.emplace(plan.workloads[channel.workload.value_or(0)].name, each->origin, plan.parties[each->party].name);
+  }
+}
+
 void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& entry, const ledger::Ledger& before) {
+  if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) note_origins(before);
   if (!ledger::is_about_workload(entry.event)) return;
   has_workloads_ = true;
   if (verify::TrafficCounter::counts(entry) && !traffic_.add(entry, before)) ++not_listed_;
@@ -48,6 +59,7 @@ void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& e
 }
 
 void WorkloadSummary::on_end(const ledger::Ledger& ledger) {
+  note_origins(ledger);
   has_workloads_ = has_workloads_ || !ledger.workloads().empty();
 }
 
@@ -56,14 +68,20 @@ boost::json::object WorkloadSummary::to_json() const {
   for (const verify::EndpointTraffic& row : traffic_.rows()) {
     (row.is_logs ? logs : row.is_port ? ports : destinations).push_back(verify::traffic_json(row));
   }
-  return {{"destinations", std::move(destinations)},
-          {"ports", std::move(ports)},
-          {"logs", std::move(logs)},
-          {"checks", checks_},
-          {"failed_checks", failed_checks_},
-          {"blocked_attempts", are_attempts_withheld_ ? boost::json::value() : boost::json::value(blocked_attempts_)},
-          {"blocked_entries", blocked_entries_},
-          {"not_listed", not_listed_}};
+  boost::json::object out{
+      {"destinations", std::move(destinations)},
+      {"ports", std::move(ports)},
+      {"logs", std::move(logs)},
+      {"checks", checks_},
+      {"failed_checks", failed_checks_},
+      {"blocked_attempts", are_attempts_withheld_ ? boost::json::value() : boost::json::value(blocked_attempts_)},
+      {"blocked_entries", blocked_entries_},
+      {"not_listed", not_listed_}};
+  boost::json::array origins;
+  for (const auto& [workload, origin, to] : origins_)
+    origins.push_back(boost::json::object{{"workload", workload}, {"origin", origin}, {"to", to}});
+  if (!origins.empty()) out["origins"] = std::move(origins);
+  return out;
 }
 
 void WorkloadSummary::print() const {
@@ -71,6 +89,10 @@ void WorkloadSummary::print() const {
   print_line("\nWorkloads, in the entries that this run checked:");
   for (const verify::EndpointTraffic& row : traffic_.rows()) print_endpoint_traffic(row);
   if (traffic_.rows().empty()) print_line("    no connections");
+  for (const auto& [workload, origin, to] : origins_) {
+    print_line(fmt::format("    {}, origin {} to {}", workload, origin, to));
+    print_line("        not counted: browsers send there directly");
+  }
   if (not_listed_ > 0) print_line("    not listed: " + counted(not_listed_, "more entry", "more entries"));
   print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
                                                   counted(blocked_entries_, "entry", "entries"))

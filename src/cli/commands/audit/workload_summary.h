@@ -2,6 +2,9 @@
 
 #include <boost/json/object.hpp>
 #include <cstdint>
+#include <set>
+#include <string>
+#include <tuple>
 
 #include "verify/verify.h"
 #include "verify/workload_traffic.h"
@@ -15,12 +18,15 @@ class WorkloadSummary final : public verify::Listener {
   void on_end(const ledger::Ledger& ledger) override;
 
   /// True if the log has nothing about workloads, in this run or an earlier one.
-  bool empty() const { return !has_workloads_; }
+  bool empty() const { return !has_workloads_ && origins_.empty(); }
   boost::json::object to_json() const;
   /// Prints nothing if empty().
   void print() const;
 
  private:
+  void note_origins(const ledger::Ledger& ledger);
+
+  std::set<std::tuple<std::string, std::string, std::string>> origins_;  ///< workload, origin and party
   verify::TrafficCounter traffic_;
   std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0, checks_ = 0, failed_checks_ = 0;
   bool has_workloads_ = false, are_attempts_withheld_ = false;

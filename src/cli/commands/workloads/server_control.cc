@@ -15,6 +15,18 @@ namespace {
 /// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
 constexpr std::chrono::seconds kControlTimeout{10}, kControlConnectTimeout{2};
 
+agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
+  agreement::BrowserPolicy out;
+  for (const boost::json::value& host : json_items(https, "hosts")) {
+    if (host.is_string()) out.hosts.emplace_back(host.get_string());
+  }
+  for (const boost::json::value& each : json_items(https, "origins")) {
+    if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
+  }
+  out.is_report_only = json_member(https, "report_only") == true;
+  return out;
+}
+
 workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   using Protocol = agreement::Destination::Protocol;
   workload::Policy::Entry out;
@@ -33,7 +45,11 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   rule.protocol = protocol == "tls" ? Protocol::tls : protocol == "smtp" ? Protocol::smtp : Protocol::tcp;
   if (!rule.host.empty() && protocol != to_string(rule.protocol))
     out.closed = "this gateway does not know its protocol";
-  if (json_member(endpoint, "open") != true) out.closed = json_text(endpoint, "closed") + ".";
+  const boost::json::value& https = json_member(endpoint, "https");
+  rule.is_https = https.is_object();
+  if (rule.is_https) out.browser = parse_browser_policy(https);
+  const boost::json::value& state = rule.is_https ? https : endpoint;
+  if (json_member(state, "open") != true) out.closed = json_text(state, "closed") + ".";
   return out;
 }
 

@@ -71,6 +71,24 @@ void print_endpoint(const boost::json::value& endpoint, const boost::json::array
   }
 }
 
+void print_https(const boost::json::value& https) {
+  if (!https.is_object()) return;
+  const bool is_report_only = json_member(https, "report_only") == true;
+  std::vector<std::string_view> hosts;
+  for (const boost::json::value& host : json_items(https, "hosts")) {
+    if (host.is_string()) hosts.emplace_back(host.get_string());
+  }
+  print_line(fmt::format("               HTTPS for {}{}", fmt::join(hosts, ", "),
+                         is_report_only ? "; REPORT-ONLY: browsers block nothing" : ""));
+  for (const boost::json::value& each : json_items(https, "origins")) {
+    std::string closed = json_text(each, "closed");
+    if (!closed.empty())
+      closed.insert(0, is_report_only ? "; NOT BLOCKED, although unlisted: " : "; CLOSED for new pages: ");
+    print_line(fmt::format("  origin       {} of {}, no byte limit and not counted{}", json_text(each, "origin"),
+                           json_text(each, "to"), closed));
+  }
+}
+
 std::ptrdiff_t count_containers(const boost::json::array& containers, std::string_view state) {
   return std::ranges::count_if(containers, [state](const auto& each) { return json_text(each, "state") == state; });
 }
@@ -140,6 +158,7 @@ void print_workload(const boost::json::value& workload, const boost::json::value
     print_endpoint(each, json_items(activity, "ports"),
                    fmt::format("port         {}: {} to {}", json_text(each, "name"), json_number(each, "port"),
                                json_text(each, "to")));
+    print_https(json_member(each, "https"));
   }
   for (const boost::json::value& each : json_items(activity, "blocked")) {
     const std::string attempt = json_text(each, "attempt");

@@ -1,0 +1,69 @@
+#include "analysis/browser_border.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::analysis {
+namespace {
+
+bool has_browser_border(const agreement::PublishedPort& port) { return port.https && !port.https->is_report_only; }
+
+std::string port_reliance(const agreement::Workload& workload, const agreement::PublishedPort& port) {
+  if (port.https && !port.https->is_report_only) {
+    return fmt::format(
+        "It rests on the parties' word that the DNS of {} leads only to port '{}' of workload '{}'. Anybody who "
+        "controls these names can serve pages and receive data without the port.",
+        fmt::join(port.https->hosts, ", "), port.name, workload.name);
+  }
+  return fmt::format(
+      "Port '{}' of workload '{}' has no border in the browser, because {}. Its pages can send data to any site, so "
+      "this rests on the operator's word.",
+      port.name, workload.name, port.https ? "it is report-only: browsers block nothing" : "it lacks 'https'");
+}
+
+}  // namespace
+
+void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out) {
+  for (const agreement::PublishedPort& port : workload.ports) {
+    if (!port.https || port.https->is_report_only) continue;
+    std::vector<std::string> sites = port.https->hosts;
+    for (const agreement::BrowserOrigin& each : port.https->origins) sites.push_back(each.origin);
+    out.push_back(
+        {true, fmt::format("Holdfast enforces that every response from port '{}' of workload '{}' tells "
+                           "browsers to contact only {}, in a Content-Security-Policy and a Connection-Allowlist.",
+                           port.name, workload.name, fmt::join(sites, ", "))});
+  }
+}
+
+void add_browser_limits(const agreement::Plan& plan, const agreement::Workload& workload, std::vector<Assurance>& out) {
+  for (const agreement::PublishedPort& port : workload.ports) {
+    out.push_back({false, port_reliance(workload, port)});
+    if (!port.https) continue;
+    for (const agreement::BrowserOrigin& each : port.https->origins) {
+      out.push_back(
+          {false, fmt::format("It relies on the parties' statement that {} operates {}, an origin of port '{}' of "
+                              "workload '{}', and uses the data only for {}. It learns each visitor's address. "
+                              "No byte limit applies, and no log entry counts what browsers send there.",
+                              party_and_countries(plan, each.party), each.origin, port.name, workload.name, each.use)});
+    }
+  }
+  if (std::ranges::none_of(workload.ports, has_browser_border)) return;
+  out.push_back(
+      {false,
+       fmt::format(
+           "It rests on the operator's word that workload '{}' does not use the gaps of the border in the "
+           "browser. Browsers without Connection-Allowlist get only the Content-Security-Policy, which "
+           "does not stop navigation or WebRTC; in the others, links to unlisted sites break. Phone apps get nothing. "
+           "Pages that are already open or cached keep their old list, and a listed origin can redirect "
+           "onwards. The operator can still connect as a user.",
+           workload.name)});
+}
+
+std::string https_text(const agreement::PublishedPort& port) {
+  if (!port.https) return {};
+  return fmt::format(", HTTPS for {}{}", fmt::join(port.https->hosts, ", "),
+                     port.https->is_report_only ? " (report-only)" : "");
+}
+
+}  // namespace holdfast::analysis

@@ -1,0 +1,19 @@
+// What the border in the browser assures for a workload's ports, and where it ends.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agreement/plan.h"
+#include "analysis/assurances.h"
+
+namespace holdfast::analysis {
+
+/// Adds an assurance for each HTTPS port that is not report-only.
+void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out);
+/// Adds what each port leaves to a party's word, also if it has no border.
+void add_browser_limits(const agreement::Plan& plan, const agreement::Workload& workload, std::vector<Assurance>& out);
+/// Continues the description of a port: ", HTTPS for git.example". Empty for a plain port.
+std::string https_text(const agreement::PublishedPort& port);
+
+}  // namespace holdfast::analysis
