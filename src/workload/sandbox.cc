@@ -23,7 +23,8 @@ Result<void> Sandbox::prepare(PodEvents events) {
   HF_TRY(runtime_, launch_.cluster ? open_cluster_runtime(*launch_.cluster)
                                    : open_runc_runtime(launch_, network_, std::move(events)));
   HF_CHECK(runtime_->stage(launch_.spec));
-  return gateway_.listen([this](const std::string& port) { return runtime_->addresses_of(port); });
+  return gateway_.listen([this](const std::string& port) { return runtime_->addresses_of(port); },
+                         [this] { return runtime_->routes(); });
 }
 
 void Sandbox::finish() {

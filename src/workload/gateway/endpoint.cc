@@ -1,5 +1,7 @@
 #include "workload/gateway/endpoint.h"
 
+#include "workload/gateway/https_port.h"
+
 namespace holdfast::workload {
 
 void reset_on_close(Tcp::socket& socket, bool resets) {
@@ -37,6 +39,12 @@ Endpoint::Endpoint(const asio::any_io_executor& loop, EndpointRule defined)
 void Endpoint::close(std::string reason) {
   closed = std::move(reason);
   for (Connection& connection : connections) connection.abort();
+}
+
+void Endpoint::unpublish() {
+  boost::system::error_code ignored;
+  listener.close(ignored);  // NOLINT(bugprone-unused-return-value)
+  if (https) https->stop();
 }
 
 }  // namespace holdfast::workload

@@ -14,6 +14,8 @@ namespace holdfast::workload {
 inline constexpr std::chrono::seconds kPauseMax{30};
 
 struct Endpoint;
+class HttpsPort;
+class Nginx;
 
 /// The two sockets of one connection through the gateway. The tasks that serve it share its ownership.
 struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
@@ -23,7 +25,8 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
 
   Tcp::socket inside, outside;
   std::shared_ptr<Endpoint> endpoint;
-  IpAddress client;  ///< of a published port
+  IpAddress client;                    ///< of a published port
+  std::shared_ptr<const Nginx> nginx;  ///< at the other end of `inside`, for an HTTPS port
   bool is_aborted = false;
   bool has_write_failed = false;  ///< to the outside
   int directions_open = 2;
@@ -36,6 +39,8 @@ struct Endpoint {
   bool is_destination() const { return !rule.host.empty(); }
   /// Aborts its connections, and refuses new ones until `closed` is cleared.
   void close(std::string reason);
+  /// Closes a port's listener, and ends its nginx.
+  void unpublish();
 
   EndpointRule rule;
   std::string closed;  ///< why nothing may pass; empty if it is open
@@ -52,6 +57,7 @@ struct Endpoint {
   AddressQuota quota;
   std::vector<AddressRange> ranges;
   Tcp::acceptor listener;
+  std::shared_ptr<HttpsPort> https;
 };
 
 /// Makes closing the socket reset the connection, also when the process is killed. `resets` false undoes it.

@@ -71,7 +71,8 @@ Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetw
 
 Gateway::~Gateway() = default;
 
-Result<void> Gateway::listen(PortTargets targets) {
+Result<void> Gateway::listen(PortTargets targets, HttpRoutes routes) {
+  routes_ = std::move(routes);
   targets_ = std::move(targets);
   if (options_.vault) {
     HF_TRY(server_, ServerLink::create(*options_.vault, loop_, pools_.server));
@@ -116,15 +117,16 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
     Endpoint& endpoint = *each.second;
     if (std::ranges::count(policy.endpoints, endpoint.rule, &Policy::Entry::rule) > 0) return false;
     set_closed(endpoint, "the agreement has changed or removed it");
-    boost::system::error_code ignored;
-    endpoint.listener.close(ignored);  // NOLINT(bugprone-unused-return-value)
+    endpoint.unpublish();
     return true;
   });
   Result<void> out;
   for (const auto& [rule, closed, browser] : policy.endpoints) {
     std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
-    if (!closed.empty() || steady_now() < lease_end) set_closed(*endpoint, closed);
+    const std::string failure = rule.is_https ? apply_https(endpoint, browser) : "";
+    const std::string& reason = closed.empty() ? failure : closed;
+    if (!reason.empty() || steady_now() < lease_end) set_closed(*endpoint, reason);
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
     if (Result<void> published = publish(endpoint); !published) out = std::move(published);
   }
@@ -163,8 +165,7 @@ void Gateway::shut_down() {
   resumed_.cancel();
   for (const auto& [name, endpoint] : endpoints_) {
     endpoint->close("the workload is stopping");
-    boost::system::error_code ignored;
-    endpoint->listener.close(ignored);  // NOLINT(bugprone-unused-return-value)
+    endpoint->unpublish();
   }
 }
 

@@ -7,6 +7,8 @@
 
 #include "workload/gateway/endpoint.h"
 #include "workload/gateway/options.h"
+#include "workload/host/http_route.h"
+#include "workload/sandbox/mounts.h"
 #include "workload/sandbox/network.h"
 
 namespace holdfast::workload {
@@ -27,8 +29,9 @@ class Gateway {
 
   /// The inside addresses that a published port leads to.
   using PortTargets = std::function<std::vector<IpAddress>(const std::string& port)>;
+  using HttpRoutes = std::function<std::vector<HttpRoute>()>;
   /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of ServerLink and VaultProxy.
-  Result<void> listen(PortTargets targets);
+  Result<void> listen(PortTargets targets, HttpRoutes routes);
   /// Closes the connections that `policy` no longer allows. Errors: unavailable "workload.publish"; the rest of the
   /// policy then applies.
   Result<void> apply(const Policy& policy, Moment lease_end);
@@ -51,6 +54,7 @@ class Gateway {
  private:
   using ConnectionPtr = std::shared_ptr<Connection>;
   using Udp = asio::ip::udp;
+  enum class InsidePeer : std::uint8_t { app, nginx };
 
   // ---- gateway.cc: the policy and the listeners
   bool is_open(const Endpoint& endpoint) const { return endpoint.closed.empty() && steady_now() < lease_end_; }
@@ -79,7 +83,17 @@ class Gateway {
   // ---- inbound.cc
   Async<void> accept_outside(std::shared_ptr<Endpoint> endpoint);
   Async<void> serve_inbound(ConnectionPtr connection);
+  /// Connects, and retries while clients are held or nginx starts.
+  Async<bool> await_inside(Connection& connection, InsidePeer peer);
   Async<bool> connect_inside(Connection& connection);
+  static Async<bool> send_proxy_header(Connection& connection);
+
+  // ---- https_inbound.cc
+  Result<void> start_https(const std::shared_ptr<Endpoint>& endpoint);
+  /// Returns why the port cannot serve; empty if it can.
+  std::string apply_https(const std::shared_ptr<Endpoint>& endpoint, const agreement::BrowserPolicy& policy);
+  Async<bool> connect_nginx(Connection& connection);
+  Async<void> serve_fallback(ConnectionPtr connection);
 
   // ---- relay.cc
   void relay(const ConnectionPtr& connection, Bytes first_bytes);
@@ -102,6 +116,8 @@ class Gateway {
   asio::steady_timer lease_timer_;  ///< ends the lease, and then the pause
   asio::steady_timer resumed_;      ///< cancelled to wake the connections that a pause holds
   PortTargets targets_;
+  HttpRoutes routes_;
+  std::optional<PrivateTmpfs> nginx_files_;
   std::map<std::string, std::shared_ptr<Endpoint>> endpoints_;
   /// Inside the sandbox, each host has an address of its own. It keeps it, because clients cache addresses.
   std::map<std::string, IpAddress> address_of_host_;

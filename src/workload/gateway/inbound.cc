@@ -52,20 +52,30 @@ Async<void> Gateway::accept_outside(std::shared_ptr<Endpoint> endpoint) {
 }
 
 Async<void> Gateway::serve_inbound(ConnectionPtr connection) {
+  const InsidePeer peer = connection->endpoint->rule.is_https ? InsidePeer::nginx : InsidePeer::app;
+  const bool is_connected = co_await await_inside(*connection, peer);
+  if (!is_connected) co_return connection->abort();
+  ++unreported_.traffic[connection->endpoint->rule.name].connections;
+  relay(connection, {});
+}
+
+Async<bool> Gateway::await_inside(Connection& connection, InsidePeer peer) {
   const Moment give_up = steady_now() + kClientWaitMax;
   while (true) {
-    const bool may_pass = co_await await_open(*connection);
-    if (!may_pass) break;
-    const bool is_connected = co_await connect_inside(*connection);
-    if (is_connected) {
-      ++unreported_.traffic[connection->endpoint->rule.name].connections;
-      relay(connection, {});
-      co_return;
-    }
-    if (steady_now() >= std::min(give_up, hold_end_)) break;
+    const bool may_pass = co_await await_open(connection);
+    if (!may_pass) co_return false;
+    Async<bool> attempt = peer == InsidePeer::nginx ? connect_nginx(connection) : connect_inside(connection);
+    const bool is_connected = co_await std::move(attempt);
+    if (is_connected) co_return true;
+    if (steady_now() >= (peer == InsidePeer::nginx ? give_up : std::min(give_up, hold_end_))) co_return false;
     co_await pause_for(kClientRetryEvery);
   }
-  connection->abort();
+}
+
+Async<bool> Gateway::send_proxy_header(Connection& connection) {
+  const std::string header = proxy_header(connection);
+  const auto [failed, sent] = co_await asio::async_write(connection.inside, asio::buffer(header), kTuple);
+  co_return !failed && !connection.is_aborted;
 }
 
 Async<bool> Gateway::connect_inside(Connection& connection) {
@@ -81,9 +91,7 @@ Async<bool> Gateway::connect_inside(Connection& connection) {
     const auto [error] = co_await connection.inside.async_connect(target, kTuple);
     if (error) continue;
     if (!rule.proxy_protocol) co_return !connection.is_aborted;
-    const std::string header = proxy_header(connection);
-    const auto [failed, sent] = co_await asio::async_write(connection.inside, asio::buffer(header), kTuple);
-    co_return !failed && !connection.is_aborted;
+    co_return co_await send_proxy_header(connection);
   }
   co_return false;
 }

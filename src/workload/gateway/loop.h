@@ -30,15 +30,16 @@ inline constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
 /// Each kind of blocking call has its own threads, so that a slow name server or a burst of connections delays no
 /// other.
 struct BlockingPools {
-  asio::thread_pool server{4};    ///< resolves the server's name
-  asio::thread_pool resolver{8};  ///< resolves the names of destinations
-  asio::thread_pool watch{2};     ///< for the policy and the reports
-  asio::thread_pool upgrade{1};   ///< unpacks a new release, and stops the containers that it replaces
-  asio::thread_pool output{3};    ///< reads the workload's output
+  asio::thread_pool server{4};        ///< resolves the server's name
+  asio::thread_pool resolver{8};      ///< resolves the names of destinations
+  asio::thread_pool watch{2};         ///< for the policy and the reports
+  asio::thread_pool upgrade{1};       ///< unpacks a new release, and stops the containers that it replaces
+  asio::thread_pool output{3};        ///< reads the workload's output
+  asio::thread_pool certificates{1};  ///< reads the certificates of HTTPS ports
 
   /// Waits for calls in progress, and drops the others.
   void finish() {
-    for (asio::thread_pool* pool : {&server, &resolver, &watch, &upgrade, &output}) {
+    for (asio::thread_pool* pool : {&server, &resolver, &watch, &upgrade, &output, &certificates}) {
       pool->stop();
       pool->join();
     }

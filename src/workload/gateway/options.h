@@ -5,9 +5,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/address.h"
 #include "workload/filter/address_guard.h"
+#include "workload/https/certificates.h"
 
 namespace holdfast::workload {
 
@@ -34,6 +36,8 @@ struct GatewayOptions {
   std::map<std::string, IpAddress> fixed_addresses;  ///< by host name; used instead of the system's resolver
   std::map<std::string, ListenAddress> listen;       ///< by published port; default: its number on 127.0.0.1
   std::optional<VaultAccess> vault;
+  std::vector<CertificateFiles> certificates;  ///< of HTTPS ports
+  std::string nginx_folder;                    ///< where the gateway mounts a private file system in memory
   /// True: every name resolves inside the sandbox, so that the attempts show ports too. Nothing is forwarded.
   bool resolves_all_names = false;
   /// Gets messages for the trustee. They contain nothing that the workload chose.

@@ -196,6 +196,9 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
     std::fflush(stdout);
   };
   const std::string folder = state + "/workloads/" + options.name;
+  out.gateway.nginx_folder = folder + "/nginx";
+  if (out.gateway.certificates.empty())
+    out.gateway.certificates.push_back({folder + "/https/fullchain.pem", folder + "/https/privkey.pem"});
   out.output_folder = folder;
   out.images_folder = state + "/images";
   out.pod.name = options.name;
@@ -350,6 +353,10 @@ void add_workload_run(CLI::App& group, Session& session) {
   add_list("--image", options->images, "Image file or OCI layout to import if the release needs it; repeatable");
   add_list("--publish", options->gateway.publish,
            "Where a published port listens: NAME=ADDRESS:PORT (default: on 127.0.0.1)");
+  add_list("--https-cert", options->gateway.https_certificates,
+           "Certificate chain for HTTPS ports; repeatable (default: STATE/workloads/NAME/https/fullchain.pem)");
+  add_list("--https-key", options->gateway.https_keys,
+           "Private key of each --https-cert (default: STATE/workloads/NAME/https/privkey.pem)");
   add_list("--allow-address", options->gateway.allowed,
            "Private, local or link-local range that destinations may resolve to");
   add_list("--own-address", options->gateway.own,

@@ -46,6 +46,12 @@ Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags) {
     if (!address) return bad_gateway_flag("--publish", each, "PORT=IP-ADDRESS:NUMBER, such as web=127.0.0.1:8000");
     out.listen[name] = {*address, endpoint->port};
   }
+  if (flags.https_certificates.size() != flags.https_keys.size())
+    return fail(Code::invalid, "cli.usage", "--https-key", "expected one for each --https-cert, in the same order");
+  for (std::size_t index = 0; index < flags.https_keys.size(); ++index) {
+    out.certificates.push_back({flags.https_certificates[index], flags.https_keys[index]});
+    HF_CHECK(workload::load_site_certificate(out.certificates.back()));
+  }
   return out;
 }
 

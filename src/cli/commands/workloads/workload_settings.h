@@ -10,10 +10,10 @@
 namespace holdfast::cli {
 
 struct GatewayFlags {
-  std::vector<std::string> publish, allowed, own, resolve;
+  std::vector<std::string> publish, allowed, own, resolve, https_certificates, https_keys;
 };
 
-/// Errors: invalid "cli.usage", which names the option.
+/// Errors: invalid "cli.usage", which names the option; "workload.https.certificate".
 Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags);
 
 }  // namespace holdfast::cli

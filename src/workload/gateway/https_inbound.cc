@@ -1,0 +1,89 @@
+// Connects an HTTPS port's clients to its nginx. The relay only reads and writes, so Unix sockets serve as Tcp::socket.
+#include <fmt/format.h>
+
+#include <boost/asio/write.hpp>
+
+#include "workload/gateway/gateway.h"
+#include "workload/gateway/https_port.h"
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::size_t kFallbackBufferBytes = 32U << 10;
+
+/// Both ends are inside the sandbox. The bytes are charged when nginx sends them to the client.
+Async<void> copy_uncharged(std::shared_ptr<Connection> connection, Tcp::socket& from, Tcp::socket& to) {
+  Bytes buffer(kFallbackBufferBytes, '\0');
+  while (true) {
+    const auto [ended, size] = co_await from.async_read_some(asio::buffer(buffer), kTuple);
+    if (ended) break;
+    const auto [failed, sent] = co_await asio::async_write(to, asio::buffer(buffer.data(), size), kTuple);
+    if (failed) co_return;
+  }
+  // Neither nginx nor the app expects more after it has closed.
+  connection->abort();
+}
+
+}  // namespace
+
+Result<void> Gateway::start_https(const std::shared_ptr<Endpoint>& endpoint) {
+  if (!nginx_files_) {
+    HF_TRY(nginx_files_, PrivateTmpfs::create(options_.nginx_folder, "mode=700,size=64m"));
+  }
+  HF_TRY(NginxHome home, NginxHome::create(options_.nginx_folder, network_.descriptor()));
+  // The endpoint owns the port, and stops it before it leaves `endpoints_`.
+  Endpoint& port = *endpoint;
+  HttpsPort::Callbacks callbacks;
+  callbacks.fill_targets = [this, &port](HttpsSite& site) {
+    site.routes = routes_();
+    site.port = port.rule.port;
+    if (const std::vector<IpAddress> addresses = targets_(port.rule.name); !addresses.empty())
+      site.address = addresses.front();
+  };
+  callbacks.notify = [this, &port](const std::string& message) {
+    options_.notify(fmt::format("port '{}': {}", port.rule.name, message));
+  };
+  callbacks.on_failure = [this, &port] {
+    if (port.closed.empty()) set_closed(port, port.https->failure());
+  };
+  callbacks.on_fallback = [this, &port](Descriptor socket) {
+    if (!has_room(true)) return count_blocked("too many connections");
+    auto connection = std::make_shared<Connection>(loop_, endpoints_.at(port.rule.name));
+    connection->outside = Tcp::socket(loop_, Tcp::v4(), socket.release());
+    start_task(loop_, serve_fallback(std::move(connection)));
+  };
+  port.https = std::make_shared<HttpsPort>(loop_, std::move(home), std::move(callbacks));
+  port.https->start(options_.certificates, pools_.certificates);
+  return {};
+}
+
+std::string Gateway::apply_https(const std::shared_ptr<Endpoint>& endpoint, const agreement::BrowserPolicy& policy) {
+  if (!endpoint->https) {
+    if (const Result<void> started = start_https(endpoint); !started) return started.error().text();
+  }
+  if (endpoint->https->set_policy(policy)) {
+    options_.notify(fmt::format("port '{}' allows fewer sites now, so its connections are reset", endpoint->rule.name));
+    for (Connection& connection : endpoint->connections) connection.abort();
+  }
+  return endpoint->https->failure();
+}
+
+Async<bool> Gateway::connect_nginx(Connection& connection) {
+  connection.nginx = connection.endpoint->https->serving();
+  Descriptor socket = connection.nginx ? connection.nginx->connect() : Descriptor();
+  if (!socket) co_return false;
+  connection.inside = Tcp::socket(loop_, Tcp::v4(), socket.release());
+  co_return co_await send_proxy_header(connection);
+}
+
+/// During an upgrade a request waits here, also one on a connection that was already open.
+Async<void> Gateway::serve_fallback(ConnectionPtr connection) {
+  const bool is_connected = co_await await_inside(*connection, InsidePeer::app);
+  if (!is_connected) co_return;
+  boost::system::error_code ignored;
+  connection->inside.set_option(Tcp::no_delay(true), ignored);  // NOLINT(bugprone-unused-return-value)
+  start_task(loop_, copy_uncharged(connection, connection->inside, connection->outside));
+  start_task(loop_, copy_uncharged(connection, connection->outside, connection->inside));
+}
+
+}  // namespace holdfast::workload

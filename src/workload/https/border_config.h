@@ -1,0 +1,21 @@
+// The part of nginx's configuration that enforces a BrowserPolicy on the app's responses.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "agreement/checks/browser_policy.h"
+
+namespace holdfast::workload {
+
+/// A regular expression that matches exactly `text`, and has no character that means something to nginx's parser.
+std::string regex_literal(std::string_view text);
+
+/// For the http block, which must define $port_suffix and $websocket. No inner block may have an add_header,
+/// proxy_hide_header or sub_filter, because it would not inherit these.
+std::string border_directives(const agreement::BrowserPolicy& policy);
+
+/// For each server block.
+std::string border_refusals(const agreement::BrowserPolicy& policy);
+
+}  // namespace holdfast::workload

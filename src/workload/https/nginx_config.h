@@ -1,0 +1,43 @@
+// Writes nginx's configuration for one HTTPS port, without I/O.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agreement/checks/browser_policy.h"
+#include "workload/host/http_route.h"
+#include "workload/https/certificates.h"
+
+namespace holdfast::workload {
+
+/// The files that the configuration names, in the folder that nginx sees at kExposedFolder.
+namespace nginx_file {
+inline constexpr const char* kWritable = "/run";
+inline constexpr const char* kListener = "/run/https.sock";
+inline constexpr const char* kPid = "/run/nginx.pid";
+/// nginx turns to the gateway's socket if the app does not listen.
+inline constexpr const char* kFallback = "/fallback.sock";
+/// While this file exists, each response ends its connection.
+inline constexpr const char* kDraining = "/draining";
+/// It has one file for each host, under the host's name.
+inline constexpr const char* kCertificates = "/certificates/";
+}  // namespace nginx_file
+
+struct HttpsSite {
+  agreement::BrowserPolicy browser;
+  CertificateOfHost certificates;  ///< Only these hosts are served.
+  std::vector<HttpRoute> routes;
+  std::optional<IpAddress> address;  ///< of the app, for hosts without routes
+  std::uint16_t port = 0;
+  bool operator==(const HttpsSite&) const = default;
+};
+
+/// The routes that apply to `host`, in the order of Kubernetes: the first one that matches a path is used.
+std::vector<HttpRoute> routes_of_host(const std::vector<HttpRoute>& routes, const std::string& host);
+
+/// For nginx 1.22 and later. Errors: invalid "workload.https.site".
+Result<std::string> nginx_config(const HttpsSite& site, unsigned workers);
+
+}  // namespace holdfast::workload

@@ -1,0 +1,91 @@
+"""In Chromium, a page behind an HTTPS port tries to contact another host in twelve ways. All hosts are mocks on loopback."""
+import contextlib
+import select
+import socket
+import ssl
+
+import pytest
+
+from https_rig import HOST, App, Certificates, https_port
+from webdriver import CHROMEDRIVER, Browser, WebDriverError
+from workload_rig import Image, Mock, Site, needs_root, wait_until
+
+pytestmark = [needs_root, pytest.mark.skipif(CHROMEDRIVER is None, reason="there is no chromedriver here")]
+HTTP_WAYS = {"/pixel", "/script", "/frame", "/form", "/fetch", "/beacon", "/websocket", "/worker", "/redirected-fetch", "/navigation",
+             "/redirected-navigation"}
+OPTIONS = ["--ignore-certificate-errors", "--no-proxy-server", "--allow-loopback-in-peer-connection",
+           "--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+           "--disable-features=WebRtcHideLocalIpsWithMdns,MediaRouter"]
+CONTACT = """
+const [to] = arguments;
+const add = (tag, properties) => document.body.appendChild(Object.assign(document.createElement(tag), properties));
+const ended = target => new Promise(done => target.onload = target.onerror = target.onmessage = done);
+add('iframe', {name: 'result'});
+return Promise.allSettled([
+  () => add('form', {action: to + '/form', method: 'post', target: 'result'}).submit(),
+  () => navigator.sendBeacon(to + '/beacon'),
+  () => ended(add('img', {src: to + '/pixel'})),
+  () => ended(add('script', {src: to + '/script'})),
+  () => ended(add('iframe', {src: to + '/frame'})),
+  () => ended(new WebSocket(to.replace('https', 'wss') + '/websocket')),
+  () => ended(new Worker('/worker.js')),
+  () => fetch(to + '/fetch', {mode: 'no-cors'}),
+  () => fetch('/redirected-fetch', {mode: 'no-cors'}),
+].map(async way => way())).then(() => null);
+"""
+CALL = """
+window.peer = new RTCPeerConnection({iceServers: [
+  {urls: `stun:127.0.0.1:${arguments[0]}`}, {urls: `turn:127.0.0.1:${arguments[1]}?transport=tcp`, username: 'a', credential: 'b'}]});
+peer.createDataChannel('data');
+return peer.setLocalDescription();
+"""
+
+
+def test_a_page_reaches_only_listed_origins_unless_the_port_only_reports(tmp_path):
+    certificates, tls = Certificates(tmp_path), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    certificates.issue(HOST)
+    tls.load_cert_chain(certificates.cert, certificates.key)
+    with contextlib.ExitStack() as stack:
+        listed, other = (stack.enter_context(App(tls.wrap_socket(socket.socket(), True, False), ("127.0.0.1", 0))) for _ in range(2))
+        origin = {listed: f"https://cdn.example:{listed.port}", other: f"https://other.example:{other.port}"}
+        stun, turn = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)), Mock("127.0.0.1", Mock.swallow)
+        stun.bind(("127.0.0.1", 0))
+        site = stack.enter_context(contextlib.closing(Site(tmp_path, {}, https_port(origins=[origin[listed]]))))
+        site.release(Image())
+        instance = site.launch(options=certificates.flags)
+        app, home = stack.enter_context(App(instance.socket())), f"https://{HOST}:{instance.published()[1]}/"
+        app.pages["/"] = 200, [("Content-Type", "text/html")], b"<!doctype html><body>home"
+        browser = stack.enter_context(contextlib.closing(Browser(tmp_path, arguments=OPTIONS)))
+
+        def was_called():
+            return turn.connections or select.select([stun], [], [], 0)[0]
+
+        def visit(mock):
+            to = origin[mock]
+            app.pages |= {path: (302, [("Location", to + path)]) for path in ("/redirected-fetch", "/redirected-navigation")}
+            app.pages["/worker.js"] = (200, [("Content-Type", "text/javascript")],
+                                       f"fetch('{to}/worker', {{mode: 'no-cors'}}).finally(() => postMessage(0))".encode())
+            for target in to + "/navigation", "/redirected-navigation":
+                browser.open(home)
+                browser.run("location = arguments[0]", target)
+                wait_until(lambda: browser.run("return location.href") != home)
+            browser.open(home)
+            with contextlib.suppress(WebDriverError):
+                browser.run(CALL, stun.getsockname()[1], turn.port)
+            browser.run(CONTACT, to)
+
+        visit(other)
+        assert browser.run("return new Promise(done => new WebSocket('/own').onmessage = event => done(event.data))") == "<http>"
+        assert "403" in browser.run("return navigator.serviceWorker.register('/worker.js').catch(String)")
+        visit(listed)
+        wait_until(lambda: HTTP_WAYS <= listed.seen.keys(), lambda: HTTP_WAYS - listed.seen.keys())
+        assert not other.seen and not was_called()
+
+        # The control: all twelve arrive, and the console names what the agreement lacks.
+        site.port = https_port(origins=[origin[listed]], report_only=True)
+        site.adopt(2)
+        browser.wait(lambda: browser.run("return fetch('/').then(each => !each.headers.has('Connection-Allowlist'))"), "report-only")
+        browser.call("POST", "/se/log", {"type": "browser"})
+        visit(other)
+        wait_until(lambda: HTTP_WAYS <= other.seen.keys() and was_called(), lambda: HTTP_WAYS - other.seen.keys())
+        assert any(origin[other] + "/pixel" in each["message"] for each in browser.call("POST", "/se/log", {"type": "browser"}))
