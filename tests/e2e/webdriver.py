@@ -38,10 +38,10 @@ def start_chromedriver(log):
 class Browser:
     """One window of a phone's size, with a profile of its own. What is looked for is waited for."""
 
-    def __init__(self, folder, width=390, height=844):
+    def __init__(self, folder, width=390, height=844, arguments=()):
         self.process, port = start_chromedriver(folder / "chromedriver.log")
         self.url = f"http://127.0.0.1:{port}/session"
-        options = {"args": ["--headless", "--no-sandbox", "--disable-gpu", f"--user-data-dir={folder}/browser"],
+        options = {"args": ["--headless", "--no-sandbox", "--disable-gpu", f"--user-data-dir={folder}/browser", *arguments],
                    "mobileEmulation": {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 2, "touch": False}},
                    "prefs": {"download.default_directory": str(folder)}}
         capabilities = {"alwaysMatch": {"browserName": "chrome", "goog:chromeOptions": options}}
