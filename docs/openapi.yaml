@@ -2273,7 +2273,18 @@ paths:
                     envelope: {$ref: '#/components/schemas/Envelope'}
                     manifests: {type: string, description: A `Manifests` document as JSON text of at most 4 MiB}
       responses:
-        '201': *module_receipt
+        '201':
+          description: The submission was logged.
+          headers: {Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [receipt]
+                properties:
+                  receipt: {type: integer}
+                  warnings: {type: array, items: {type: string}, description: As in `ModuleShown`. Absent if there are none}
+              example: {receipt: 57}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -4085,6 +4096,7 @@ components:
             envelope: {$ref: '#/components/schemas/Envelope'}
             said: {type: object, additionalProperties: true, description: The statement in the envelope}
             manifests: {type: string, description: 'For Kubernetes, a `Manifests` document as JSON text. A recipient gets it only if it must sign or see the release'}
+            warnings: {type: array, items: {type: string}, description: 'What will not work as the manifests say, such as a changed immutable field. Present with `manifests`'}
             compared_with: {type: integer, description: The version of the previous release. Absent for the first}
             changes:
               type: array
@@ -4093,7 +4105,7 @@ components:
                 type: object
                 required: [object, change]
                 properties:
-                  object: {type: string, description: '`KIND/NAME`, `image/NAME` or `port/NAME`'}
+                  object: {type: string, description: '`KIND/NAME`, `image/NAME`, `port/NAME` or `trustee-keys/NAME`'}
                   change: {enum: [added, changed, removed]}
                   field: {type: string}
                   before: {description: Null if the field was absent}
@@ -4107,6 +4119,7 @@ components:
         salt: {type: string, description: 'Random, so that the public hash confirms no guess'}
         images: {type: object, additionalProperties: {type: string}, description: The digest for each image name}
         services: {type: object, additionalProperties: {type: string}, description: The Service of each published port that has another name}
+        trustee_keys: {type: object, additionalProperties: {type: array, items: {type: string}}, description: 'For each Secret, keys that the trustee must provide. A Secret among `objects` has the signed keys'}
         objects: {type: array, items: {type: object, additionalProperties: true}}
     OutputRequest:
       type: object

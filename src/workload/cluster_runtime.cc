@@ -108,6 +108,11 @@ class ClusterRuntime final : public Runtime {
     return address ? std::vector{*address} : std::vector<IpAddress>();
   }
 
+  std::vector<HttpRoute> routes() const override {
+    const std::lock_guard lock(mutex_);
+    return record_.routes;
+  }
+
  private:
   std::shared_ptr<const ConfinedRelease> applied() const {
     const std::lock_guard lock(mutex_);

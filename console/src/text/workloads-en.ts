@@ -213,7 +213,9 @@ export const workloads = {
       "The deployer removes this version’s pods, and it cannot be released again. If it is in force, the gateway closes, and all objects except volume claims are deleted.",
     manifests: "Manifests",
     images: "Images",
-    imagesText: "Holdfast does not inspect the code in an image. The trustee provides the secrets, which are signed by name only.",
+    imagesText: "Holdfast does not inspect the code in an image. The trustee provides the keys of Secrets that are not in the manifests.",
+    warnings: "Warnings",
+    trusteeKeys: (secret: string, keys: string) => `The trustee provides these keys of the Secret “${secret}”: ${keys}.`,
     service: (port: string, service: string) => `The port “${port}” leads to the Service “${service}”.`,
   },
 

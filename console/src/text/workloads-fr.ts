@@ -216,7 +216,9 @@ export const workloads: typeof english.workloads = {
       "Les pods de cette version sont supprimés, et elle ne peut plus être approuvée. Si elle est en vigueur, la passerelle se ferme, et tous les objets sauf les volumes persistants sont supprimés.",
     manifests: "Manifestes",
     images: "Images",
-    imagesText: "Holdfast n’examine pas le code d’une image. Le tiers de confiance fournit les secrets, dont seul le nom est signé.",
+    imagesText: "Holdfast n’examine pas le code d’une image. Le tiers de confiance fournit les clés des Secrets absentes des manifestes.",
+    warnings: "Avertissements",
+    trusteeKeys: (secret, keys) => `Le tiers de confiance fournit ces clés du Secret « ${secret} » : ${keys}.`,
     service: (port, service) => `Le port « ${port} » mène au Service « ${service} ».`,
   },
 

@@ -48,8 +48,13 @@ Task<void> list_workloads(Service& service, Exchange& exchange) {
 Task<void> submit_workload(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(std::string body, co_await exchange.body(kWorkloadBodyBytesMax));
-  const auto index = co_await service.trustee.modules().submit_workload(exchange.caller(), std::move(body));
-  co_return respond_with_receipt(exchange, 201, index);
+  HF_CO_TRY(const auto submitted,
+            co_await service.trustee.modules().submit_workload(exchange.caller(), std::move(body)));
+  boost::json::object out;
+  out["receipt"] = submitted.receipt;
+  if (!submitted.warnings.empty()) out["warnings"] = boost::json::value_from(submitted.warnings);
+  exchange.set_field("Holdfast-Receipt", std::to_string(submitted.receipt));
+  co_return respond(exchange, 201, boost::json::serialize(out) + "\n");
 }
 
 Task<void> show_activity(Service& service, Exchange& exchange) {

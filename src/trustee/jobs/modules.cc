@@ -199,10 +199,10 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
 
 /// The images stay on the machines that run them, so a workload's submission is its statement's envelope, or for a
 /// cluster {envelope, manifests}.
-Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_documents, const Caller& caller,
-                                       const std::string& submission) {
+Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& module_documents, const Caller& caller,
+                                           const std::string& submission) {
   HF_TRY(const auto active, self.active());
-  HF_CHECK(self.party(*active, caller));
+  HF_TRY(const auto submitter, self.party(*active, caller));
   boost::system::error_code malformed;
   const json::value parts = json::parse(submission, malformed);
   const std::string manifests = json_string(parts, "manifests");
@@ -233,10 +233,11 @@ Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_d
       HF_CHECK(documents.put({self.module_files->sealed(cluster->manifests, manifests)}));
     }
   }
+  HF_TRY(auto warnings, manifest_warnings(self, *active->plan, submitter, statement, manifests));
   HF_TRY(const auto appended, self.append_now(caller.name, evidence::ModuleSubmitted{statement.name, statement.version,
                                                                                      statement.module, said.hash, 0}));
   documents.keep();
-  return appended.index;
+  return SubmittedWorkload{appended.index, std::move(warnings)};
 }
 
 Result<std::uint64_t> release(Trustee::Impl& self, std::mutex& module_documents, const Caller& caller, const Hash& hash,
@@ -297,8 +298,8 @@ Task<std::uint64_t> Modules::submit_module(Caller caller, std::string submission
   });
 }
 
-Task<std::uint64_t> Modules::submit_workload(Caller caller, std::string envelope) {
-  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
+Task<SubmittedWorkload> Modules::submit_workload(Caller caller, std::string envelope) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<SubmittedWorkload> {
     return recorded(*impl_, caller, "module-submit", submit_statement(*impl_, documents_, caller, envelope));
   });
 }

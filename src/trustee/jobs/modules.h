@@ -4,12 +4,18 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "trustee/loops/task.h"
 #include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::trustee {
+
+struct SubmittedWorkload {
+  std::uint64_t receipt = 0;
+  std::vector<std::string> warnings;
+};
 
 /// Sealed modules, from submission to withdrawal, and the jobs that run them.
 class Modules {
@@ -24,7 +30,7 @@ class Modules {
   /// module.busy.
   Task<std::uint64_t> submit_module(Caller caller, std::string submission);
   /// Submits a workload's statement. It is shown, released and withdrawn as a module is.
-  Task<std::uint64_t> submit_workload(Caller caller, std::string envelope);
+  Task<SubmittedWorkload> submit_workload(Caller caller, std::string envelope);
   /// Statement, signatures and report of a submitted module, as JSON; that the caller was shown it is on record.
   Task<std::string> show_module(Caller caller, std::string hash_hex);
   /// From its entry on, flows run it. `envelope`: the statement as it was submitted, with the signatures it needs.

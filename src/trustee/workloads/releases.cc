@@ -1,11 +1,17 @@
 #include "trustee/workloads/releases.h"
 
+#include "base/json_access.h"
+#include "base/plain.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/checks.h"
+#include "workload/manifests/immutable.h"
+#include "workload/manifests/services.h"
 
 namespace holdfast::trustee {
 namespace {
+
+constexpr std::size_t kReleasesComparedMax = 5, kManifestWarningsMax = 100;
 
 std::string predecessor_name(const sealed::ModuleStatement& release) {
   return "workload-predecessor/" + to_hex(release.module.view()) + "-" + std::to_string(release.version);
@@ -24,15 +30,64 @@ bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, c
          std::ranges::count(plan.release_seen_by(workload), party) > 0;
 }
 
+std::vector<workload::AgreedPort> agreed_ports(const agreement::Workload& workload) {
+  std::vector<workload::AgreedPort> out;
+  for (const agreement::PublishedPort& each : workload.ports) {
+    out.push_back({each.name, each.port});
+    if (each.https) out.back().https_hosts = each.https->hosts;
+  }
+  return out;
+}
+
+/// The newest comes first. A damaged one ends the list, because it must not prevent the release that replaces it.
+std::vector<workload::EarlierRelease> earlier_releases(const Trustee::Impl& self, const std::string& name) {
+  const bool is_withdrawn =
+      self.state->ledger([&](const ledger::Ledger& ledger) { return !ledger.released_module(name); });
+  std::vector<workload::EarlierRelease> out;
+  const auto add = [&](const Hash& hash) -> Result<std::optional<Hash>> {
+    HF_TRY(const auto statement, load_statement(self, hash));
+    if (!statement.cluster()) return std::optional<Hash>();
+    HF_TRY(const Bytes document, self.module_files->get(statement.cluster()->manifests));
+    HF_TRY(const auto release, workload::ClusterRelease::parse(document, *statement.cluster()));
+    out.emplace_back().version = statement.version;
+    for (const boost::json::value& each : release.objects) {
+      // A withdrawal deletes everything except claims.
+      if (!is_withdrawn || json_string(each, "kind") == "PersistentVolumeClaim") out.back().objects.push_back(each);
+    }
+    HF_TRY(const auto predecessor, self.store.get_blob(predecessor_name(statement)));
+    return Hash::from(predecessor.value_or(""));
+  };
+  std::optional<Hash> next = last_released_statement(self, name);
+  while (next && out.size() < kReleasesComparedMax) next = add(*next).value_or(std::nullopt);
+  return out;
+}
+
 }  // namespace
 
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document) {
   HF_TRY(const auto release, workload::ClusterRelease::parse(document, spec));
   HF_CHECK(workload::check_release(release, workload.name));
-  std::map<std::string, std::uint16_t> ports;
-  for (const agreement::PublishedPort& each : workload.ports) ports[each.name] = each.port;
-  return workload::check_services(release, ports);
+  return workload::check_services(release, agreed_ports(workload));
+}
+
+Result<std::vector<std::string>> manifest_warnings(const Trustee::Impl& self, const agreement::Plan& plan,
+                                                   agreement::PartyIndex party,
+                                                   const sealed::ModuleStatement& statement,
+                                                   const std::string& document) {
+  std::vector<std::string> out;
+  const agreement::Workload* const declared = plan.find_workload(statement.name);
+  if (!declared || !statement.cluster() || !reads_manifests(plan, party, statement.name)) return out;
+  HF_TRY(const auto release, workload::ClusterRelease::parse(document, *statement.cluster()));
+  HF_TRY(const auto was_released, self.store.get_blob(predecessor_name(statement)));
+  if (!was_released) out = workload::immutable_field_warnings(release.objects, earlier_releases(self, statement.name));
+  std::ranges::move(workload::routing_warnings(release, agreed_ports(*declared)), std::back_inserter(out));
+  if (const std::size_t count = out.size(); count > kManifestWarningsMax) {
+    out.resize(kManifestWarningsMax);
+    out.push_back(counted(count - kManifestWarningsMax, "more warning is not listed", "more warnings are not listed"));
+  }
+  for (std::string& each : out) each = to_plain(each);
+  return out;
 }
 
 storage::Blob predecessor_blob(const sealed::ModuleStatement& release, const std::optional<Hash>& statement) {
@@ -63,6 +118,8 @@ Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan
       out["compared_with"] = previous.version;
     }
   }
+  HF_TRY(const auto warnings, manifest_warnings(self, plan, party, statement, document));
+  out["warnings"] = boost::json::value_from(warnings);
   out["manifests"] = document;
   out["changes"] = workload::compare_releases(before, release);
   return {};

@@ -12,10 +12,16 @@ namespace holdfast::trustee {
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document);
 
+/// What will not work as the manifests say. It is empty unless `party` may read manifests, because it quotes them.
+Result<std::vector<std::string>> manifest_warnings(const Trustee::Impl& self, const agreement::Plan& plan,
+                                                   agreement::PartyIndex party,
+                                                   const sealed::ModuleStatement& statement,
+                                                   const std::string& document);
+
 /// Records which statement was in force before `release`, so that their differences can be shown later.
 storage::Blob predecessor_blob(const sealed::ModuleStatement& release, const std::optional<Hash>& statement);
 
-/// Adds `manifests`, `changes` and `compared_with` to `out`, if the release has manifests and `party` may
+/// Adds `manifests`, `changes`, `warnings` and `compared_with` to `out`, if the release has manifests and `party` may
 /// read them.
 Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan& plan, agreement::PartyIndex party,
                                 const sealed::ModuleStatement& statement, boost::json::object& out);

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/json_access.h"
+#include "workload/cluster/routes.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/confine.h"
 #include "workload/manifests/fields.h"
@@ -141,6 +142,7 @@ Result<AdmissionRecord> AdmissionRecord::load(const Kubectl& kubectl) {
   const json::value state = json::parse(json_string(data, "state"), damaged);
   out.ready = json_string(state, "ready");
   out.volume_state = json_string(field_at(found.front(), "metadata.annotations"), kVolumeStateAnnotation);
+  out.routes = routes_from_json(json_items(state, "routes"));
   for (const auto& each : json_object(state, "services")) out.services[each.key()] = json_string(each.value());
   for (const auto& each : json_object(state, "releases")) {
     out.releases[each.key()] = {string_set(json_items(each.value(), "images")),
@@ -154,7 +156,10 @@ json::value AdmissionRecord::object(const std::string& workload) const {
   for (const auto& [hash, each] : releases)
     listed[hash] =
         json::object{{"images", json::value_from(each.images)}, {"templates", json::value_from(each.templates)}};
-  const json::object state{{"ready", ready}, {"services", json::value_from(services)}, {"releases", std::move(listed)}};
+  const json::object state{{"ready", ready},
+                           {"services", json::value_from(services)},
+                           {"routes", routes_to_json(routes)},
+                           {"releases", std::move(listed)}};
   json::value out = new_object("ConfigMap", kSystemNamespace, kRecordName);
   object_at(out, "data") = {{"workload", workload}, {"state", json::serialize(state)}};
   return out;
@@ -207,9 +212,9 @@ Result<void> install_admission(const Kubectl& kubectl) {
 }
 
 std::string pruned_kinds() {
-  std::string out = "Secret";
+  std::string out;
   for (const AllowedKind& each : kAllowedKinds) {
-    if (each.kind != "PersistentVolumeClaim") out.append(",").append(each.kind);
+    if (each.kind != "PersistentVolumeClaim") out.append(out.empty() ? "" : ",").append(each.kind);
   }
   return out;
 }

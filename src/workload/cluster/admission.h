@@ -7,6 +7,7 @@
 #include <string>
 
 #include "workload/cluster/kubectl.h"
+#include "workload/host/http_route.h"
 
 namespace holdfast::workload {
 
@@ -25,6 +26,7 @@ struct AdmissionRecord {
   std::string ready;                            ///< the release whose rollout has succeeded, while it is the only one
   std::map<std::string, std::string> services;  ///< cluster IPs, by the name of a published port
   std::string volume_state{};                   ///< as of load(). Only save_volume_state changes it
+  std::vector<HttpRoute> routes{};              ///< of the Ingresses
 
   /// Empty in a new cluster. Errors: conflict "workload.cluster" if the cluster is another workload's.
   static Result<AdmissionRecord> load(const Kubectl& kubectl);

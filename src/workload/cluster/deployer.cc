@@ -6,7 +6,7 @@
 
 #include "base/json_access.h"
 #include "workload/cluster/rollout.h"
-#include "workload/cluster/secrets.h"
+#include "workload/cluster/routes.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/claims.h"
 #include "workload/manifests/fields.h"
@@ -20,16 +20,6 @@ using namespace std::chrono_literals;
 /// A StatefulSet has no deadline of its own. A rollout that completes later still becomes ready.
 constexpr auto kRolloutWithin = 15min;
 constexpr auto kSlowStep = 3s;
-
-std::map<std::string, std::string> service_addresses(const json::array& applied, const ClusterRelease& release) {
-  std::map<std::string, std::string> by_name;
-  for (const json::value& each : applied) {
-    if (json_string(each, "kind") == "Service") by_name[name_of(each)] = json_string(field_at(each, "spec.clusterIP"));
-  }
-  std::map<std::string, std::string> out = by_name;
-  for (const auto& [port, service] : release.services) out[port] = by_name[service];
-  return out;
-}
 
 }  // namespace
 
@@ -113,8 +103,11 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
   const Result<void> has_images = registry_.require(release.images);
   if (!has_images && registry_.has_new_archives()) return {};
   HF_CHECK(or_status("missing-image", has_images));
+  const auto notify_once = [this](const std::string& text) {
+    if (secret_notices_.insert(text).second) setup_.notify(text);
+  };
   HF_TRY(json::array secrets,
-         or_status("missing-secret", load_secrets(release.objects, setup_.secrets_folder, kubectl_.workload)));
+         or_status("missing-secret", load_secrets(release, setup_.secrets_folder, kubectl_, notify_once)));
   const ConfinedRelease whole = confine_release(release, kubectl_.workload, wanted_);
   const auto confined = std::make_shared<const ConfinedRelease>(limit_release(whole, limits_));
   if (Result<void> tried = try_release(kubectl_, *confined); !tried) {
@@ -134,7 +127,10 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
   // A port that gets another Service keeps the old one until the rollout has succeeded.
   services_ = service_addresses(applied, release);
   next.services.insert(services_.begin(), services_.end());
-  if (next.services != record_.services) HF_CHECK(save(std::move(next)));
+  // So do the routes, unless the old ones lead nowhere.
+  routes_ = resolve_routes(applied, release);
+  if (record_.services.empty() || has_dropped_port(applied, next.routes)) next.routes = routes_;
+  if (next.services != record_.services || next.routes != record_.routes) HF_CHECK(save(std::move(next)));
   applied_ = confined;
   applied_at_ = std::chrono::steady_clock::now();
   if (status_ != "failed") set_status("rolling-out");
@@ -152,10 +148,11 @@ Result<void> Deployer::follow_rollout() {
       return {};
     }
   }
-  if (record_.ready != hash || record_.services != services_) {
+  const bool is_rerouted = record_.services != services_ || record_.routes != routes_;
+  if (record_.ready != hash || is_rerouted) {
     // A second gateway must learn of new Services before the old ones are pruned.
-    if (record_.services != services_) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
-    AdmissionRecord next{{{hash, record_.releases[hash]}}, hash, services_};
+    if (is_rerouted) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
+    AdmissionRecord next{{{hash, record_.releases[hash]}}, hash, services_, {}, routes_};
     for (const auto& replaced : record_.releases) next.releases.try_emplace(replaced.first);
     return save(std::move(next));
   }
@@ -171,7 +168,8 @@ Result<void> Deployer::forget_replaced() {
   if (record_.releases.size() < 2) return {};
   HF_TRY(const json::array ending, kubectl_.objects({"get", "pods", record_.stray_selector()}));
   if (!ending.empty()) return {};
-  return save({{{record_.ready, record_.releases[record_.ready]}}, record_.ready, record_.services});
+  return save(
+      {{{record_.ready, record_.releases[record_.ready]}}, record_.ready, record_.services, {}, record_.routes});
 }
 
 /// Such a Job could start no pod, and would keep its CronJob from running again.
@@ -193,6 +191,7 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunL
     applied_ = nullptr;
     status_ = "pending";
     last_errors_.clear();
+    secret_notices_.clear();
   }
   if (setup_.deploys) {
     const Result<std::string> imported = registry_.advance();
@@ -201,6 +200,8 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunL
     // The rollout of a held release would succeed without its pods, and prune its Jobs.
     if (!applied_ || !limits_.is_held)
       report(status_ == "ready" ? forget_replaced() : applied_ ? follow_rollout() : deploy(spec));
+    report(renewal_.step(kubectl_, setup_.secrets_folder, applied_.get(), setup_.notify,
+                         std::chrono::steady_clock::now()));
   } else {
     report(recover());
   }

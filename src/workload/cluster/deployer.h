@@ -6,6 +6,7 @@
 
 #include "workload/cluster/admission.h"
 #include "workload/cluster/registry.h"
+#include "workload/cluster/secrets.h"
 #include "workload/host/run_limits.h"
 #include "workload/manifests/confine.h"
 
@@ -72,6 +73,9 @@ class Deployer {
   std::string_view status_ = "pending";
   std::shared_ptr<const ConfinedRelease> applied_;
   std::map<std::string, std::string> services_;  ///< of `applied_`, as in the record
+  std::vector<HttpRoute> routes_;                ///< likewise
+  SecretRenewal renewal_;
+  std::set<std::string> secret_notices_;  ///< those already given for the wanted release
   std::chrono::steady_clock::time_point applied_at_, prune_at_;
   std::set<std::string> last_errors_;
 };

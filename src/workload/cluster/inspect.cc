@@ -166,7 +166,7 @@ Result<std::string> find_drift(const Kubectl& kubectl, const AdmissionRecord& re
   for (const json::value& each : release->objects) known.insert(kind_and_name(each));
   for (const auto& each : secrets_used(release->objects)) known.insert("Secret/" + each.first);
   HF_TRY(const json::array live,
-         kubectl.objects({"get", pruned_kinds() + ",Pod,ReplicaSet,DaemonSet,Ingress,Role,RoleBinding"}));
+         kubectl.objects({"get", pruned_kinds() + ",Pod,ReplicaSet,DaemonSet,Role,RoleBinding"}));
   for (const json::value& each : live) {
     const json::value& metadata = json_member(each, "metadata");
     // A controller's objects are judged by their owner, but a pod must also be of this release.

@@ -9,6 +9,8 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/ingress.h"
+#include "workload/manifests/secret_keys.h"
 
 namespace holdfast::workload {
 namespace {
@@ -21,32 +23,22 @@ constexpr std::uint64_t kGraceSecondsMax = 3600;
 constexpr std::string_view kNoHostAccess = "a pod gets no access to its node";
 constexpr std::string_view kNoToken = "a pod gets no credentials for the Kubernetes API";
 constexpr std::string_view kUnknownField = "this field is unknown or not allowed";
+constexpr std::string_view kSecretKeyRule = "expected a key of letters, digits, '-', '_' and '.'";
 constexpr std::string_view kMetadataFields = "name namespace labels annotations";
 
 std::string advice_for_kind(const std::string& kind) {
-  if (kind == "Secret") return "the trustee provides Secrets";
   if (kind == "Pod") return "use a Job, or 'helm template --skip-tests' if it is a chart's test";
-  if (is_among(kind, "Ingress Gateway HTTPRoute")) return "the agreement's published ports lead to Services";
+  if (is_among(kind, "Gateway HTTPRoute")) return "use an Ingress";
   std::string out = "the allowed kinds are";
   for (const AllowedKind& each : kAllowedKinds)
     out.append(&each == kAllowedKinds.data() ? " " : ", ").append(each.kind);
   return out;
 }
 
-std::string list_service_ports(const ClusterRelease& release) {
-  std::vector<std::string> out;
-  for (const json::value& object : release.objects) {
-    for (const json::value& port : json_items(json_member(object, "spec"), "ports")) {
-      if (out.size() < kViolationsListedMax)
-        out.push_back(fmt::format("{}:{}", name_of(object), json_number(port, "port")));
-    }
-  }
-  return fmt::format("{}", fmt::join(out, ", "));
-}
-
 class ReleaseChecker {
  public:
-  ReleaseChecker(const ClusterRelease& release, const std::string& workload) : release_(release), workload_(workload) {
+  ReleaseChecker(const ClusterRelease& release, const std::string& workload)
+      : release_(release), workload_(workload), ingresses_(read_ingresses(release.objects)) {
     for (const json::value& each : release.objects) ++declared_[kind_and_name(each)];
   }
 
@@ -64,11 +56,23 @@ class ReleaseChecker {
     if (json_string(object, "apiVersion") != allowed->api_version)
       refuse("apiVersion", fmt::format("expected {}", allowed->api_version));
     check_metadata();
+    if (kind == "Secret") check_secret();
+    if (kind == "Ingress") check_ingress();
+    if (kind == "NetworkPolicy") allow_keys("spec", "podSelector policyTypes ingress egress");
     if (kind == "Service") check_service();
     if (kind == "PersistentVolumeClaim") check_claim("");
     if (kind == "StatefulSet") check_stateful_set();
     if (kind == "CronJob") check_labels("spec.jobTemplate.metadata");
     if (!allowed->pod_template.empty()) check_pod(fmt::format("{}.", allowed->pod_template));
+  }
+
+  void check_trustee_keys() {
+    for (const auto& [name, keys] : release_.trustee_keys) {
+      label_ = "Secret/" + name.substr(0, 300);
+      for (const std::string& key : keys) {
+        if (!is_secret_key(key)) refuse(key, kSecretKeyRule);
+      }
+    }
   }
 
   Result<void> result() const {
@@ -118,9 +122,10 @@ class ReleaseChecker {
   }
 
   void check_metadata() {
-    allow_keys("",
-               "apiVersion kind metadata spec status data binaryData immutable automountServiceAccountToken "
-               "imagePullSecrets secrets");
+    allow_keys("", json_string(*object_, "kind") == "Secret"
+                       ? "apiVersion kind metadata data stringData"
+                       : "apiVersion kind metadata spec status data binaryData immutable automountServiceAccountToken "
+                         "imagePullSecrets secrets");
     allow_values("spec.paused", "false", "a release must replace its pods");
     check_labels("metadata");
     require_type("data.*", json::kind::string);
@@ -128,7 +133,7 @@ class ReleaseChecker {
     const std::string name = kind_and_name(*object_);
     if (!is_object_name(name_of(*object_))) refuse("metadata.name", "expected a name of a-z, 0-9, '-' and '.'");
     if (declared_[name] > 1) refuse("metadata.name", "the release has this object more than once");
-    if (is_among(name, "ConfigMap/holdfast ConfigMap/kube-root-ca.crt"))
+    if (is_among(name, "Secret/holdfast ConfigMap/holdfast ConfigMap/kube-root-ca.crt"))
       refuse("metadata.name", "this name is reserved");
     const std::string hook = json_string(field_at(*object_, "metadata.annotations"), "helm.sh/hook");
     if (!hook.empty() && hook.find("install") == std::string::npos && hook.find("upgrade") == std::string::npos) {
@@ -145,6 +150,34 @@ class ReleaseChecker {
         "spec",
         "type ports selector clusterIP clusterIPs ipFamilies ipFamilyPolicy sessionAffinity sessionAffinityConfig "
         "publishNotReadyAddresses internalTrafficPolicy trafficDistribution");
+  }
+
+  void check_secret() {
+    require_type("data|stringData", json::kind::object);
+    require_type("stringData.*", json::kind::string);
+    visit_fields(*object_, "data.*", [this](const std::string& path, const json::value& value) {
+      const auto bytes = from_base64(json_string(value));
+      if (!bytes || is_utf8(*bytes)) refuse(path, "expected binary data in base64; signers read text under stringData");
+    });
+    std::size_t size = 0;
+    for (const auto& [key, value] : secret_values(*object_)) {
+      if (!is_secret_key(key)) refuse(key, kSecretKeyRule);
+      size += value.size();
+    }
+    if (size > kSecretBytesMax) refuse("stringData", "a Secret can have at most 1 MiB");
+  }
+
+  void check_ingress() {
+    allow_keys("spec", "rules defaultBackend tls ingressClassName");
+    allow_keys("spec.rules.*", "host http");
+    allow_keys("spec.rules.*.http", "paths");
+    allow_keys("spec.rules.*.http.paths.*", "path pathType backend");
+    for (const char* list : {"spec.rules", "spec.rules.*.http.paths"}) require_type(list, json::kind::array);
+    for (const char* text : {"spec.rules.*.host", "spec.rules.*.http.paths.*.path"})
+      require_type(text, json::kind::string);
+    allow_values("spec.rules.*.http.paths.*.pathType", "Exact Prefix ImplementationSpecific", "use Prefix or Exact");
+    for (const Ingresses::Problem& each : std::exchange(ingresses_.problems[kind_and_name(*object_)], {}))
+      refuse(each.field, each.why);
   }
 
   void check_claim(const std::string& prefix) {
@@ -255,6 +288,7 @@ class ReleaseChecker {
 
   const ClusterRelease& release_;
   const std::string& workload_;
+  Ingresses ingresses_;
   std::map<std::string, std::size_t> declared_;  ///< how often each object occurs
   const json::value* object_ = nullptr;
   std::string label_, listed_;
@@ -276,35 +310,9 @@ Result<void> check_release(const ClusterRelease& release, const std::string& wor
   }
   ReleaseChecker checker(release, workload);
   for (std::size_t i = 0; i < release.objects.size(); ++i)
-    checker.check(release.objects[i], origins.empty() ? "" : origins[i]);
+    checker.check(release.objects[i], i < origins.size() ? origins[i] : "");
+  checker.check_trustee_keys();
   return checker.result();
-}
-
-Result<void> check_services(const ClusterRelease& release, const std::map<std::string, std::uint16_t>& ports) {
-  for (const auto& [port, service] : release.services) {
-    if (ports.contains(port)) continue;
-    return fail(Code::invalid, "workload.manifest", "services." + to_plain(port.substr(0, 64)),
-                "the agreement publishes no port of this name");
-  }
-  for (const auto& port : ports) {
-    const auto named = release.services.find(port.first);
-    const std::string service = "Service/" + (named == release.services.end() ? port.first : named->second);
-    const auto is_agreed = [&port](const json::value& each) {
-      return json_number(each, "port") == port.second && !is_among(json_string(each, "protocol"), "UDP SCTP");
-    };
-    const auto serves = [&](const json::value& object) {
-      return kind_and_name(object) == service && field_at(object, "spec.clusterIP") != "None" &&
-             std::ranges::any_of(json_items(json_member(object, "spec"), "ports"), is_agreed);
-    };
-    if (std::ranges::any_of(release.objects, serves)) continue;
-    return fail(
-        Code::invalid, "workload.manifest", "services." + port.first,
-        fmt::format(
-            "this published port needs a {} with a cluster IP and TCP port {}, but the release has [{}]. Change "
-            "the Service, or name another under 'services' in the workload file",
-            to_plain(service.substr(0, 100)), port.second, list_service_ports(release)));
-  }
-  return {};
 }
 
 }  // namespace holdfast::workload

@@ -1,8 +1,6 @@
 // What a release may contain. `workload submit`, the server and the deployer all apply these checks.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -13,14 +11,10 @@ namespace holdfast::workload {
 inline constexpr std::string_view kAllowedVolumes =
     "configMap downwardAPI emptyDir persistentVolumeClaim projected secret";
 
-/// `origins` has the file and line of each object, or is empty. Errors: invalid "workload.manifest", with a line for
+/// `origins` has the file and line of the first objects. Errors: invalid "workload.manifest", with a line for
 /// each violation.
 Result<void> check_release(const ClusterRelease& release, const std::string& workload,
                            const std::vector<std::string>& origins = {});
-
-/// Checks that each of the agreement's published ports leads to a Service with that port number. Errors: invalid
-/// "workload.manifest".
-Result<void> check_services(const ClusterRelease& release, const std::map<std::string, std::uint16_t>& ports);
 
 /// True for a name that Kubernetes accepts for most kinds. It is also safe as a file name and as an argument.
 bool is_object_name(std::string_view name);

@@ -8,6 +8,8 @@
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/secret_keys.h"
+#include "workload/manifests/services.h"
 
 namespace holdfast::workload {
 namespace {
@@ -54,7 +56,7 @@ ConfinedRelease confine_release(const ClusterRelease& release, const std::string
     out.images.insert(pinned[name] =
                           fmt::format("{}/{}@{}", kRegistryHost, workload, sealed::image_digest_text(digest)));
   }
-  out.objects = release.objects;
+  out.objects = applied_objects(release);
   std::ranges::stable_sort(out.objects, {}, allowed_kind_of);
   std::map<std::string, Hash> config_maps;  // They sort before everything that uses them.
   for (json::value& object : out.objects) {
@@ -72,6 +74,7 @@ ConfinedRelease confine_release(const ClusterRelease& release, const std::string
     std::string identity =
         kind_and_name(object) + json::serialize(is_job ? json_member(object, "spec") : pod_template_of(object));
     for (const auto& used : config_maps_used(object)) identity += config_maps[used.first].view();
+    identity += signed_keys_digest(release, object);
     const std::string digest = label_value(sha256(identity));
     object_at(object, fmt::format("{}.metadata.labels", kind.pod_template))[kTemplateLabel] = digest;
     if (kind.kind == "CronJob") object_at(object, "spec.jobTemplate.metadata.labels")[kTemplateLabel] = digest;

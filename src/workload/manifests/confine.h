@@ -12,7 +12,7 @@ namespace holdfast::workload {
 inline constexpr const char* kRegistryHost = "images.holdfast.internal";
 /// On each applied object: the release that it belongs to.
 inline constexpr const char* kReleaseLabel = "holdfast.internal/release";
-/// On each pod: a digest of its template and its ConfigMaps. A release that changes neither keeps the pod.
+/// On each pod: a digest of its template, ConfigMaps and signed keys. A release that changes none keeps the pod.
 inline constexpr const char* kTemplateLabel = "holdfast.internal/template";
 
 struct ConfinedRelease {

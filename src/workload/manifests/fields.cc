@@ -34,6 +34,12 @@ std::string kind_and_name(const boost::json::value& object) {
   return json_text(object, "kind") + "/" + name_of(object);
 }
 
+const boost::json::value& find_object(const boost::json::array& objects, std::string_view name) {
+  static const boost::json::value none;
+  const auto* const found = std::ranges::find(objects, name, kind_and_name);
+  return found == objects.end() ? none : *found;
+}
+
 const boost::json::value& field_at(const boost::json::value& object, std::string_view path) {
   const boost::json::value* out = &object;
   while (!path.empty()) out = &json_member(*out, take_part(path, '.'));

@@ -15,10 +15,13 @@ struct AllowedKind {
 };
 
 /// In the order in which they are applied.
-inline constexpr std::array<AllowedKind, 10> kAllowedKinds{{{"ServiceAccount", "v1"},
+inline constexpr std::array<AllowedKind, 13> kAllowedKinds{{{"ServiceAccount", "v1"},
+                                                            {"NetworkPolicy", "networking.k8s.io/v1"},
+                                                            {"Secret", "v1"},
                                                             {"ConfigMap", "v1"},
                                                             {"PersistentVolumeClaim", "v1"},
                                                             {"Service", "v1"},
+                                                            {"Ingress", "networking.k8s.io/v1"},
                                                             {"PodDisruptionBudget", "policy/v1"},
                                                             {"StatefulSet", "apps/v1", "spec.template"},
                                                             {"Job", "batch/v1", "spec.template"},
@@ -36,6 +39,8 @@ const boost::json::value& pod_template_of(const boost::json::value& object);
 std::string name_of(const boost::json::value& object);
 /// "Deployment/web".
 std::string kind_and_name(const boost::json::value& object);
+/// The object KIND/NAME, or null.
+const boost::json::value& find_object(const boost::json::array& objects, std::string_view name);
 
 /// `path` is keys with dots between them.
 const boost::json::value& field_at(const boost::json::value& object, std::string_view path);

@@ -1,3 +1,4 @@
+#include "workload/manifests/adapt.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/confine.h"
 #include "workload/manifests/yaml_objects.h"
@@ -10,9 +11,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   ClusterRelease release;
   release.images["web"] = {};
   for (const LocatedObject& each : *objects) release.objects.push_back(each.object);
+  adapt_objects(release.objects, "site");
   if (!check_release(release, "site")) return 0;
   // What the deployer applies must pass the same checks, and must differ from the input by its labels at least.
   const ConfinedRelease confined = confine_release(release, "site", {});
+  if (confined.objects.empty()) return 0;
   ClusterRelease applied;
   applied.objects = confined.objects;
   applied.images[*confined.images.begin()] = {};

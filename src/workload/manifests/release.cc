@@ -20,11 +20,14 @@ namespace json = boost::json;
 void add_uses(const json::value& object, std::string_view kind, ObjectUses& out) {
   const auto add = [&out](const std::string& /*path*/, const json::value& reference) {
     ObjectUse& use = out[json_string(reference, "name") + json_string(reference, "secretName")];
+    std::set<std::string> keys{json_string(reference, "key")};
+    for (const json::value& item : json_items(reference, "items")) keys.insert(json_string(item, "key"));
+    keys.erase("");
+    use.reads_all = use.reads_all || keys.empty();
+    use.named_keys.insert(keys.begin(), keys.end());
     if (json_member(reference, "optional") == true) return;
     use.is_required = true;
-    use.required_keys.insert(json_string(reference, "key"));
-    for (const json::value& item : json_items(reference, "items")) use.required_keys.insert(json_string(item, "key"));
-    use.required_keys.erase("");
+    use.required_keys.merge(keys);
   };
   for (const std::string& pattern :
        {fmt::format("{}.env.*.valueFrom.{}KeyRef", kContainersPath, kind),
@@ -40,6 +43,8 @@ json::object comparable_objects(const ClusterRelease& release) {
   for (const auto& [name, digest] : release.images)
     out["image/" + name].emplace_object()["digest"] = sealed::image_digest_text(digest);
   for (const auto& [port, service] : release.services) out["port/" + port].emplace_object()["service"] = service;
+  for (const auto& [name, keys] : release.trustee_keys)
+    out["trustee-keys/" + name].emplace_object()["keys"] = json::value_from(keys);
   for (const json::value& each : release.objects) out[kind_and_name(each)] = each;
   return out;
 }
@@ -61,6 +66,8 @@ std::vector<std::string_view> common_keys(const json::object& ordered, const jso
   }
   return out;
 }
+
+}  // namespace
 
 void compare_fields(const std::string& object, const std::string& path, const json::value& before,
                     const json::value& after, json::array& out) {
@@ -85,14 +92,13 @@ void compare_fields(const std::string& object, const std::string& path, const js
       json::object{{"object", object}, {"change", "changed"}, {"field", path}, {"before", before}, {"after", after}});
 }
 
-}  // namespace
-
 std::string ClusterRelease::encode() const {
   json::object digests;
   for (const auto& [name, digest] : images) digests[name] = sealed::image_digest_text(digest);
   return json::serialize(json::object{{"salt", to_hex(random_bytes(16))},
                                       {"images", std::move(digests)},
                                       {"services", json::value_from(services)},
+                                      {"trustee_keys", json::value_from(trustee_keys)},
                                       {"objects", objects}});
 }
 
@@ -112,6 +118,10 @@ Result<ClusterRelease> ClusterRelease::parse(const std::string& document, const 
   for (const auto& each : json_object(parsed, "images"))
     out.images[each.key()] = sealed::parse_image_digest(json_string(each.value())).value_or(Hash{});
   for (const auto& each : json_object(parsed, "services")) out.services[each.key()] = json_string(each.value());
+  const json::object& named = json_object(parsed, "trustee_keys");
+  for (const auto& each : named) {
+    for (const json::value& key : json_items(named, each.key())) out.trustee_keys[each.key()].insert(json_string(key));
+  }
   if (!error && out.spec(document) == spec) return out;
   return fail(Code::invalid, "workload.manifest", "",
               "the manifests are missing, or are not those that the statement commits to");

@@ -19,7 +19,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t kYamlDepthMax = 24;
+/// The schema in a CustomResourceDefinition is deep, and must be read before the object can be omitted.
+constexpr std::size_t kYamlDepthMax = 128;
 
 /// A leading zero means octal, as in `defaultMode: 0644`.
 std::optional<json::value> parse_yaml_number(std::string text) {

@@ -8,7 +8,7 @@
 
 namespace holdfast::workload {
 
-/// The limit on a manifest file, and on a whole release as JSON.
+/// The limit on a whole release as JSON.
 inline constexpr std::size_t kManifestBytesMax = 4U << 20;
 
 struct LocatedObject {

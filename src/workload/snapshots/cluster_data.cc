@@ -97,11 +97,11 @@ class ClusterData final : public WorkloadData {
   Result<std::map<std::string, std::string>> secrets(const sealed::WorkloadSpec& spec) override {
     HF_TRY(const std::string document, setup_.fetch_manifests(to_hex(spec.hash(kubectl_.workload).view())));
     HF_TRY(const auto release, ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{})));
-    HF_TRY(const auto objects, load_secrets(release.objects, setup_.secrets_folder, kubectl_.workload));
+    // A restore would turn a saved signed key into a file of the trustee's, which later releases could not change.
+    HF_TRY(const auto provided, read_trustee_secrets(release, setup_.secrets_folder));
     std::map<std::string, std::string> out;
-    for (const boost::json::value& secret : objects) {
-      for (const auto& each : json_object(secret, "data"))
-        out[name_of(secret) + "/" + std::string(each.key())] = json_string(each.value());
+    for (const auto& [name, files] : provided) {
+      for (const auto& [key, value] : files) out[fmt::format("{}/{}", name, key)] = to_base64(value);
     }
     return out;
   }

@@ -70,17 +70,16 @@ def container(**fields):
 
 
 REFUSED = [
-    *[("kind", resource(kind)) for kind in ("Secret", "Pod", "DaemonSet", "Ingress", "RoleBinding", "CustomResourceDefinition",
+    *[("kind", resource(kind)) for kind in ("Pod", "DaemonSet", "HTTPRoute", "RoleBinding", "CustomResourceDefinition",
                                             "MutatingWebhookConfiguration", "PersistentVolume", "EndpointSlice")],
     ("apiVersion", resource("Service", "serving.example/v1")),
     ("items", resource("ConfigMap", items=[resource("Pod")])),
     ("data.port", resource("ConfigMap", data={"port": 80})),
-    ("metadata.namespace", resource("ConfigMap", metadata={"namespace": "kube-system"})),
     ("metadata.name", resource("ConfigMap", metadata={"name": "holdfast"})),
     ("metadata.name", resource("ConfigMap", metadata={"name": "--all"})),
     ("metadata.finalizers", resource("ConfigMap", metadata={"finalizers": ["example.org/keep"]})),
     ("metadata.annotations", resource("ConfigMap", metadata={"annotations": {"helm.sh/hook": "pre-delete"}})),
-    *[("spec.type", resource("Service", spec={"type": each})) for each in ("NodePort", "LoadBalancer", "ExternalName")],
+    ("spec.type", resource("Service", spec={"type": "ExternalName"})),
     ("spec.externalIPs", resource("Service", spec={"externalIPs": ["192.0.2.1"]})),
     ("spec.volumeName", resource("PersistentVolumeClaim", spec={"volumeName": "etcd"})),
     ("spec.paused", pod(spec={"paused": True})),
@@ -156,6 +155,7 @@ DAMAGED = {
     "Latin-1": (MANIFESTS.encode("latin-1"), "UTF-8"),
     "no separators": (MANIFESTS.replace("---\n", ""), "two different values"),
     "twice": (f"{MANIFESTS}---\n{MANIFESTS}", "more than once"),
+    "deep": ("kind: Service\nspec: " + "[" * 40 + "]" * 40, "nested too deeply"),
     "values file": ("replicas: 2\n", "expected a rendered Kubernetes object"),
     "nested aliases": ("a0: &a0 x\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n}, ' * 9}x]\n" for n in range(12)), "4 MiB"),
 }

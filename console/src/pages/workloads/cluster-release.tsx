@@ -8,6 +8,7 @@ import type { Change, Cluster } from "./cluster-statement";
 interface Release {
   images?: Record<string, string>;
   services?: Record<string, string>;
+  trustee_keys?: Record<string, string[]>;
   objects?: { kind: string; metadata: { name: string } }[];
 }
 
@@ -56,7 +57,7 @@ function Changes({ changes, since }: { changes: Change[]; since: number }): VNod
 /** The manifests and images of a cluster's release, and what changed since the one before. */
 export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
   const t = useWords().t.workloads.cluster;
-  const { isIntact, manifests, changes = [], compared_with: since } = cluster;
+  const { isIntact, manifests, changes = [], warnings = [], compared_with: since } = cluster;
   if (!isIntact)
     return (
       <p class="verdict bad" role="alert">
@@ -64,15 +65,24 @@ export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
       </p>
     );
   if (manifests === undefined) return <p class="panel">{t.withheld}</p>;
-  const { images = {}, services = {}, objects = [] } = JSON.parse(manifests) as Release;
+  const { images = {}, services = {}, trustee_keys: provided = {}, objects = [] } = JSON.parse(manifests) as Release;
   return (
     <div class="manifests">
+      {warnings.length > 0 && <h2>{t.warnings}</h2>}
+      {warnings.map((warning) => (
+        <p key={warning} class="panel" lang="en">
+          {plain(warning)}
+        </p>
+      ))}
       {since !== undefined && <Changes changes={changes} since={since} />}
       <h2>{t.manifests}</h2>
       <p class="good">✓ {t.intact}</p>
       {since === undefined && <p>{t.first}</p>}
       {Object.entries(services).map(([port, service]) => (
         <p key={port}>{t.service(plain(port), plain(service))}</p>
+      ))}
+      {Object.entries(provided).map(([secret, keys]) => (
+        <p key={secret}>{t.trusteeKeys(plain(secret), plain([keys].flat().join(", ")))}</p>
       ))}
       {objects.map((object, i) => (
         <details key={i}>

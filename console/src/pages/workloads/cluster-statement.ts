@@ -17,6 +17,7 @@ export interface Manifests {
   manifests?: string;
   changes?: Change[];
   compared_with?: number;
+  warnings?: string[];
 }
 
 export interface Cluster extends Manifests {

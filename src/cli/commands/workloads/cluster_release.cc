@@ -12,12 +12,18 @@
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "workload/image/store.h"
+#include "workload/manifests/adapt.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/ingress.h"
+#include "workload/manifests/secret_keys.h"
 #include "workload/manifests/yaml_objects.h"
 
 namespace holdfast::cli {
 namespace {
+
+/// A file can be larger and deeper than a release, because of the objects that are omitted.
+constexpr std::size_t kManifestFileBytesMax = 32U << 20, kObjectDepthMax = 24;
 
 /// A folder stands for the manifests below it, without hidden files such as those that macOS adds.
 Result<std::set<std::string>> list_manifest_files(const std::vector<std::string>& paths) {
@@ -44,10 +50,35 @@ Result<std::set<std::string>> list_manifest_files(const std::vector<std::string>
   return out;
 }
 
+Result<void> check_depth(const boost::json::value& object, const std::string& origin) {
+  boost::system::error_code too_deep;
+  boost::json::parse_options options;
+  options.max_depth = kObjectDepthMax;
+  boost::json::parse(boost::json::serialize(object), too_deep, {}, options);
+  if (!too_deep || !workload::allowed_kind_of(object)) return {};
+  return fail(Code::invalid, "workload.manifest", origin, "this object is nested too deeply");
+}
+
+/// Returns whether the Secret has any other key.
+bool drop_omitted_keys(boost::json::value& secret, const std::function<bool(const std::string&)>& is_omitted) {
+  const std::string prefix = workload::kind_and_name(secret) + "/";
+  bool has_keys = false;
+  for (const char* part : {"data", "stringData"}) {
+    boost::json::object kept;
+    for (const auto& each : json_object(secret, part)) {
+      if (!is_omitted(prefix + std::string(each.key()))) kept[each.key()] = each.value();
+    }
+    has_keys = has_keys || !kept.empty();
+    secret.as_object()[part] = std::move(kept);
+  }
+  return has_keys;
+}
+
 Result<workload::ClusterRelease> read_checked_manifests(const WorkloadFile& file) {
   workload::ClusterRelease out;
   out.services = file.services;
   std::vector<std::string> origins;
+  boost::json::array secrets;
   std::set<std::string> unmatched(file.omitted.begin(), file.omitted.end());
   const auto is_omitted = [&](const std::string& name) {
     unmatched.erase(name);
@@ -60,7 +91,7 @@ Result<workload::ClusterRelease> read_checked_manifests(const WorkloadFile& file
   HF_TRY(const auto paths, list_manifest_files(file.manifests));
   for (const std::string& path : paths) {
     HF_CHECK(require_input(path));
-    HF_TRY(const std::string text, read_input(path, workload::kManifestBytesMax));
+    HF_TRY(const std::string text, read_input(path, kManifestFileBytesMax));
     auto objects = workload::read_yaml_objects(text);
     if (!objects) objects.error().where.insert(0, path + ":");
     if (!objects) return tl::unexpected<Error>(objects.error());
@@ -68,17 +99,28 @@ Result<workload::ClusterRelease> read_checked_manifests(const WorkloadFile& file
     if (objects->empty() && text.find('#') == std::string::npos)
       return fail(Code::invalid, "workload.manifest", path, "this file is empty; render it again, or remove it");
     for (workload::LocatedObject& each : *objects) {
-      if (is_omitted(workload::kind_and_name(each.object)) || is_omitted(json_string(each.object, "kind"))) continue;
+      const std::string kind = json_string(each.object, "kind");
+      const bool is_left_out = is_omitted(workload::kind_and_name(each.object)) || is_omitted(kind);
+      // The keys of an omitted Secret are named too, or a new setting would be lost unnoticed.
+      if (kind == "Secret" && (drop_omitted_keys(each.object, is_omitted) || !is_left_out))
+        secrets.push_back(each.object);
+      if (kind == "Secret" || is_left_out) continue;
       workload::visit_fields(workload::pod_template_of(each.object), workload::kContainersPath, note_image);
       origins.push_back(fmt::format("{}:{}", path, each.line));
+      HF_CHECK(check_depth(each.object, origins.back()));
       out.objects.push_back(std::move(each.object));
     }
   }
   if (!unmatched.empty()) {
     return fail(Code::invalid, "workload.manifest", "omit",
-                "'" + *unmatched.begin() + "' matches no object; expected a kind such as Secret, or Secret/NAME");
+                "'" + *unmatched.begin() + "' matches no object; expected KIND, KIND/NAME or Secret/NAME/KEY");
   }
+  HF_TRY(const auto unused, workload::add_secrets(out, secrets, file.signed_keys));
+  for (const std::string& notice : unused) print_warning(to_plain(notice));
+  for (const std::string& notice : workload::adapt_objects(out.objects, file.name)) print_warning(to_plain(notice));
   HF_CHECK(workload::check_release(out, file.name, origins));
+  const std::string document = out.encode();
+  HF_CHECK(workload::ClusterRelease::parse(document, out.spec(document)));  // This checks its size.
   return out;
 }
 
@@ -125,6 +167,43 @@ void print_yaml(const boost::json::value& value, const std::string& lead, const 
   }
 }
 
+void print_signed_value(const std::string& key, const std::string& value) {
+  if (!is_utf8(value))
+    return print_line(fmt::format("  {}: {} of binary data", key, counted(value.size(), "byte", "bytes")));
+  std::string lead = fmt::format("  {}: ", key);
+  std::string_view rest = value;
+  do {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
+    print_line(std::exchange(lead, "      ") + visible_json(boost::json::string(line)));
+    rest.remove_prefix(line.size());
+  } while (!rest.empty());
+}
+
+void print_secrets(const workload::ClusterRelease& release, bool with_values) {
+  for (const auto& [name, use] : workload::trustee_secrets(release)) {
+    const boost::json::value& secret = workload::find_object(release.objects, "Secret/" + name);
+    if (use.is_required || secret.is_null()) {
+      print_line(to_plain(fmt::format("secret        {}, from the trustee{}{}", name,
+                                      use.required_keys.empty() ? "" : ": ", fmt::join(use.required_keys, ", "))));
+    }
+    if (secret.is_null()) continue;
+    const auto values = workload::secret_values(secret);
+    std::string keys;
+    for (const auto& each : values) keys.append(keys.empty() ? "" : ", ").append(each.first);
+    print_line(to_plain(fmt::format("secret        {}, signed: {}", name, keys.empty() ? "no keys" : keys)));
+    if (!with_values) continue;
+    for (const auto& [key, value] : values) print_signed_value(to_plain(key), value);
+  }
+}
+
+void print_routes(const workload::Ingresses& ingresses) {
+  for (const workload::IngressRoute& each : ingresses.routes) {
+    print_line(to_plain(fmt::format("route         {}{}{} to {}:{}", each.host.empty() ? "*" : each.host,
+                                    each.path.empty() ? " (default)" : each.path, each.is_exact ? " (exact)" : "",
+                                    each.service, each.port)));
+  }
+}
+
 }  // namespace
 
 Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
@@ -148,10 +227,10 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
   print_line(fmt::format("manifests     {}", counted(release.objects.size(), "object", "objects")));
   for (const auto& [name, digest] : release.images)
     print_line(fmt::format("image         {} {}", to_plain(name), sealed::image_digest_text(digest)));
-  for (const auto& [name, use] : workload::secrets_used(release.objects)) {
-    print_line(to_plain(fmt::format("secret        {}, from the trustee{}{}", name,
-                                    use.required_keys.empty() ? "" : ": ", fmt::join(use.required_keys, ", "))));
-  }
+  print_secrets(release, !shown.is_null());
+  print_routes(workload::read_ingresses(release.objects));
+  for (const boost::json::value& each : json_items(shown, "warnings"))
+    print_line("warning       " + to_plain(json_string(each)));
   if (shown.is_null()) return;
   const boost::json::array& changes = json_items(shown, "changes");
   const std::uint64_t before = json_number(shown, "compared_with");

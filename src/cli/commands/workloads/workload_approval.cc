@@ -171,8 +171,11 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
         boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
   HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", body, json_body_headers())));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
+  const boost::json::array& warnings = json_items(response, "warnings");
+  for (const boost::json::value& each : warnings) print_warning(to_plain(json_string(each)));
   if (as_json) {
-    print_release_json(statement, {{"file", out}, {"receipt", json_number(response, "receipt")}});
+    print_release_json(statement,
+                       {{"file", out}, {"receipt", json_number(response, "receipt")}, {"warnings", warnings}});
     return exit_ok;
   }
   HF_CHECK(print_release(statement, manifests, {}));

@@ -26,7 +26,8 @@ class WorkloadFileReader {
     const agreement::Terms terms =
         has_manifests
             ? agreement::Terms(root, "a workload file with manifests",
-                               {"workload", "version", "manifests", "images", "services", "omit", "volumes"}, findings_)
+                               {"workload", "version", "manifests", "images", "services", "secrets", "omit", "volumes"},
+                               findings_)
             : agreement::Terms(root, "a workload file", {"workload", "version", "containers", "manifests", "volumes"},
                                findings_);
     if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
@@ -102,8 +103,16 @@ class WorkloadFileReader {
       agreement::each_text(*node, "paths", true, findings_,
                            [this](const Node& item) { out_.manifests.push_back(folder_ / item.text); });
     }
-    out_.omitted = list(terms.optional("omit"), "a list such as [Secret, Ingress/web]");
+    out_.omitted = list(terms.optional("omit"), "a list such as [Role, Pod/test]");
     out_.services = mapping(terms.optional("services"), "a mapping of published ports to the names of Services");
+    if (const Node* node = terms.optional("secrets")) {
+      if (node->kind != Node::Kind::map)
+        expected(*node, "the keys to sign for each Secret, such as {settings: [HOST]}");
+      for (const Node::Member& member : node->members) {
+        const auto keys = list(&member.value, "a list of the keys to sign, such as [HOST, init.sh]");
+        out_.signed_keys[member.key].insert(keys.begin(), keys.end());
+      }
+    }
     const Node* images = terms.optional("images");
     if (!images) return;
     if (images->kind != Node::Kind::map) expected(*images, "a mapping of the manifests' image names to files");

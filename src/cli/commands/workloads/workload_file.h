@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,10 @@ struct WorkloadFile {
 
   // ---- of a release for Kubernetes, which has no containers
   std::vector<std::string> manifests{};  ///< files and folders
-  std::vector<std::string> omitted{};    ///< KIND or KIND/NAME
+  std::vector<std::string> omitted{};    ///< KIND, KIND/NAME or Secret/NAME/KEY
   std::map<std::string, ImageSource> named_images{};
   std::map<std::string, std::string> services{};
+  std::map<std::string, std::set<std::string>> signed_keys{};  ///< by Secret
 };
 
 /// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;

@@ -1,0 +1,21 @@
+// Finds the changes between releases that Kubernetes does not make to an existing object.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace holdfast::workload {
+
+struct EarlierRelease {
+  std::uint32_t version = 0;
+  boost::json::array objects;
+};
+
+/// Compares `objects` with the first of `earlier`, which begins with the newest. The results are warnings, because
+/// the cluster may have refused that release, and the trustee may have deleted an object.
+std::vector<std::string> immutable_field_warnings(const boost::json::array& objects,
+                                                  const std::vector<EarlierRelease>& earlier);
+
+}  // namespace holdfast::workload
