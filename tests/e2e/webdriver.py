@@ -44,7 +44,7 @@ class Browser:
         options = {"args": ["--headless", "--no-sandbox", "--disable-gpu", f"--user-data-dir={folder}/browser", *arguments],
                    "mobileEmulation": {"deviceMetrics": {"width": width, "height": height, "pixelRatio": 2, "touch": False}},
                    "prefs": {"download.default_directory": str(folder)}}
-        capabilities = {"alwaysMatch": {"browserName": "chrome", "goog:chromeOptions": options}}
+        capabilities = {"alwaysMatch": {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "INFO"}}}
         self.url += "/" + self.call("POST", "", {"capabilities": capabilities})["sessionId"]
 
     def call(self, method, path, body=None):
