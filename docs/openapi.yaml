@@ -4098,6 +4098,18 @@ components:
             manifests: {type: string, description: 'For Kubernetes, a `Manifests` document as JSON text. A recipient gets it only if it must sign or see the release'}
             warnings: {type: array, items: {type: string}, description: 'What will not work as the manifests say, such as a changed immutable field. Present with `manifests`'}
             compared_with: {type: integer, description: The version of the previous release. Absent for the first}
+            jobs:
+              type: array
+              description: The Jobs in the order of the rollout, provided that the previous release was rolled out. Present with `manifests`
+              items:
+                type: object
+                required: [job, phase, runs]
+                properties:
+                  job: {type: string}
+                  phase: {enum: [pre-install, pre-upgrade, rollout, post-install, post-upgrade, unknown]}
+                  runs:
+                    enum: ['yes', if-unfinished, if-installing, if-upgrading, 'no']
+                    description: The conditions are that the Job has not succeeded yet, that the installation is new or unfinished, or that the cluster already has data
             changes:
               type: array
               description: What differs from the previous release. Present with `manifests`

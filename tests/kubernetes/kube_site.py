@@ -11,6 +11,7 @@ from workload_rig import wait_until
 SERVE = 'trap exit TERM; echo "$PAGE" | tee /tmp/index.html; httpd -p 8000 -h /tmp; sleep inf & wait'
 VERSIONS = {"Deployment": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1", "CronJob": "batch/v1", "PodDisruptionBudget": "policy/v1",
             "HorizontalPodAutoscaler": "autoscaling/v2"}
+MOUNT = [{"name": "data", "mountPath": "/data"}]
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 
 
@@ -36,6 +37,17 @@ def service(name="web"):
 def job(name, script):
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "app", "command": ["sh", "-c", script]}]}
     return manifest("Job", name, spec={"backoffLimit": 0, "ttlSecondsAfterFinished": 0, "template": {"spec": pod}})
+
+
+def hook(each, events, weight=0, policy="before-hook-creation"):
+    each["metadata"]["annotations"] = {"helm.sh/hook": events, "helm.sh/hook-weight": str(weight), "helm.sh/hook-delete-policy": policy}
+    return each
+
+
+def with_uploads(each):
+    pod = each["spec"]["template"]["spec"]
+    pod["volumes"], pod["containers"][0]["volumeMounts"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "uploads"}}], MOUNT
+    return each
 
 
 def page(port=8000):

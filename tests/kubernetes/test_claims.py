@@ -6,26 +6,19 @@ import shutil
 
 import oci_image
 from kube_cluster import KUBECTL, REGISTRY, WITH_OWN_VAR_LIB, Cluster, write_busybox_image
-from kube_site import CLAIM, job, manifest, server, service
+from kube_site import CLAIM, MOUNT, hook, job, manifest, server, service, with_uploads
 from snapshot_rig import Machine, SnapshotTrustee
 from workload_api import KUBERNETES
 from workload_rig import descendants, program_of, wait_until
 
-MOUNT = [{"name": "data", "mountPath": "/data"}]
 WEB = "trap 'echo last >>/data/log; exit' TERM; echo $KEY >/tmp/key; ln -s /data /tmp/data; httpd -p 8000 -h /tmp; sleep inf & wait"
 DATABASE = "trap exit TERM; httpd -p 8000 -h /data; sleep inf & wait"
 VOLUMES = {"data-db-0": {"container": "StatefulSet/db/main", "save": ["cat", "/data/rows"], "restore": ["sh", "-c", "cat >>/data/rows"],
                          "restore-when": ["test", "-e", "/tmp/accepts"], "ready": ["test", "-s", "/data/rows"]},
            "uploads": "files"}
 
-
-def with_uploads(each):
-    pod = each["spec"]["template"]["spec"]
-    pod["volumes"], pod["containers"][0]["volumeMounts"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "uploads"}}], MOUNT
-    return each
-
-
 OBJECTS = [service(), manifest("PersistentVolumeClaim", "uploads", spec=CLAIM), with_uploads(job("seed", "echo seeded >>/data/log")),
+           hook(job("install", "true"), "post-install,post-upgrade"),
            with_uploads(server(command=["sh", "-c", WEB], envFrom=[{"secretRef": {"name": "web"}}])),
            server(name="db", kind="StatefulSet", command=["sh", "-c", DATABASE], volumeMounts=MOUNT,
                   spec={"serviceName": "db", "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}]})]

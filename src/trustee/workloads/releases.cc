@@ -6,6 +6,7 @@
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/immutable.h"
+#include "workload/manifests/job_history.h"
 #include "workload/manifests/services.h"
 
 namespace holdfast::trustee {
@@ -121,6 +122,7 @@ Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan
   HF_TRY(const auto warnings, manifest_warnings(self, plan, party, statement, document));
   out["warnings"] = boost::json::value_from(warnings);
   out["manifests"] = document;
+  out["jobs"] = workload::forecast_jobs(before, release);
   out["changes"] = workload::compare_releases(before, release);
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <thread>
 
@@ -98,6 +99,19 @@ std::string admitted_list(const AdmissionRecord& record, std::set<std::string> A
   return fmt::format("{}", fmt::join(all, ","));
 }
 
+void read_progress(const json::value& state, AdmissionRecord& out) {
+  out.applied = json_string(state, "applied");
+  out.is_held = json_member(state, "held") == true;
+  out.history.marks = string_set(json_items(state, "history"));
+  out.predates_history = json_member(state, "predates_history") == true;
+  out.left_claims = json_member(state, "left_claims") == true;
+  if (!json_member(state, "history").is_null() || out.releases.empty()) return;
+  // An earlier build applied every hook together with the other objects.
+  out.predates_history = true;
+  out.history.assume_installed();
+  out.applied = out.ready.empty() ? out.releases.begin()->first : out.ready;
+}
+
 }  // namespace
 
 json::array admission_objects(const std::string& workload, const AdmissionRecord& record) {
@@ -148,6 +162,7 @@ Result<AdmissionRecord> AdmissionRecord::load(const Kubectl& kubectl) {
     out.releases[each.key()] = {string_set(json_items(each.value(), "images")),
                                 string_set(json_items(each.value(), "templates"))};
   }
+  read_progress(state, out);
   return out;
 }
 
@@ -159,10 +174,20 @@ json::value AdmissionRecord::object(const std::string& workload) const {
   const json::object state{{"ready", ready},
                            {"services", json::value_from(services)},
                            {"routes", routes_to_json(routes)},
-                           {"releases", std::move(listed)}};
+                           {"releases", std::move(listed)},
+                           {"applied", applied},
+                           {"held", is_held},
+                           {"history", json::value_from(history.marks)},
+                           {"predates_history", predates_history},
+                           {"left_claims", left_claims}};
   json::value out = new_object("ConfigMap", kSystemNamespace, kRecordName);
   object_at(out, "data") = {{"workload", workload}, {"state", json::serialize(state)}};
   return out;
+}
+
+bool AdmissionRecord::admits(const std::string& template_label) const {
+  return std::ranges::any_of(releases,
+                             [&](const auto& each) { return each.second.templates.contains(template_label); });
 }
 
 std::string AdmissionRecord::stray_selector() const {

@@ -8,6 +8,7 @@
 
 #include "workload/cluster/kubectl.h"
 #include "workload/host/http_route.h"
+#include "workload/manifests/job_history.h"
 
 namespace holdfast::workload {
 
@@ -20,13 +21,20 @@ inline constexpr const char* kNoTemplate = "NONE";
 struct AdmissionRecord {
   struct Release {
     std::set<std::string> images, templates;
+    bool operator==(const Release&) const = default;
   };
-  /// A replaced release stays here with empty sets until its pods have ended, because it can still be withdrawn.
+  /// A replaced release stays here until its pods have ended, because it can still be withdrawn. It admits only the
+  /// unfinished runs of its CronJobs.
   std::map<std::string, Release> releases;      ///< whose pods may run, by their hashes in hex
   std::string ready;                            ///< the release whose rollout has succeeded, while it is the only one
   std::map<std::string, std::string> services;  ///< cluster IPs, by the name of a published port
   std::string volume_state{};                   ///< as of load(). Only save_volume_state changes it
   std::vector<HttpRoute> routes{};              ///< of the Ingresses
+  std::string applied{};  ///< the release whose ordinary objects the cluster has; empty after a restore
+  bool is_held = false;   ///< Those objects may be scaled to zero.
+  JobHistory history{};
+  bool predates_history = false;  ///< An earlier build ran Jobs that `history` does not have yet.
+  bool left_claims = false;       ///< Claims remained when the release in force was withdrawn.
 
   /// Empty in a new cluster. Errors: conflict "workload.cluster" if the cluster is another workload's.
   static Result<AdmissionRecord> load(const Kubectl& kubectl);
@@ -38,6 +46,7 @@ struct AdmissionRecord {
   std::string revision() const;
   /// The ConfigMap.
   boost::json::value object(const std::string& workload) const;
+  bool admits(const std::string& template_label) const;
   /// Selects the pods of no admitted release.
   std::string stray_selector() const;
 };

@@ -42,14 +42,34 @@ class Deployer {
   /// True while a second gateway finds a withdrawn release admitted, which it cannot remove itself.
   bool awaits_removal() const { return awaits_removal_; }
   const AdmissionRecord& record() const { return record_; }
-  /// Null until the release in force has been applied.
+  /// What the cluster should have, which is the earlier release until the pre-upgrade hooks have succeeded. Null
+  /// until the release in force has passed its checks.
   std::shared_ptr<const ConfinedRelease> applied() const { return applied_; }
 
  private:
+  enum class Stage : std::uint8_t { prepare, pre_hooks, apply, follow, ready };
+
   Result<void> save(AdmissionRecord next);
   Result<void> remove_withdrawn();
   Result<void> remove_strays();
-  Result<void> deploy(const sealed::WorkloadSpec& spec);
+  Result<void> save_history(JobHistory history);
+  /// Returns the live Jobs. It must precede the deletion of any.
+  Result<boost::json::array> record_jobs();
+  Result<ClusterRelease> fetch_admitted(const std::string& hash) const;
+  /// Reads the files again, because they can be renewed while a hook runs.
+  Result<boost::json::array> wanted_secrets();
+  Result<void> advance(const sealed::WorkloadSpec& spec);
+  Result<void> prepare(const sealed::WorkloadSpec& spec);
+  Result<void> update_history(AdmissionRecord& next) const;
+  Result<void> adopt_earlier_jobs(AdmissionRecord& next, const boost::json::array& jobs) const;
+  Result<void> keep_earlier_release();
+  Result<void> start_hook_environment(const boost::json::array& hooks);
+  /// True once the phase has succeeded.
+  Result<bool> run_hooks(HookPhase phase);
+  Result<void> run_pre_hooks();
+  Result<void> apply_wanted();
+  Result<bool> has_rolled_out();
+  Result<void> end_replaced();
   Result<void> follow_rollout();
   Result<void> forget_replaced();
   Result<void> remove_stray_jobs() const;
@@ -71,6 +91,10 @@ class Deployer {
   Hash wanted_;
   RunLimits limits_;
   std::string_view status_ = "pending";
+  Stage stage_ = Stage::prepare;
+  ClusterRelease release_;  ///< This and the next are the wanted release's, from prepare().
+  ConfinedRelease whole_;
+  bool awaits_pods_ = false;  ///< The next phase of hooks has not started.
   std::shared_ptr<const ConfinedRelease> applied_;
   std::map<std::string, std::string> services_;  ///< of `applied_`, as in the record
   std::vector<HttpRoute> routes_;                ///< likewise

@@ -7,7 +7,9 @@
 
 #include "base/address.h"
 #include "base/json_access.h"
+#include "workload/cluster/rollout.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/hooks.h"
 
 namespace holdfast::workload {
 namespace {
@@ -120,6 +122,19 @@ Result<std::string> find_changed(const Kubectl& kubectl, const json::array& expe
   return out;
 }
 
+/// The hooks that remain of a successful rollout, as the deployer created them.
+json::array remaining_hooks(const ConfinedRelease& release, const json::array& live) {
+  json::array out;
+  for (const json::value& each : release.transient) {
+    const json::value* const found = find_same_object(live, each);
+    if (!found) continue;
+    std::set<std::string> secrets;
+    for (const auto& used : secrets_used(json::array(1, *found))) secrets.insert(used.first);
+    out.push_back(with_secret_copies(each, secrets));
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<std::string> read_cluster_output(const Kubectl& kubectl, const OutputRequest& request) {
@@ -159,20 +174,23 @@ Result<std::string> find_drift(const Kubectl& kubectl, const AdmissionRecord& re
   if (!release) return "drift: the release in force is not applied, or no deployer runs\n";
   json::array expected = admission_objects(kubectl.workload, record);
   expected.insert(expected.end(), release->objects.begin(), release->objects.end());
-  HF_TRY(std::string out, find_changed(kubectl, expected));
+  HF_TRY(const json::array live,
+         kubectl.objects({"get", pruned_kinds() + ",Pod,ReplicaSet,DaemonSet,Role,RoleBinding"}));
+  if (!record.ready.empty()) std::ranges::copy(remaining_hooks(*release, live), std::back_inserter(expected));
+  HF_TRY(std::string out, find_changed(kubectl, with_scaled_replicas(std::move(expected), live)));
   if (record.ready.empty()) out += "drift: the rollout has not succeeded, so pods of an earlier release may run\n";
   std::set<std::string> known{"ConfigMap/holdfast", "Secret/holdfast", "ConfigMap/kube-root-ca.crt",
                               "ServiceAccount/default", std::string("Pod/") + kSnapshotPod};
+  for (const json::value& each : release->transient) known.insert(kind_and_name(each));
+  for (const auto& each : secrets_used(release->transient))
+    known.insert({"Secret/" + each.first, "Secret/" + secret_copy_name(each.first)});
   for (const json::value& each : release->objects) known.insert(kind_and_name(each));
   for (const auto& each : secrets_used(release->objects)) known.insert("Secret/" + each.first);
-  HF_TRY(const json::array live,
-         kubectl.objects({"get", pruned_kinds() + ",Pod,ReplicaSet,DaemonSet,Role,RoleBinding"}));
   for (const json::value& each : live) {
     const json::value& metadata = json_member(each, "metadata");
-    // A controller's objects are judged by their owner, but a pod must also be of this release.
-    const bool is_owned =
-        !json_items(metadata, "ownerReferences").empty() &&
-        (json_string(each, "kind") != "Pod" || release->templates.contains(label_of(each, kTemplateLabel)));
+    // A controller's objects are judged by their owner, but a pod must also be admitted.
+    const bool is_owned = !json_items(metadata, "ownerReferences").empty() &&
+                          (json_string(each, "kind") != "Pod" || record.admits(label_of(each, kTemplateLabel)));
     if (is_owned || known.contains(kind_and_name(each)) || !json_member(metadata, "deletionTimestamp").is_null())
       continue;
     out += fmt::format("drift: {} is not in the release\n", kind_and_name(each));

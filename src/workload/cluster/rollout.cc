@@ -7,6 +7,7 @@
 #include "workload/cluster/admission.h"
 #include "workload/manifests/claims.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/hooks.h"
 
 namespace holdfast::workload {
 namespace {
@@ -17,20 +18,6 @@ bool has_condition(const json::value& object, std::string_view type, std::string
   return std::ranges::any_of(json_items(json_member(object, "status"), "conditions"), [&](const json::value& each) {
     return json_string(each, "type") == type && json_string(each, "status") == status;
   });
-}
-
-Progress progress_of(const json::value& object) {
-  if (json_string(object, "kind") == "Job") {
-    return has_condition(object, "Failed")     ? Progress::failed
-           : has_condition(object, "Complete") ? Progress::done
-                                               : Progress::running;
-  }
-  const json::value& status = json_member(object, "status");
-  if (json_member(status, "observedGeneration") != field_at(object, "metadata.generation")) return Progress::running;
-  const std::uint64_t wanted = json_number(json_member(object, "spec"), "replicas");
-  const auto has_all = [&](const char* count) { return json_number(status, count) == wanted; };
-  if (has_all("replicas") && has_all("updatedReplicas") && has_all("availableReplicas")) return Progress::done;
-  return has_condition(object, "Progressing", "False") ? Progress::failed : Progress::running;
 }
 
 /// After a rollback, a Deployment keeps the failed release's condition until it makes progress. Only the condition's
@@ -58,13 +45,65 @@ bool may_run(const json::value& object, const RunLimits& limits) {
   });
 }
 
+/// Server-side apply removes only fields that it has set, and `Recreate` forbids the default `rollingUpdate`. This
+/// intermediate form sets that field. It is paused, so that no new pod starts beside the old ones.
+json::value before_recreate(json::value deployment) {
+  object_at(deployment, "spec")["paused"] = true;
+  object_at(deployment, "spec.strategy")["type"] = "RollingUpdate";
+  object_at(deployment, "spec.strategy.rollingUpdate") = {{"maxSurge", 0}, {"maxUnavailable", "100%"}};
+  return deployment;
+}
+
+bool is_recreated(const json::value& object) {
+  return field_at(object, "spec.strategy.type") == "Recreate" &&
+         field_at(object, "spec.strategy.rollingUpdate").is_null();
+}
+
+bool is_immutable_hook(const json::value& object) {
+  return is_hook(object) && json_member(object, "immutable") == true;
+}
+
 }  // namespace
+
+Progress progress_of(const json::value& object) {
+  if (json_string(object, "kind") == "Job") {
+    return has_condition(object, "Failed")     ? Progress::failed
+           : has_condition(object, "Complete") ? Progress::done
+                                               : Progress::running;
+  }
+  const json::value& status = json_member(object, "status");
+  if (json_member(status, "observedGeneration") != field_at(object, "metadata.generation")) return Progress::running;
+  const std::uint64_t wanted = json_number(json_member(object, "spec"), "replicas");
+  const auto has_all = [&](const char* count) { return json_number(status, count) == wanted; };
+  if (has_all("replicas") && has_all("updatedReplicas") && has_all("availableReplicas")) return Progress::done;
+  return has_condition(object, "Progressing", "False") ? Progress::failed : Progress::running;
+}
+
+const json::value* find_same_object(const json::array& objects, const json::value& like) {
+  const json::value& found = find_object(objects, kind_and_name(like));
+  return found.is_null() ? nullptr : &found;
+}
+
+json::array with_scaled_replicas(json::array objects, const json::array& live) {
+  std::set<std::string> targets;
+  for (const json::value& each : objects) {
+    const json::value& target = field_at(each, "spec.scaleTargetRef");
+    targets.insert(json_string(target, "kind") + "/" + json_string(target, "name"));
+  }
+  for (json::value& each : objects) {
+    if (!targets.contains(kind_and_name(each)) || field_at(each, "spec.replicas") == 0) continue;
+    const std::uint64_t replicas = json_number(json_member(find_same_object(live, each), "spec"), "replicas");
+    if (replicas > 0) object_at(each, "spec")["replicas"] = replicas;
+  }
+  return objects;
+}
 
 Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release) {
   json::array objects = release.objects;
   for (json::value& each : objects) {
-    if (json_string(each, "kind") != "Job") continue;
-    // An existing Job cannot be changed, so a new one is tried under another name of the same length.
+    if (is_recreated(each)) each = before_recreate(each);
+    if (!is_job(each) && !is_immutable_hook(each)) continue;
+    // The existing object cannot be changed, so a new one is tried under another name of the same length.
     std::string name = name_of(each);
     name.front() = name.front() == '0' ? '1' : '0';
     object_at(each, "metadata")["name"] = name;
@@ -73,18 +112,27 @@ Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release)
   return {};
 }
 
-Result<json::array> apply_release(const Kubectl& kubectl, const ConfinedRelease& release) {
-  HF_TRY(const json::array live, kubectl.objects({"get", "jobs,pods"}));
-  std::map<std::string, std::string> labels;
-  for (const json::value& each : release.objects) labels[kind_and_name(each)] = label_of(each, kReleaseLabel);
-  for (const json::value& job : live) {
-    const auto next = labels.find(kind_and_name(job));
-    if (next == labels.end() || next->second == label_of(job, kReleaseLabel)) continue;
-    if (release.templates.contains(label_of(pod_template_of(job), kTemplateLabel)) && !has_condition(job, "Failed"))
-      continue;
-    HF_CHECK(kubectl.run({"delete", next->first, "--ignore-not-found", "--timeout=20s"}));
+Result<json::array> apply_objects(const Kubectl& kubectl, const json::array& objects) {
+  if (objects.empty()) return objects;
+  const bool needs_maps = std::ranges::any_of(objects, is_immutable_hook);
+  HF_TRY(const json::array live,
+         kubectl.objects({"get", needs_maps ? "configmaps,deployments,statefulsets" : "deployments,statefulsets"}));
+  const json::array scaled = with_scaled_replicas(objects, live);
+  json::array switched;
+  for (const json::value& each : scaled) {
+    const json::value* const old = find_same_object(live, each);
+    if (!old) continue;
+    if (is_recreated(each) && !is_recreated(*old)) switched.push_back(before_recreate(each));
+    if (is_immutable_hook(each) && label_of(*old, kReleaseLabel) != label_of(each, kReleaseLabel))
+      HF_CHECK(kubectl.run({"delete", kind_and_name(each), "--ignore-not-found", "--timeout=20s"}));
   }
-  HF_TRY(json::array applied, kubectl.apply(release.objects));
+  HF_CHECK(kubectl.apply(switched));
+  return kubectl.apply(scaled);
+}
+
+Result<json::array> apply_release(const Kubectl& kubectl, const ConfinedRelease& release) {
+  HF_TRY(const json::array live, kubectl.objects({"get", "pods"}));
+  HF_TRY(json::array applied, apply_objects(kubectl, release.objects));
   for (const json::value& pod : live) {
     if (blocks_stateful_set(pod, release))
       HF_CHECK(kubectl.run({"delete", kind_and_name(pod), "--ignore-not-found", "--wait=false"}));
@@ -110,13 +158,18 @@ Result<Progress> rollout_progress(const Kubectl& kubectl, const ConfinedRelease&
     if (!is_among(json_string(each, "kind"), kAwaitedKinds, ',')) continue;
     out = std::max(out, found.try_emplace(kind_and_name(each), Progress::failed).first->second);
   }
+  for (const json::value& each : release.transient) {  // An earlier build started these hooks with the other objects.
+    const json::value* const job = is_job(each) ? find_same_object(live, each) : nullptr;
+    if (job && run_of(*job).empty() && label_of(*job, kReleaseLabel) == label_of(each, kReleaseLabel))
+      out = std::max(out, progress_of(*job));
+  }
   return out;
 }
 
 ConfinedRelease limit_release(ConfinedRelease release, const RunLimits& limits) {
   for (json::value& each : std::exchange(release.objects, json::array())) {
-    const std::string kind = json_string(each, "kind"), label = label_of(pod_template_of(each), kTemplateLabel);
-    if (kind == "Job" && (limits.is_held || limits.finished_jobs.contains(label))) continue;
+    const std::string kind = json_string(each, "kind");
+    if (kind == "Job" && limits.is_held) continue;
     if (kind == "CronJob" && limits.is_held) object_at(each, "spec")["suspend"] = true;
     if (is_among(kind, "Deployment StatefulSet") && !may_run(each, limits)) object_at(each, "spec")["replicas"] = 0;
     release.objects.push_back(std::move(each));
@@ -135,15 +188,6 @@ Result<bool> has_stopped(const Kubectl& kubectl, const RunLimits& limits) {
     return allowed.contains(label_of(each, kTemplateLabel)) ||
            is_among(json_string(field_at(each, "status.phase")), "Succeeded Failed");
   });
-}
-
-Result<std::set<std::string>> completed_jobs(const Kubectl& kubectl) {
-  HF_TRY(const json::array jobs, kubectl.objects({"get", "jobs", "--selector", kReleaseLabel}));
-  std::set<std::string> out;
-  for (const json::value& each : jobs) {
-    if (progress_of(each) == Progress::done) out.insert(label_of(pod_template_of(each), kTemplateLabel));
-  }
-  return out;
 }
 
 Result<std::set<std::string>> existing_claims(const Kubectl& kubectl) {

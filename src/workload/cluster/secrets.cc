@@ -168,6 +168,7 @@ Result<void> SecretRenewal::step(const Kubectl& kubectl, const std::string& fold
   }
   Result<void> out;
   for (const json::value& each : secrets) {
+    if (label_of(each, kReleaseLabel) == kSecretCopyLabel) continue;
     if (file_versions(folder) != seen_) return out;  // A write began during a call to the cluster.
     if (Result<void> renewed = renew_secret(kubectl, folder, each, notify); !renewed) out = std::move(renewed);
   }
@@ -175,8 +176,8 @@ Result<void> SecretRenewal::step(const Kubectl& kubectl, const std::string& fold
   return out;
 }
 
-Result<void> apply_secrets(const Kubectl& kubectl, const json::array& secrets) {
-  if (kubectl.apply(secrets)) return {};
+Result<void> apply_secrets(const Kubectl& kubectl, const json::array& secrets, bool is_dry_run) {
+  if (kubectl.apply(secrets, is_dry_run)) return {};
   return fail(Code::unavailable, "workload.tool.failed", kubectl.program,
               "the cluster did not accept the Secrets; each can have 1 MiB, in files named with letters, digits, '-', "
               "'_' and '.'");

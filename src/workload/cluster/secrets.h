@@ -10,6 +10,9 @@
 
 namespace holdfast::workload {
 
+/// The release label of a hook's copy of a Secret. Any successful rollout therefore prunes it.
+inline constexpr const char* kSecretCopyLabel = "hook";
+
 using NamedTexts = std::map<std::string, std::string>;
 
 /// Gets messages for the trustee, which name keys and contain no value.
@@ -22,7 +25,7 @@ Result<std::map<std::string, NamedTexts>> read_trustee_secrets(const ClusterRele
 Result<boost::json::array> load_secrets(const ClusterRelease& release, const std::string& folder,
                                         const Kubectl& kubectl, const SecretNotice& notify);
 /// Its error omits what kubectl printed, which could quote a value.
-Result<void> apply_secrets(const Kubectl& kubectl, const boost::json::array& secrets);
+Result<void> apply_secrets(const Kubectl& kubectl, const boost::json::array& secrets, bool is_dry_run = false);
 
 /// Copies the trustee's changed files into the cluster's Secrets. It never removes or empties a key. It starts from
 /// what the cluster has, so it also works while the release in force cannot be applied.

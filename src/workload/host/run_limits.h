@@ -10,7 +10,7 @@ struct RunLimits {
   bool is_held = false;             ///< Only `running` runs.
   std::set<std::string> running{};  ///< containers, as a release's volumes name them
   bool is_restoring = false;        ///< A cluster creates the claims of its stopped StatefulSets.
-  /// The template labels of the Jobs whose results the restored volumes contain.
+  /// The marks of the JobHistory of the restored volumes.
   std::set<std::string> finished_jobs{};
   bool operator==(const RunLimits&) const = default;
 };

@@ -8,7 +8,9 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "workload/manifests/environment.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/hooks.h"
 #include "workload/manifests/ingress.h"
 #include "workload/manifests/secret_keys.h"
 
@@ -135,10 +137,9 @@ class ReleaseChecker {
     if (declared_[name] > 1) refuse("metadata.name", "the release has this object more than once");
     if (is_among(name, "Secret/holdfast ConfigMap/holdfast ConfigMap/kube-root-ca.crt"))
       refuse("metadata.name", "this name is reserved");
-    const std::string hook = json_string(field_at(*object_, "metadata.annotations"), "helm.sh/hook");
-    if (!hook.empty() && hook.find("install") == std::string::npos && hook.find("upgrade") == std::string::npos) {
+    if (is_unsupported_hook(*object_)) {
       refuse("metadata.annotations",
-             "the Helm hook '" + hook + "' would run at once; list the object under 'omit' in the workload file");
+             "only Helm's install and upgrade hooks can run; list the object under 'omit' in the workload file");
     }
   }
 
@@ -229,6 +230,8 @@ class ReleaseChecker {
       allow_values(containers + action + ".httpGet|tcpSocket.host", "", "the node would connect to it; omit 'host'");
     }
     visit_fields(*object_, containers, [this](const std::string& path, const json::value& container) {
+      if (const std::string name = find_optional_repeat(json_items(container, "env")); !name.empty())
+        refuse(path + ".env", "'" + name + "' is repeated with an optional key; remove one entry, or 'optional'");
       const std::string image = json_string(container, "image");
       if (!release_.images.contains(image))
         refuse(path + ".image", "'" + image + "' is not under 'images' in the workload file");

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/json_access.h"
+#include "workload/manifests/environment.h"
 #include "workload/manifests/fields.h"
 #include "workload/manifests/secret_keys.h"
 #include "workload/manifests/services.h"
@@ -26,6 +27,8 @@ void confine_pod(json::value& spec, const std::map<std::string, std::string>& pi
     for (json::value& container : fields[list].as_array()) {
       container.as_object()["image"] = pinned.at(json_string(container, "image"));
       container.as_object()["imagePullPolicy"] = "IfNotPresent";
+      if (const json::array& environment = json_items(container, "env"); !environment.empty())
+        container.as_object()["env"] = without_repeated_names(environment);
       json::object& capabilities = object_at(container, "securityContext.capabilities");
       json::array dropped = json_items(capabilities, "drop");
       dropped.emplace_back("NET_RAW");
@@ -68,7 +71,7 @@ ConfinedRelease confine_release(const ClusterRelease& release, const std::string
       config_maps[name_of(object)] = sha256(json_display(object, "data") + json_display(object, "binaryData"));
     if (kind.pod_template.empty()) continue;
     confine_pod(object_at(object, kind.pod_template)["spec"], pinned);
-    // A finished Job must stay, or the next release would run it again. Most of a Job's spec cannot be changed.
+    // A finished Job must stay until the deployer has seen its result. Most of a Job's spec cannot be changed.
     const bool is_job = kind.kind == "Job";
     if (is_job) object_at(object, "spec").erase("ttlSecondsAfterFinished");
     std::string identity =

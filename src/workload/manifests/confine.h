@@ -18,6 +18,7 @@ inline constexpr const char* kTemplateLabel = "holdfast.internal/template";
 struct ConfinedRelease {
   boost::json::array objects;
   std::set<std::string> images, templates;  ///< what admission must accept
+  boost::json::array transient{};           ///< hooks, which may exist but are not applied with `objects`
 };
 
 /// Pins images to their digests, adds the labels, and removes API tokens and raw sockets from pods.

@@ -1,6 +1,7 @@
 #include "workload/manifests/adapt.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/confine.h"
+#include "workload/manifests/job_history.h"
 #include "workload/manifests/yaml_objects.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming)
@@ -13,6 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const LocatedObject& each : *objects) release.objects.push_back(each.object);
   adapt_objects(release.objects, "site");
   if (!check_release(release, "site")) return 0;
+  forecast_jobs(release, release);
   // What the deployer applies must pass the same checks, and must differ from the input by its labels at least.
   const ConfinedRelease confined = confine_release(release, "site", {});
   if (confined.objects.empty()) return 0;

@@ -220,8 +220,7 @@ Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
 }
 
 Result<std::string> SnapshotAgent::describe_contents(const sealed::WorkloadSpec& spec) const {
-  HF_TRY(std::set<std::string> jobs, setup_.data.finished_jobs());
-  jobs.insert(state_.finished_jobs.begin(), state_.finished_jobs.end());
+  HF_TRY(const std::set<std::string> jobs, setup_.data.finished_jobs());
   boost::json::object forms;
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (each.method != SaveMethod::none) forms[each.name] = form_of(each);

@@ -5,6 +5,7 @@
 
 #include "base/json_access.h"
 #include "workload/cluster/deployer.h"
+#include "workload/cluster/jobs.h"
 #include "workload/cluster/rollout.h"
 #include "workload/cluster/secrets.h"
 #include "workload/manifests/fields.h"
@@ -106,7 +107,11 @@ class ClusterData final : public WorkloadData {
     return out;
   }
 
-  Result<std::set<std::string>> finished_jobs() override { return completed_jobs(kubectl_); }
+  Result<std::set<std::string>> finished_jobs() override {
+    HF_TRY(const AdmissionRecord record, AdmissionRecord::load(kubectl_));
+    HF_TRY(const VolumeState state, VolumeState::parse(record.volume_state));
+    return completed_jobs(kubectl_, record, state.finished_jobs);
+  }
 
  private:
   Result<std::string> delete_pod(const char* wait) const {

@@ -7,7 +7,7 @@
 
 namespace holdfast::workload {
 
-/// JSON: {"volumes": {NAME: FORM}, "finished_jobs": [LABEL]}.
+/// JSON: {"volumes": {NAME: FORM}, "finished_jobs": [MARK]}, with the marks of a JobHistory.
 inline constexpr const char* kContentsPart = "contents";
 /// JSON: {PATH: BASE64}.
 inline constexpr const char* kSecretsPart = "secrets";

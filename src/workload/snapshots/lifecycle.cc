@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "workload/manifests/job_history.h"
 #include "workload/snapshots/format.h"
 
 namespace holdfast::workload {
@@ -152,10 +153,16 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
     if (!fetched) setup.notify("an image of the snapshot cannot be read: " + fetched.error().text());
   }
   VolumeState out{VolumeState::Phase::loading, snapshot.id};
-  if (volumes_in(snapshot).empty()) return out;
-  if (!snapshot.is_final && std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
+  const bool has_data = !volumes_in(snapshot).empty();
+  // Jobs must fill volumes that start empty. A workload without any has its data elsewhere, where it survives.
+  if (!has_data && !spec.volumes.empty()) return out;
+  if (has_data && !snapshot.is_final &&
+      std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
     setup.notify("no volume has a 'ready' command, so the app may serve people who were erased after this snapshot");
-  for (const auto& each : json_items(contents, "finished_jobs")) out.finished_jobs.insert(json_string(each));
+  JobHistory history;
+  for (const auto& each : json_items(contents, "finished_jobs")) history.marks.insert(json_string(each));
+  if (spec.cluster && !history.has_begun()) history.assume_installed();
+  out.finished_jobs = std::move(history.marks);
   return out;
 }
 

@@ -216,6 +216,18 @@ def test_the_overseer_sees_the_changes_since_the_last_release(site):
     assert json.loads(site.show("--json"))["changes"] == expected
 
 
+def test_submit_and_show_say_which_jobs_will_run(site):
+    def job(name, hook):
+        return pod("Job") | {"apiVersion": "batch/v1", "metadata": {"name": name, "annotations": {"helm.sh/hook": hook}}}
+    chart = yaml.safe_dump_all([*OBJECTS, job("seed", "post-install"), job("credit", ""), job("migrate", "pre-upgrade")])
+    site.submit(chart)
+    site.release()
+    for printed in (site.submit(chart).stdout, site.show()):
+        assert "Jobs that will run, in order:\n  pre-upgrade   Job/migrate\nJobs that will not run:\n" in printed
+    assert [(each["job"], each["runs"]) for each in json.loads(site.show("--json"))["jobs"]] == [
+        ("migrate", "yes"), ("credit", "if-unfinished"), ("seed", "if-installing")]
+
+
 def test_the_public_and_recipients_cannot_read_manifests(site):
     marker, hashes = "unannounced-feature", set()
     for _ in range(2):

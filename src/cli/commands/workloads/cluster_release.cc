@@ -232,6 +232,7 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
   for (const boost::json::value& each : json_items(shown, "warnings"))
     print_line("warning       " + to_plain(json_string(each)));
   if (shown.is_null()) return;
+  print_release_jobs(json_items(shown, "jobs"));
   const boost::json::array& changes = json_items(shown, "changes");
   const std::uint64_t before = json_number(shown, "compared_with");
   print_line(before == 0 ? "This is the first release:"
@@ -247,6 +248,27 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
     }
   }
   print_line("--manifests prints all objects.");
+}
+
+void print_release_jobs(const boost::json::array& jobs) {
+  if (jobs.empty()) return;
+  std::map<std::string, std::string> reasons{{"if-unfinished", "unchanged; runs only if it has not succeeded yet"},
+                                             {"if-installing", "runs only in a new or unfinished installation"},
+                                             {"if-upgrading", "runs only if the cluster already has data"},
+                                             {"no", "Helm has no such hook"}};
+  std::vector<std::string> due, others;
+  for (const boost::json::value& each : jobs) {
+    const std::string line = fmt::format("  {:14}Job/{}", json_text(each, "phase"), json_text(each, "job"));
+    if (json_text(each, "runs") == "yes") {
+      due.push_back(line);
+    } else {
+      others.push_back(fmt::format("{} ({})", line, reasons[json_text(each, "runs")]));
+    }
+  }
+  print_line(due.empty() ? "Jobs that will run: none" : "Jobs that will run, in order:");
+  for (const std::string& line : due) print_line(line);
+  if (!others.empty()) print_line("Jobs that will not run:");
+  for (const std::string& line : others) print_line(line);
 }
 
 void print_manifests(const workload::ClusterRelease& release) {

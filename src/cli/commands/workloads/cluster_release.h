@@ -12,6 +12,8 @@ Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file,
 
 /// Prints the images, the Secrets and what has changed. `shown` is the response of GET /v1/modules/HASH.
 void print_cluster_release(const workload::ClusterRelease& release, const boost::json::value& shown);
+/// Prints the `jobs` of that response.
+void print_release_jobs(const boost::json::array& jobs);
 /// Prints the objects as YAML.
 void print_manifests(const workload::ClusterRelease& release);
 

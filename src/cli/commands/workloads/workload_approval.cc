@@ -16,6 +16,7 @@
 #include "cli/frame/signing_key.h"
 #include "workload/image/archive.h"
 #include "workload/manifests/claims.h"
+#include "workload/manifests/hooks.h"
 
 namespace holdfast::cli {
 namespace {
@@ -154,6 +155,17 @@ void print_release_json(const sealed::ModuleStatement& statement, boost::json::o
   print_json(more);
 }
 
+/// Only the server has the previous release, on which the list depends.
+boost::json::array fetch_release_jobs(Client& client, const WorkloadSubmission& submission) {
+  if (submission.manifests.empty()) return {};
+  const boost::json::value document = boost::json::parse(submission.manifests);
+  if (std::ranges::none_of(json_items(document, "objects"), workload::is_job)) return {};
+  const auto shown = parse_response(client.call("GET", "/v1/modules/" + to_hex(submission.statement.module.view())));
+  if (shown) return json_items(*shown, "jobs");
+  print_warning("the server did not say which Jobs will run; 'holdfast workload show' lists them");
+  return {};
+}
+
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
@@ -173,12 +185,15 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
   const boost::json::array& warnings = json_items(response, "warnings");
   for (const boost::json::value& each : warnings) print_warning(to_plain(json_string(each)));
+  const boost::json::array jobs = fetch_release_jobs(client, submission);
   if (as_json) {
-    print_release_json(statement,
-                       {{"file", out}, {"receipt", json_number(response, "receipt")}, {"warnings", warnings}});
+    boost::json::object more{{"file", out}, {"receipt", json_number(response, "receipt")}, {"warnings", warnings}};
+    if (!jobs.empty()) more["jobs"] = jobs;
+    print_release_json(statement, std::move(more));
     return exit_ok;
   }
   HF_CHECK(print_release(statement, manifests, {}));
+  print_release_jobs(jobs);
   print_line(fmt::format("submitted: {} version {}, log entry {}. {}; keep passwords in secrets.", statement.name,
                          statement.version, json_number(response, "receipt"),
                          manifests.empty() ? "These settings are public" : "All signers can read the manifests"));
