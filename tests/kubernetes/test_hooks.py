@@ -32,7 +32,9 @@ def restart(site, word):
     site.wait_for_word(word)
 
 
-def test_a_chart_is_installed_once_and_survives_a_failed_migration_and_a_withdrawal(site):
+def test_a_chart_is_installed_once_and_survives_a_failed_migration_and_a_withdrawal(site, monkeypatch):
+    monkeypatch.setattr("workload_rig.HANG_SECONDS", 750)  # One wait covers the starts of several pods.
+
     def state():
         return site.objects("deployments,services,configmaps,secrets", field="resourceVersion"), page()
     site.deploy(*chart("1"))

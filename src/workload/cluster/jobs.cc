@@ -25,8 +25,9 @@ Result<void> delete_job(const Kubectl& kubectl, const json::value& job) {
 
 bool is_waiting_to_start(const json::value& pod) {
   return field_at(pod, "status.phase") == "Pending" &&
-         std::ranges::all_of(json_items(json_member(pod, "status"), "initContainerStatuses"),
-                             [](const json::value& each) { return field_at(each, "state.running").is_null(); });
+         std::ranges::all_of(
+             json_items(json_member(pod, "status"), "initContainerStatuses"),
+             [](const json::value& each) { return json_member(json_member(each, "state"), "running").is_null(); });
 }
 
 /// Creates the Secrets that `hooks` use. One that would change gets a copy instead, whose name is returned.

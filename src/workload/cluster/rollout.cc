@@ -59,8 +59,8 @@ bool is_recreated(const json::value& object) {
          field_at(object, "spec.strategy.rollingUpdate").is_null();
 }
 
-bool is_immutable_hook(const json::value& object) {
-  return is_hook(object) && json_member(object, "immutable") == true;
+bool is_hook_config_map(const json::value& object) {
+  return is_hook(object) && json_string(object, "kind") == "ConfigMap";
 }
 
 }  // namespace
@@ -102,8 +102,8 @@ Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release)
   json::array objects = release.objects;
   for (json::value& each : objects) {
     if (is_recreated(each)) each = before_recreate(each);
-    if (!is_job(each) && !is_immutable_hook(each)) continue;
-    // The existing object cannot be changed, so a new one is tried under another name of the same length.
+    if (!is_job(each) && !is_hook_config_map(each)) continue;
+    // The existing object may be immutable, so a new one is tried under another name of the same length.
     std::string name = name_of(each);
     name.front() = name.front() == '0' ? '1' : '0';
     object_at(each, "metadata")["name"] = name;
@@ -114,7 +114,7 @@ Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release)
 
 Result<json::array> apply_objects(const Kubectl& kubectl, const json::array& objects) {
   if (objects.empty()) return objects;
-  const bool needs_maps = std::ranges::any_of(objects, is_immutable_hook);
+  const bool needs_maps = std::ranges::any_of(objects, is_hook_config_map);
   HF_TRY(const json::array live,
          kubectl.objects({"get", needs_maps ? "configmaps,deployments,statefulsets" : "deployments,statefulsets"}));
   const json::array scaled = with_scaled_replicas(objects, live);
@@ -123,7 +123,8 @@ Result<json::array> apply_objects(const Kubectl& kubectl, const json::array& obj
     const json::value* const old = find_same_object(live, each);
     if (!old) continue;
     if (is_recreated(each) && !is_recreated(*old)) switched.push_back(before_recreate(each));
-    if (is_immutable_hook(each) && label_of(*old, kReleaseLabel) != label_of(each, kReleaseLabel))
+    if (is_hook_config_map(each) && json_member(*old, "immutable") == true &&
+        label_of(*old, kReleaseLabel) != label_of(each, kReleaseLabel))
       HF_CHECK(kubectl.run({"delete", kind_and_name(each), "--ignore-not-found", "--timeout=20s"}));
   }
   HF_CHECK(kubectl.apply(switched));

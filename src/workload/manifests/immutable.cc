@@ -10,6 +10,7 @@
 #include "base/json_access.h"
 #include "workload/manifests/confine.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/hooks.h"
 #include "workload/manifests/release.h"
 
 namespace holdfast::workload {
@@ -84,8 +85,7 @@ json::value immutable_fields(const json::value& object, const json::value& exist
   }
   out["spec"] = kind == "PersistentVolumeClaim" ? canonical_claim_spec(object) : json::value(std::move(fixed));
   // The deployer recreates a hook's ConfigMap.
-  const bool is_hook = !json_string(field_at(object, "metadata.annotations"), "helm.sh/hook").empty();
-  if (kind == "ConfigMap" && json_member(existing, "immutable") == true && !is_hook) {
+  if (kind == "ConfigMap" && json_member(existing, "immutable") == true && !is_hook(object)) {
     for (const char* key : {"immutable", "data", "binaryData"}) out[key] = json_member(object, key);
   }
   out["kind"] = kind;

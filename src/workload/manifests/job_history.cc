@@ -167,7 +167,7 @@ void JobHistory::keep_only(const std::string& release, const json::array& object
 
 json::value as_ordinary_run(json::value job) {
   json::value spec = json_member(job, "spec");
-  object_at(spec, "template.metadata.labels").erase(kTemplateLabel);
+  object_at(object_at(spec, "")["template"], "metadata.labels").erase(kTemplateLabel);
   const Hash digest = sha256(name_of(job) + json::serialize(with_sorted_keys(std::move(spec))));
   object_at(job, "metadata.annotations")[kRunAnnotation] = "job/" + label_value(digest);
   return job;

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
-import type { Change, Cluster } from "./cluster-statement";
+import type { Change, Cluster, JobRun } from "./cluster-statement";
 
 /** The document of src/workload/manifests/release.h. */
 interface Release {
@@ -54,10 +54,27 @@ function Changes({ changes, since }: { changes: Change[]; since: number }): VNod
   );
 }
 
+function Jobs({ jobs }: { jobs: JobRun[] }): VNode {
+  const t = useWords().t.workloads.cluster;
+  return (
+    <>
+      <h2>{t.jobs}</h2>
+      <dl class="facts">
+        {jobs.map(({ job, phase, runs }, i) => (
+          <div key={i}>
+            <dt>{plain(`${job} (${phase})`)}</dt>
+            <dd>{t.runs[runs]}</dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  );
+}
+
 /** The manifests and images of a cluster's release, and what changed since the one before. */
 export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
   const t = useWords().t.workloads.cluster;
-  const { isIntact, manifests, changes = [], warnings = [], compared_with: since } = cluster;
+  const { isIntact, manifests, changes = [], jobs = [], warnings = [], compared_with: since } = cluster;
   if (!isIntact)
     return (
       <p class="verdict bad" role="alert">
@@ -74,6 +91,7 @@ export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
           {plain(warning)}
         </p>
       ))}
+      {jobs.length > 0 && <Jobs jobs={jobs} />}
       {since !== undefined && <Changes changes={changes} since={since} />}
       <h2>{t.manifests}</h2>
       <p class="good">✓ {t.intact}</p>

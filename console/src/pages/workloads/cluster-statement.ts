@@ -12,10 +12,17 @@ export interface Change {
   after?: unknown;
 }
 
+export interface JobRun {
+  job: string;
+  phase: string;
+  runs: "yes" | "if-unfinished" | "if-installing" | "if-upgrading" | "no";
+}
+
 /** What `GET /v1/modules/{hash}` adds for a party that may read a cluster's manifests. */
 export interface Manifests {
   manifests?: string;
   changes?: Change[];
+  jobs?: JobRun[];
   compared_with?: number;
   warnings?: string[];
 }
