@@ -10,7 +10,7 @@ const review = (page) => page.getByRole("link", { name: /^Review.*site, version 
 
 check("a log reader requests a ticket, and sees no manifests or findings", { as: "party:mailer", path: "#/border" }, async (page) => {
   await figure(page, "site → logs", "Connections", "1 read");
-  await row(page, "port 8000").getByText("learns each client’s address").waitFor();
+  await row(page, "site → web").getByText("learns each client’s address").waitFor();
   await page.getByRole("button", { name: "Request a ticket" }).click();
   await page.getByRole("textbox", { name: "Engineer" }).fill(given.markup);
   await page.getByRole("textbox", { name: "Purpose" }).fill("errors since version 1");
@@ -72,7 +72,20 @@ check("the auditor sees engineers and findings, withdraws version 1, and verifie
   await download.saveAs(join(given.folder, "report.json"));
 });
 
-check("a person sees who can read the logs", { as: "subject:u-1" }, async (page) => {
+check("a person sees who can read the logs, and what their browser may contact", { as: "subject:u-1" }, async (page) => {
   await showAll(page);
   await page.locator(".card", { hasText: "mailer" }).getByText("Its engineers can read the logs").waitFor();
+  await page.locator(".card", { hasText: "cdn" }).getByText("It also sees your IP address").waitFor();
+  await page.getByText("possible from: Ireland and Japan").waitFor();
+});
+
+check("an origin has no figures, and counts as a recipient", { path: "#/border" }, async (page) => {
+  await figure(page, "cdn.example", "Sent", "not counted");
+  await figure(page, "cdn.example", "Limit", "No byte limit");
+  await page.getByText("HTTPS for shop.example").waitFor();
+  await page.locator(".country-totals tr", { hasText: "Japan" }).getByText("is not counted").waitFor();
+  await page.getByRole("link", { name: "site → shop (https://cdn.example) not counted, cdn" }).waitFor();
+  await go(page, "#/agreement");
+  await page.getByText("site → cdn.example").first().waitFor();
+  await page.getByText("phone apps ignore it").waitFor();
 });

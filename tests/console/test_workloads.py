@@ -23,6 +23,12 @@ SECTION = """workloads:
     ports:
       web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
 """
+HTTPS_PORT = """      shop:
+        port: 8000
+        to: subjects
+        limit: 100MiB per address and hour
+        https: {hosts: Shop.example, origins: {"https://CDN.example:443/": {to: cdn, use: essential.service}}}
+"""
 
 
 def with_destination_abroad(text):
@@ -49,6 +55,7 @@ def with_cluster(text):
     """The trustee signs the cluster's releases, although it signs no module."""
     text = with_destination_abroad(text).replace("    runs-as: site-us\n", "    runs-as: site-us\n" + KUBERNETES + LOGS)
     text = text.replace("[user.content.private]", "[user.device.ip_address]").replace("{port: 8000,", "{port: 8000, proxy-protocol: true,")
+    text = text.replace("\nparties:\n", "\nparties:\n  cdn: {role: recipient, country: JP}\n").replace("    ports:\n", "    ports:\n" + HTTPS_PORT)
     return text + "  workload: {signed-by: [operator, trustee], seen-by: [overseer]}\n"
 
 
@@ -62,8 +69,9 @@ def add_cluster_history(holdfast):
     def settings(name, mode):
         return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"MODE": mode}}
 
-    first = Release(holdfast, signers=("bytedance", "oracle"), objects=[SERVICE, settings("web", "quiet"), settings("old", "")])
-    second = Release(holdfast, 2, objects=[SERVICE, settings("web", MARKUP), settings("new", "")])
+    services = [SERVICE, {**SERVICE, "metadata": {"name": "shop"}}]
+    first = Release(holdfast, signers=("bytedance", "oracle"), objects=[*services, settings("web", "quiet"), settings("old", "")])
+    second = Release(holdfast, 2, objects=[*services, settings("web", MARKUP), settings("new", "")])
     gateway = FailingDeployer(holdfast)
     answers = [holdfast.deposit(holdfast.client("app-us"), "u-1"), first.submit(), first.show(), first.release(), gateway.start(first),
                second.submit(), second.show()]

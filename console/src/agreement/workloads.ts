@@ -49,8 +49,7 @@ export interface Workload {
 }
 
 /** Spells a valid origin as src/agreement/sections/https.cc does. */
-const normaliseOrigin = (text: string): string =>
-  text.toLowerCase().replace(/\/$/, "").replace(/:0+/, ":").replace(/:443$/, "");
+const normaliseOrigin = (text: string): string => text.toLowerCase().replace(/\/$/, "").replace(/:0+/, ":").replace(/:443$/, "");
 
 function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: boolean): Endpoint[] {
   const common = ({ name, line, value }: ReturnType<typeof membersAt>[number]) => ({
@@ -86,7 +85,14 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
     if (!terms) return [port];
     const https = { hosts: listAt(terms, "hosts").map(({ text = "" }) => text.toLowerCase()), isReportOnly: textAt(terms, "report-only") === "true" };
     const origins = membersAt(terms, "origins").map((origin): Endpoint => ({
-      ...common(origin), kind: "origin", name: port.name, address: normaliseOrigin(origin.name), protocol: "", party: textAt(origin.value, "to"), https }));
+      ...common(origin),
+      kind: "origin",
+      name: port.name,
+      address: normaliseOrigin(origin.name),
+      protocol: "",
+      party: textAt(origin.value, "to"),
+      https,
+    }));
     return [{ ...port, https }, ...origins];
   });
   const logs = at(node, "logs");
@@ -133,6 +139,7 @@ export const labelOf = ({ workload, name, address }: Pick<Endpoint, "workload" |
 export const findEndpoint = (workload: Workload | undefined, name: string | undefined): Endpoint | undefined =>
   workload?.endpoints.find((one) => (one.kind === "destination" || one.kind === "port") && one.name === name);
 
-export const originsOf = (workloads: Workload[]): Endpoint[] => workloads.flatMap(({ endpoints }) => endpoints).filter(({ kind }) => kind === "origin");
+export const originsOf = (workloads: Workload[]): Endpoint[] =>
+  workloads.flatMap(({ endpoints }) => endpoints).filter(({ kind }) => kind === "origin");
 
 export const logReadersOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "logs").map(({ party }) => party);

@@ -15,7 +15,9 @@ function tieOf(party: Party | undefined, country: string): "controlled" | "viewe
 
 /** True if a version lets browsers send to a party of this country, which no entry counts. */
 const hasOriginIn = (country: string, plans: Plan[]): boolean =>
-  plans.some(({ workloads, parties }) => originsOf(workloads).some(({ party }) => parties.some(({ name, countries }) => name === party && countries.includes(country))));
+  plans.some(({ workloads, parties }) =>
+    originsOf(workloads).some(({ party }) => parties.some(({ name, countries }) => name === party && countries.includes(country))),
+  );
 
 function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): VNode {
   const { t: common, number } = useWords();

@@ -90,9 +90,10 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
         assert code == 1
         return "\n".join([told["sentence"], *told["notes"]])
 
+    told = ask()
     for text in ("tells browsers to contact only git.example, https://maps", "without Connection-Allowlist", "Phone apps get nothing",
                  "links to unlisted sites break", "connect as a user", "open or cached", "the DNS of git.example"):
-        assert text in ask()
+        assert text in told
     for change, reason in ((REPORT_ONLY, "it is report-only"), ((HTTPS, ""), "it lacks 'https'")):
         told = ask(*change)
         assert f"no border in the browser, because {reason}" in told and "tells browsers" not in told
@@ -105,8 +106,8 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
     (REPORT_ONLY, {"widens"}, {"narrows"}),
     (("git.example", "git.example, www.example"), {"widens"}, {"narrows"}),
     ((ORIGIN, ORIGIN + ORIGIN.replace("cdn.", "img.")), {"opens"}, {"closes"}),
-    (("8443: {to: mailer", "8443: {to: cdn"), {"opens"}, {"opens"}),
-    (("use: functional", "use: analytics"), {"opens"}, {"opens"}),
+    (("8443: {to: mailer", "8443: {to: cdn"), {"opens", "closes"}, {"opens", "closes"}),
+    (("use: functional", "use: analytics"), {"opens", "closes"}, {"opens", "closes"}),
     ((HTTPS, "      proxy-protocol: true\n"), {"widens", "closes"}, {"narrows", "opens"}),
     ((HTTPS, HTTPS.replace(MAPS + ORIGIN, ORIGIN + MAPS).replace(CDN, CDN + ":443/").replace("git", "Git")), set(), set())])
 def test_diff_reports_each_change_to_the_border(document, change, forward, backward):
@@ -126,13 +127,13 @@ def test_the_policy_follows_suspensions_and_is_closed_for_an_earlier_gateway(hol
     gateway = Gateway(holdfast)
     gateway.start(approve(holdfast))
     assert state() == (True, ["mailer", "cdn"])
-    holdfast.order("suspend", "cdn")
+    holdfast.cli("suspend", "cdn", "--key", holdfast.folder / "oracle.key", profile="oracle")
     assert state() == (True, ["mailer"])
     [closed] = [line for line in holdfast.cli("workload", "list", profile="bytedance").stdout.splitlines() if "CLOSED" in line]
     assert CDN in closed
     holdfast.adopt(3, edit=with_port(*REPORT_ONLY))
     assert "NOT BLOCKED" in holdfast.cli("workload", "list", profile="bytedance").stdout
-    holdfast.order("suspend", "site-us")
+    holdfast.cli("suspend", "site-us", "--key", holdfast.folder / "oracle.key", profile="oracle")
     assert state() == (False, [])
     keys = [word for party in ("bytedance", "oracle", "treasury") for word in ("--party", holdfast.folder / f"{party}.vkey")]
     told = agreement("ask", time.strftime("who could have had access on %Y-%m-%d?", time.gmtime()), holdfast.evidence_url, *keys)[1]

@@ -47,7 +47,8 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
       const passage = traffic?.passages.find(
         (one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place),
       );
-      const isSame = (row: Row): boolean => labelOf(row.endpoint) === labelOf(endpoint) && row.endpoint.party === endpoint.party && keyOf(row.place) === keyOf(place);
+      const isSame = (row: Row): boolean =>
+        labelOf(row.endpoint) === labelOf(endpoint) && row.endpoint.party === endpoint.party && keyOf(row.place) === keyOf(place);
       if (version === plan || (endpoint.kind === "origin" && !rows.some(isSame)) || (passage && !rows.some((row) => row.passage === passage)))
         rows.push({
           endpoint,
@@ -71,7 +72,15 @@ function Usage({ row: { endpoint, passage, request }, traffic: { since, until } 
     binaryBytes,
   } = useWords();
   if (endpoint.kind === "origin")
-    return (<>{[columns.connections, columns.sent].map((label) => (<td key={label} data-label={label} class="n">{browser.uncounted}</td>))}</>);
+    return (
+      <>
+        {[columns.connections, columns.sent].map((label) => (
+          <td key={label} data-label={label} class="n">
+            {browser.uncounted}
+          </td>
+        ))}
+      </>
+    );
   const isPort = endpoint.kind === "port",
     count = number(passage?.connections ?? 0),
     connections = request ? logs.reads(count) : count;
@@ -132,7 +141,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
             const { endpoint, place, isInForce, request } = row,
               closed = isInForce && standing && closedBy(standing, plan, endpoint);
             const address = plain(endpoint.address);
-const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
+            const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
             return (
               <tr key={i}>
                 <th scope="row">
@@ -143,12 +152,14 @@ const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
                       ? t.logs.access
                       : endpoint.kind === "port"
                         ? t.port(address)
-                        : endpoint.kind === "origin" ? t.browser.origin(address) : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
+                        : endpoint.kind === "origin"
+                          ? t.browser.origin(address)
+                          : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
                   </small>
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
                   {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
-{(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
-{endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
+                  {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
+                  {endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}
                   {!isInForce && <small>{common.border.earlier}</small>}
                 </th>
@@ -165,7 +176,11 @@ const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
                 </td>
                 <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
                 <td data-label={columns.limit}>
-                  {request ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60)) : endpoint.kind === "origin" ? t.browser.unlimited : byteLimit(endpoint.limit)}
+                  {request
+                    ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60))
+                    : endpoint.kind === "origin"
+                      ? t.browser.unlimited
+                      : byteLimit(endpoint.limit)}
                 </td>
                 {traffic && <Usage row={row} traffic={traffic} />}
               </tr>

@@ -87,7 +87,15 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
   const groups = [
     [t.enforced, [...t.enforcedItems, ...(hasBorder ? [browser.enforced] : [])]],
     [t.word, words],
-    [t.open, [...t.openItems, ...(hasCluster ? t.openInCluster : []), ...(hasBorder ? [browser.gaps] : []), ...(borders.includes(false) ? [browser.none] : [])]],
+    [
+      t.open,
+      [
+        ...t.openItems,
+        ...(hasCluster ? t.openInCluster : []),
+        ...(hasBorder ? [browser.gaps] : []),
+        ...(borders.includes(false) ? [browser.none] : []),
+      ],
+    ],
   ] as const;
   return (
     <ul class="cards assurances" aria-label={t.title}>
