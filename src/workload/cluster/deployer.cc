@@ -26,6 +26,7 @@ constexpr auto kSlowStep = 3s;
 /// Hooks wait only this long for pods, because some charts' pods become ready only after their hooks.
 constexpr auto kHooksAwaitPods = 2min;
 constexpr auto kInstallHooksAwaitApp = 15s;
+constexpr auto kEarlierJobsWithin = 5min;  ///< Helm's default timeout
 
 Hash release_hash(const std::string& hex) { return Hash::from(from_hex(hex).value_or("")).value_or(Hash{}); }
 
@@ -96,6 +97,7 @@ Result<void> Deployer::remove_withdrawn() {
     HF_CHECK(save(std::move(next)));
     setup_.notify("removing the pods of a withdrawn release");
     may_have_strays_ = true;
+    if (stage_ == Stage::pre_hooks) stage_ = Stage::prepare;  // The hooks may have lost their database.
   }
   return may_have_strays_ && setup_.deploys ? remove_strays() : Result<void>();
 }
@@ -138,12 +140,17 @@ Result<void> Deployer::adopt_earlier_jobs(AdmissionRecord& next, const json::arr
   std::set<std::string> finished = next.history.marks;
   finished.insert(limits_.finished_jobs.begin(), limits_.finished_jobs.end());
   next.history.adopt(separate_hooks(whole_).objects, finished);
+  HF_TRY(const json::array serving, kubectl_.objects({"get", "deployments,statefulsets"}));
   for (const auto& each : record_.releases) {
     HF_TRY(const ClusterRelease release, fetch_admitted(each.first));
     const Hash hash = release_hash(each.first);
     const std::string label = label_value(hash);
     next.history.adopt(confine_release(release, kubectl_.workload, hash).objects, finished);
-    const auto is_own = [&](const json::value& job) { return label_of(job, kReleaseLabel) == label; };
+    const auto is_own = [&](const json::value& object) { return label_of(object, kReleaseLabel) == label; };
+    const auto is_replaced = [&](const json::value& object) {
+      return !is_own(object) && find_same_object(release.objects, object) != nullptr;
+    };
+    if (record_.ready.empty() && std::ranges::none_of(serving, is_replaced)) next.applied = each.first;
     if (each.first != record_.ready && std::ranges::none_of(jobs, is_own)) continue;
     for (const HookPhase phase : {HookPhase::pre, HookPhase::post}) next.history.finish(label, phase, {});
   }
@@ -159,6 +166,7 @@ Result<void> Deployer::update_history(AdmissionRecord& next) const {
     HF_CHECK(kubectl_.run({"delete", "jobs", "--selector", kReleaseLabel, "--timeout=20s"}));
     next.applied.clear();
     next.history.marks = limits_.finished_jobs;
+    next.history.forget_failure(label_value(wanted_));
     next.history.adopt(whole_.objects, limits_.finished_jobs);
     return {};
   }
@@ -168,7 +176,7 @@ Result<void> Deployer::update_history(AdmissionRecord& next) const {
   if (next.history.has_begun() && !left_claims) return {};
   HF_TRY(const auto claims, existing_claims(kubectl_));
   if (claims.empty()) {
-    next.history = {};
+    if (!claims_of(whole_.objects).empty()) next.history = {};
   } else if (!next.history.has_begun()) {
     setup_.notify("the cluster already has claims, so this release is an upgrade, and its install hooks do not run");
     next.history.assume_installed();
@@ -249,6 +257,10 @@ Result<void> Deployer::keep_earlier_release() {
 Result<void> Deployer::start_hook_environment(const json::array& hooks) {
   ConfinedRelease started{{}, whole_.images, whole_.templates, whole_.objects};
   if (record_.history.is_upgrade(label_value(wanted_))) {
+    AdmissionRecord closed = record_;
+    closed.services.clear();
+    closed.routes.clear();
+    HF_CHECK(save(std::move(closed)));
     started.objects = hook_environment(separate_hooks(whole_).objects, hooks);
     HF_TRY(const json::array secrets, wanted_secrets());
     HF_CHECK(apply_secrets(kubectl_, secrets));
@@ -263,7 +275,7 @@ Result<bool> Deployer::run_hooks(HookPhase phase) {
   const std::string label = label_value(wanted_);
   if (record_.history.has_finished(label, phase)) return true;
   HF_TRY(const json::array jobs, record_jobs());
-  HF_TRY(const bool must_wait, awaits_earlier_hooks(kubectl_, label, record_, jobs));
+  HF_TRY(const bool must_wait, awaits_earlier_hooks(kubectl_, label, record_, jobs, has_waited(kEarlierJobsWithin)));
   if (must_wait) {
     return fail(Code::conflict, "workload.cluster", kubectl_.workload,
                 "a hook of an earlier release still runs; wait for it, or withdraw that release to end it");
@@ -287,7 +299,7 @@ Result<bool> Deployer::run_hooks(HookPhase phase) {
 }
 
 Result<void> Deployer::run_pre_hooks() {
-  if (awaits_pods_ && std::chrono::steady_clock::now() < applied_at_ + kHooksAwaitPods) {
+  if (awaits_pods_ && !has_waited(kHooksAwaitPods)) {
     HF_TRY(const Progress progress, rollout_progress(kubectl_, *applied_));
     if (progress == Progress::running) return {};
   }
@@ -310,12 +322,15 @@ Result<void> Deployer::apply_wanted() {
   if (next.history.hooks(whole_.objects, HookPhase::pre).empty()) next.applied = to_hex(wanted_.view());
   next.is_held = limits_.is_held;
   next.history.keep_only(label, whole_.objects);
-  // A port that gets another Service keeps the old one until the rollout has succeeded.
   services_ = service_addresses(applied, release_);
-  next.services.insert(services_.begin(), services_.end());
-  // So do the routes, unless the old ones lead nowhere.
   routes_ = resolve_routes(applied, release_);
-  if (record_.services.empty() || has_dropped_port(applied, next.routes)) next.routes = routes_;
+  // Users must not write data that an install hook would wipe, or reach code whose migration is due.
+  if (next.history.is_installed() && next.applied == to_hex(wanted_.view())) {
+    // A port that gets another Service keeps the old one until the rollout has succeeded.
+    next.services.insert(services_.begin(), services_.end());
+    // So do the routes, unless the old ones lead nowhere.
+    if (record_.services.empty() || has_dropped_port(applied, next.routes)) next.routes = routes_;
+  }
   HF_CHECK(save(std::move(next)));
   applied_ = std::make_shared<const ConfinedRelease>(std::move(confined));
   applied_at_ = std::chrono::steady_clock::now();
@@ -327,10 +342,10 @@ Result<void> Deployer::apply_wanted() {
 Result<bool> Deployer::has_rolled_out() {
   HF_TRY(const Progress progress, rollout_progress(kubectl_, *applied_));
   if (progress == Progress::failed) set_status("failed");
-  const auto waited = std::chrono::steady_clock::now() - applied_at_;
-  if (progress == Progress::done || (progress == Progress::running && waited > kHooksAwaitPods)) awaits_pods_ = false;
+  if (progress == Progress::done || (progress == Progress::running && has_waited(kHooksAwaitPods)))
+    awaits_pods_ = false;
   if (record_.history.has_failed(label_value(wanted_))) awaits_pods_ = false;
-  if (awaits_pods_ && waited > kInstallHooksAwaitApp && !record_.history.is_installed()) {
+  if (awaits_pods_ && has_waited(kInstallHooksAwaitApp) && !record_.history.is_installed()) {
     const json::array hooks = record_.history.hooks(whole_.objects, HookPhase::post);
     HF_TRY(const Progress needed, rollout_progress(kubectl_, {hook_environment(applied_->objects, hooks), {}, {}}));
     awaits_pods_ = needed != Progress::done;
@@ -349,12 +364,12 @@ Result<void> Deployer::follow_rollout() {
   const bool is_rerouted = record_.services != services_ || record_.routes != routes_;
   if (record_.ready != hash || is_rerouted) {
     // A second gateway must learn of new Services before the old ones are pruned.
-    if (is_rerouted) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
+    if (is_rerouted && !record_.services.empty()) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
     AdmissionRecord next = record_;
     next.ready = hash;
     next.services = services_;
     next.routes = routes_;
-    HF_TRY(next, retire_replaced(kubectl_, next));
+    HF_TRY(next, retire_replaced(kubectl_, next, false));
     return save(std::move(next));
   }
   if (std::chrono::steady_clock::now() < prune_at_) return {};
@@ -377,7 +392,7 @@ Result<void> Deployer::end_replaced() {
 
 Result<void> Deployer::forget_replaced() {
   if (record_.releases.size() < 2) return {};
-  HF_TRY(AdmissionRecord next, retire_replaced(kubectl_, record_));
+  HF_TRY(AdmissionRecord next, retire_replaced(kubectl_, record_, has_waited(kEarlierJobsWithin)));
   if (next.releases != record_.releases) {
     HF_CHECK(save(next));
     HF_CHECK(end_replaced());
@@ -426,7 +441,7 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunL
     report(advance(spec));
     // The status names no phase and never returns to an earlier word, so that a workload cannot spell data with it.
     if (stage_ != Stage::prepare && stage_ != Stage::ready && status_ != "failed") {
-      const bool is_late = !limits_.is_held && std::chrono::steady_clock::now() > applied_at_ + kRolloutWithin;
+      const bool is_late = !limits_.is_held && has_waited(kRolloutWithin);
       set_status(is_late ? "failed" : "rolling-out");
     }
     report(renewal_.step(kubectl_, setup_.secrets_folder, applied_.get(), setup_.notify,

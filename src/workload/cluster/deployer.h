@@ -74,6 +74,7 @@ class Deployer {
   Result<void> forget_replaced();
   Result<void> remove_stray_jobs() const;
   Result<void> prune(const std::string& kept_label) const;
+  bool has_waited(std::chrono::seconds time) const { return std::chrono::steady_clock::now() > applied_at_ + time; }
   void set_status(std::string_view word);
   /// Sets the status if `result` is an error.
   template <class T>

@@ -154,9 +154,18 @@ TEST_F(Rollouts, AFailedMigrationChangesNothingEvenAcrossAHold) {
 }
 
 TEST_F(Rollouts, AFailedInstallationContinuesAfterItsLastSuccess) {
-  const std::string first = job_with("a", "post-install"), both = "post-install,pre-upgrade";
+  const std::string first = job_with("a", "post-install") + document_of("Service", "web", "spec: {}");
+  const std::string both = "post-install,pre-upgrade";
   ASSERT_EQ(deploy(app_at(1) + first + job_with("b", both, "outcome: Failed")), "db web a b failed");
+  EXPECT_TRUE(record().services.empty());
   EXPECT_EQ(deploy(app_at(2) + first + job_with("b", both)), "db web b ready");
+  EXPECT_TRUE(record().services.contains("web"));
+}
+
+TEST_F(Rollouts, ACorrectedConfigMapReachesTheHookThatFailedOnIt) {
+  deploy(app_at(1) + job_with("a", "pre-install", "outcome: Failed"), 1);
+  EXPECT_EQ(deploy(app_at(2) + job_with("a", "pre-install"), 1), "a rolling-out");
+  EXPECT_EQ(live("ConfigMap/settings.data.LEVEL"), "2");
 }
 
 TEST_F(Rollouts, AnEarlierBuildsJobsDoNotRunAgain) {
@@ -185,7 +194,7 @@ TEST_F(Rollouts, AReleaseLeavesCronRunsAndAutoscalersAlone) {
   EXPECT_FALSE(record().admits(label_of(pod_template_of(web), kTemplateLabel)));
   object_at(run, "metadata.annotations").clear();
   put(run);
-  EXPECT_FALSE(retire_replaced(setup.kubectl, record()).value().admits(label_of(run, kTemplateLabel)));
+  EXPECT_FALSE(retire_replaced(setup.kubectl, record(), false).value().admits(label_of(run, kTemplateLabel)));
 }
 
 TEST(JobForecast, FollowsPhasesWeightsAndNames) {

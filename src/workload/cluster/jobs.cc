@@ -13,6 +13,9 @@ namespace {
 
 namespace json = boost::json;
 
+/// On an ordinary object that so far exists only for a hook. The release's own apply removes it.
+constexpr const char* kProvisionalLabel = "holdfast.internal/provisional";
+
 std::string template_label(const json::value& object) { return label_of(pod_template_of(object), kTemplateLabel); }
 
 /// The Job's pods end first, so that two runs never overlap.
@@ -28,6 +31,14 @@ bool is_waiting_to_start(const json::value& pod) {
          std::ranges::all_of(
              json_items(json_member(pod, "status"), "initContainerStatuses"),
              [](const json::value& each) { return json_member(json_member(each, "state"), "running").is_null(); });
+}
+
+/// A Job between two attempts counts as started.
+Result<bool> has_started(const Kubectl& kubectl, const json::value& job) {
+  HF_TRY(const json::array pods, kubectl.objects({"get", "pods", "--selector=job-name=" + name_of(job)}));
+  if (pods.empty()) return json_number(json_member(job, "status"), "active") > 0;
+  return std::ranges::none_of(pods, is_waiting_to_start) ||
+         std::ranges::any_of(pods, [](const json::value& each) { return field_at(each, "status.phase") == "Running"; });
 }
 
 /// Creates the Secrets that `hooks` use. One that would change gets a copy instead, whose name is returned.
@@ -50,7 +61,7 @@ Result<std::set<std::string>> provide_secrets(const HookRun& run, const json::ar
   return copies;
 }
 
-/// Also creates what the hooks' pods use and the cluster lacks. It changes no other object that exists.
+/// Also creates what the hooks' pods use and the cluster lacks. It changes no object that other pods use.
 Result<void> apply_hooks(const HookRun& run, const json::array& hooks) {
   if (hooks.empty()) return {};
   const std::set<std::string> used = objects_used(hooks);
@@ -58,8 +69,11 @@ Result<void> apply_hooks(const HookRun& run, const json::array& hooks) {
   if (!used.empty()) {
     HF_TRY(const json::array live, run.kubectl.objects({"get", "configmaps,serviceaccounts,persistentvolumeclaims"}));
     for (const json::value& each : run.whole.objects) {
-      if (used.contains(kind_and_name(each)) && !find_same_object(live, each) && !find_same_object(hooks, each))
-        batch.push_back(each);
+      if (!used.contains(kind_and_name(each)) || find_same_object(hooks, each)) continue;
+      const json::value* const old = find_same_object(live, each);
+      if (old && label_of(*old, kProvisionalLabel).empty()) continue;
+      batch.push_back(each);
+      if (!is_hook(each)) object_at(batch.back(), "metadata.labels")[kProvisionalLabel] = "true";
     }
   }
   HF_TRY(const auto copies, provide_secrets(run, hooks));
@@ -123,22 +137,22 @@ Result<ConfinedRelease> settle_jobs(const Kubectl& kubectl, ConfinedRelease rele
 }
 
 Result<bool> awaits_earlier_hooks(const Kubectl& kubectl, const std::string& release, const AdmissionRecord& record,
-                                  const json::array& jobs) {
+                                  const json::array& jobs, bool is_overdue) {
   for (const json::value& job : jobs) {
     const std::string owner = label_of(job, kReleaseLabel);
     if (!is_hook(job) || owner == release || progress_of(job) != Progress::running) continue;
-    HF_TRY(const json::array pods, kubectl.objects({"get", "pods", "--selector=job-name=" + name_of(job)}));
+    HF_TRY(const bool is_started, has_started(kubectl, job));
     const bool is_admitted =
         std::ranges::any_of(record.releases, [&](const auto& each) { return each.first.starts_with(owner); });
-    const bool has_started = pods.empty() ? json_number(json_member(job, "status"), "active") > 0
-                                          : !std::ranges::all_of(pods, is_waiting_to_start);
-    if (is_admitted && has_started) return true;
+    // Withdrawing the release of a post hook would also end the pods that serve.
+    const bool must_end = is_overdue && record.history.has_finished(owner, HookPhase::pre);
+    if (is_admitted && is_started && !must_end) return true;
     HF_CHECK(delete_job(kubectl, job));
   }
   return false;
 }
 
-Result<AdmissionRecord> retire_replaced(const Kubectl& kubectl, AdmissionRecord record) {
+Result<AdmissionRecord> retire_replaced(const Kubectl& kubectl, AdmissionRecord record, bool is_overdue) {
   if (record.releases.size() < 2) return record;
   HF_TRY(const json::array runs, kubectl.objects({"get", "jobs", "--selector", kTemplateLabel}));
   const std::set<std::string> current = record.releases[record.ready].templates;
@@ -149,6 +163,8 @@ Result<AdmissionRecord> retire_replaced(const Kubectl& kubectl, AdmissionRecord 
       const std::string label = template_label(run);
       if (progress_of(run) != Progress::running || current.contains(label) || !each.second.templates.contains(label))
         continue;
+      HF_TRY(const bool stays, is_overdue ? has_started(kubectl, run) : Result<bool>(true));
+      if (!stays) continue;
       kept.templates.insert(label);
       visit_fields(pod_template_of(run), kContainersPath, [&](const std::string& /*path*/, const json::value& found) {
         if (const std::string image = json_string(found, "image"); each.second.images.contains(image))

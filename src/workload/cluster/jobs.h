@@ -22,11 +22,13 @@ Result<std::set<std::string>> completed_jobs(const Kubectl& kubectl, const Admis
 /// live ones that have changed, or that failed in another release.
 Result<ConfinedRelease> settle_jobs(const Kubectl& kubectl, ConfinedRelease release, const AdmissionRecord& record,
                                     const boost::json::array& jobs);
-/// Deletes the unfinished hooks of other releases that cannot start. True while one of the others still runs.
+/// Deletes the unfinished hooks of other releases that have not started, and if `is_overdue` their post hooks too.
+/// True while another still runs.
 Result<bool> awaits_earlier_hooks(const Kubectl& kubectl, const std::string& release, const AdmissionRecord& record,
-                                  const boost::json::array& jobs);
-/// The record in which replaced releases admit only the unfinished runs of their CronJobs.
-Result<AdmissionRecord> retire_replaced(const Kubectl& kubectl, AdmissionRecord record);
+                                  const boost::json::array& jobs, bool is_overdue);
+/// The record in which replaced releases admit only the unfinished runs of their CronJobs. If `is_overdue`, a run that
+/// has no started pod ends too, because it could block its CronJob for ever.
+Result<AdmissionRecord> retire_replaced(const Kubectl& kubectl, AdmissionRecord record, bool is_overdue);
 
 /// One phase of hooks. It borrows its members, and every call can be repeated.
 struct HookRun {

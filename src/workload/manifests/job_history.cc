@@ -141,6 +141,8 @@ bool JobHistory::has_finished(const std::string& release, HookPhase phase) const
 
 void JobHistory::record_failure(const std::string& release) { marks.insert(release_mark(release, "failed")); }
 
+void JobHistory::forget_failure(const std::string& release) { marks.erase(release_mark(release, "failed")); }
+
 bool JobHistory::has_failed(const std::string& release) const {
   return marks.contains(release_mark(release, "failed"));
 }

@@ -40,6 +40,7 @@ struct JobHistory {
   bool has_finished(const std::string& release, HookPhase phase) const;
   /// A failed hook is final for its release, even if its Job is deleted.
   void record_failure(const std::string& release);
+  void forget_failure(const std::string& release);
   bool has_failed(const std::string& release) const;
 
   /// Both read kRunAnnotation.
