@@ -2174,7 +2174,12 @@ paths:
     delete:
       tags: [modules]
       operationId: withdrawModule
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: keep
+          in: query
+          description: Use it to reject a proposal. If this content is in force, the call fails with `module.in-force` and withdraws nothing.
+          schema: {type: string, enum: [in-force]}
       summary: Withdraw a module (any required signer or the trustee)
       description: Flows stop running the module as of the log entry, and a workload's instances stop. Its statement cannot be used for another release.
       responses:
@@ -2183,6 +2188,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/modules/{name}/log:
     parameters:

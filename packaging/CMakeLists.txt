@@ -50,7 +50,8 @@ install(FILES debian/copyright ${CMAKE_SOURCE_DIR}/NOTICE ${generated}/changelog
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${documents}/docs)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/rules/ DESTINATION ${CMAKE_INSTALL_DATADIR}/holdfast/rules FILES_MATCHING PATTERN *.yaml)
 install(FILES holdfast.yaml ${CMAKE_SOURCE_DIR}/examples/shortvideo/agreement.yaml.in grafana/holdfast.json
-  prometheus/alerts.yaml prometheus/mirror-alerts.yaml prometheus/watch-alerts.yaml systemd/workload.conf DESTINATION ${documents}/examples)
+  prometheus/alerts.yaml prometheus/mirror-alerts.yaml prometheus/watch-alerts.yaml prometheus/workload-alerts.yaml
+  systemd/workload.conf DESTINATION ${documents}/examples)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "personal-data vault with a verifiable audit log")

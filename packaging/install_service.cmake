@@ -19,3 +19,5 @@ endforeach()
 file(INSTALL ${systemd}/holdfast-escrow.timer DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
 file(INSTALL ${systemd}/holdfast.default DESTINATION ${etc_here}/default RENAME holdfast
   PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
+file(INSTALL ${systemd}/../debian/needrestart.conf DESTINATION ${etc_here}/needrestart/conf.d RENAME holdfast.conf
+  PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)

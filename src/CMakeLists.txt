@@ -117,8 +117,9 @@ holdfast_room(workload FOLDERS gateway snapshots USES workload_https workload_cl
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)
 holdfast_room(doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
+holdfast_room(https_check USES fetch agreement base LIBS fmt::fmt Threads::Threads)
 # The overseer's monitor.
-holdfast_room(watch USES findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(watch USES https_check findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
 # Checked copies of a log, and a store's recovery from one.
 holdfast_room(log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 holdfast_room(log_copy_restore DIR log_copy/restore USES log_copy workdir trustee escrow verify evidence evidence_formats base LIBS Boost::json fmt::fmt)
@@ -126,7 +127,7 @@ holdfast_room(log_copy_restore DIR log_copy/restore USES log_copy workdir truste
 holdfast_room(succession USES provenance log_copy_restore log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame workdir log_copy verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch succession doctor log_copy_restore log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch https_check succession doctor log_copy_restore log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

@@ -1,43 +1,14 @@
 #include "watch/metrics.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "base/json.h"
-#include "base/plain.h"
+#include "base/exposition.h"
 #include "watch/message.h"
 
 namespace holdfast::watch {
-namespace {
-
-/// Without control characters, a label's value is escaped like a JSON string.
-std::string label(std::string_view name, std::string_view value) {
-  std::string out = fmt::format("{}=", name);
-  append_json_string(out, to_plain(value));
-  return out;
-}
-
-struct Exposition {
-  void family(std::string_view suffix, std::string_view help) {
-    name = fmt::format("holdfast_watch_{}", suffix);
-    text += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, name.ends_with("_total") ? "counter" : "gauge");
-  }
-  void sample(auto value, const std::string& labels = {}) {
-    text += fmt::format("{}{{{}{}{}}} {}\n", name, log_label, labels.empty() ? "" : ",", labels, value);
-  }
-  void single(std::string_view suffix, std::string_view help, auto value) {
-    family(suffix, help);
-    sample(value);
-  }
-
-  std::string log_label, name{}, text{};
-};
-
-}  // namespace
 
 std::string metrics_text(const State& state, double round_seconds) {
-  Exposition out{label("log", state.log)};
+  Exposition out{"holdfast_watch", metric_label("log", state.log)};
   out.single("round_timestamp_seconds", "When the last round ended.", state.round_at / kSecond);
   out.single("round_seconds", "How long the last round took.", round_seconds);
   out.single("verified_timestamp_seconds", "When the last verified checkpoint was fetched.",
@@ -52,19 +23,20 @@ std::string metrics_text(const State& state, double round_seconds) {
   out.single("violations_total", "Violations in the log.", state.violations_total);
   out.family("freshness", "1 for the log's present state.");
   for (const Freshness each : {Freshness::current, Freshness::frozen, Freshness::unknown})
-    out.sample(each == state.freshness ? 1 : 0, label("state", to_string(each)));
+    out.sample(each == state.freshness ? 1 : 0, metric_label("state", to_string(each)));
   out.family("open_findings", "Conditions that hold, and the events of the last week.");
   const std::vector<Finding> open = state.open_findings();
   for (const Severity each : {Severity::critical, Severity::warning, Severity::info})
-    out.sample(std::ranges::count(open, each, &Finding::severity), label("severity", findings::to_string(each)));
+    out.sample(std::ranges::count(open, each, &Finding::severity), metric_label("severity", findings::to_string(each)));
   out.family("findings_total", "Findings that were reported.");
-  for (const auto& [kind, count] : state.findings_total) out.sample(count, label("kind", kind));
+  for (const auto& [kind, count] : state.findings_total) out.sample(count, metric_label("kind", kind));
   out.family("waiting_messages", "Messages that the channel has not accepted yet.");
-  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.messages.size(), label("channel", channel));
+  for (const auto& [channel, outbox] : state.outboxes)
+    out.sample(outbox.messages.size(), metric_label("channel", channel));
   out.family("deliveries_total", "Messages that the channel accepted.");
-  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.delivered, label("channel", channel));
+  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.delivered, metric_label("channel", channel));
   out.family("failed_deliveries_total", "Attempts that failed.");
-  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.failures, label("channel", channel));
+  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.failures, metric_label("channel", channel));
   return out.text;
 }
 

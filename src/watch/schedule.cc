@@ -23,7 +23,8 @@ std::string cause_of(const verify::Finding& finding) {
   return fmt::format("{} [{}]", quote_untrusted(finding.text), finding.slug);
 }
 
-std::string own_kind(const std::string& name) { return "watch." + name; }
+/// The name of a problem with an HTTPS port continues with a colon and the host's id.
+std::string own_kind(const std::string& name) { return "watch." + name.substr(0, name.find(':')); }
 
 bool is_proposal(const Finding& finding) { return finding.kind.starts_with("proposal."); }
 
@@ -81,7 +82,7 @@ void Schedule::raise(const std::string& name, Severity severity, std::string tex
   Finding& finding = problem.finding;
   if (problem.count++ == 0) {
     finding.kind = own_kind(name);
-    finding.id = fmt::format("{}:{}", finding.kind, now_);
+    finding.id = fmt::format("watch.{}:{}", name, now_);
     finding.since = now_;
   }
   const bool is_news = !problem.is_reported || severity > finding.severity;
@@ -308,6 +309,41 @@ void Schedule::observe(const Observation& seen) {
   if (seen.assessment) observe_ledger(*seen.assessment);
   std::erase_if(state_.violations, [&](const auto& each) { return now_ - each.second.last_seen > kWeek; });
   queue_digest_if_due();
+}
+
+void Schedule::observe_port(const PortObservation& host) {
+  using https_check::Outcome;
+  const https_check::HostResult& result = host.result;
+  const auto name = [&result](const char* problem) { return fmt::format("https-{}:{}", problem, result.id); };
+  const auto is_now = [&](Outcome outcome, const char* problem, Severity severity) {
+    if (result.outcome == outcome) raise(name(problem), severity, result.text, Urgency::with_burst);
+    return result.outcome == outcome;
+  };
+  if (result.outcome == Outcome::closed) {
+    state_.problems.erase(name("unknown"));
+    return;
+  }
+  // A restart of the gateway is no news, but a host that was never reached must not pass for a good one.
+  if (result.outcome == Outcome::unknown)
+    return raise(name("unknown"), Severity::warning, result.text,
+                 host.has_responded ? Urgency::if_lasting : Urgency::with_burst);
+  if (is_now(Outcome::bad_certificate, "certificate", Severity::critical)) return;
+  clear(name("unknown"), result.text);
+  clear(name("certificate"), result.text);
+  if (is_now(Outcome::bad_headers, "headers", Severity::critical)) return;
+  clear(name("headers"), result.text);
+  if (!is_now(Outcome::report_only, "report-only", Severity::warning)) clear(name("report-only"), result.text);
+}
+
+void Schedule::observe_ports(const std::vector<PortObservation>& hosts) {
+  std::set<std::string> ids;
+  for (const PortObservation& host : hosts) {
+    ids.insert(host.result.id);
+    if (host.is_confirmed) observe_port(host);
+  }
+  std::erase_if(state_.problems, [&](const auto& each) {
+    return each.first.starts_with("https-") && !ids.contains(each.first.substr(each.first.find(':') + 1));
+  });
 }
 
 void Schedule::observe_delay(UnixMillis started, UnixMillis now, bool is_first_round) {

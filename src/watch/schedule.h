@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "watch/port_checks.h"
 #include "watch/state.h"
 
 namespace holdfast::watch {
@@ -39,6 +40,8 @@ class Schedule {
 
   /// Advances the position, and queues the new findings and a digest that is due.
   void observe(const Observation& seen);
+  /// Takes the results for all hosts of HTTPS ports, and forgets the problems of other hosts.
+  void observe_ports(const std::vector<PortObservation>& hosts);
   /// A round that began at `started` has not ended. Without this, a slow log could hold back every alarm.
   void observe_delay(UnixMillis started, UnixMillis now, bool is_first_round);
   /// True once the trustee has had time to repair damaged files.
@@ -63,6 +66,7 @@ class Schedule {
   void observe_violations(const std::string& code, const verify::Round::Violations& found);
   void observe_date(std::optional<UnixMillis> dated_at, UnixMillis asked_at);
   void observe_ledger(const Assessment& assessment);
+  void observe_port(const PortObservation& host);
   void queue_digest_if_due();
 
   State& state_;

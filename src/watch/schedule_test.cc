@@ -59,6 +59,68 @@ TEST_F(Scheduling, AQuietWeekSendsOnlyTheDigest) {
               ElementsAre(HasSubstr("no transfer abroad in the verified entries, 0 open findings.")));
 }
 
+TEST_F(Scheduling, AHandoverNamesTheSuccessorOnce) {
+  alter = [](Observation& seen) { seen.assessment.emplace().moved_to = "https://next.example"; };
+  EXPECT_THAT(pass(10 * kMinute),
+              ElementsAre(AllOf(HasSubstr("[critical]"), HasSubstr("watch.moved"), HasSubstr("https://next.example"))));
+  alter = {};
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("at its present trustee")));
+}
+
+TEST_F(Scheduling, MissingCosignaturesAreReportedIfTheyLast) {
+  const auto unwitnessed = [](Observation& seen) { seen.round->lacks_cosignatures = true; };
+  alter = unwitnessed;
+  EXPECT_THAT(pass(kMinute), IsEmpty());
+  alter = {};
+  EXPECT_THAT(pass(5 * kMinute), IsEmpty());
+  alter = unwitnessed;
+  EXPECT_THAT(pass(10 * kMinute), ElementsAre(HasSubstr("watch.unwitnessed")));
+  alter = {};
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("cosign the log again")));
+}
+
+TEST_F(Scheduling, UnreadableProposalsAreReportedAndKnownOnesAreNotRepeated) {
+  listed.push_back({"proposal.waiting", "p", Severity::warning, "A proposal waits."});
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("A proposal waits")));
+  alter = [](Observation& seen) { seen.assessment.emplace().lacks_proposals = true; };
+  EXPECT_THAT(pass(10 * kMinute), ElementsAre(HasSubstr("watch.proposals")));
+  alter = {};
+  EXPECT_THAT(pass(5 * kMinute),
+              ElementsAre(AllOf(HasSubstr("can be read again"), Not(HasSubstr("A proposal waits")))));
+}
+
+class PortScheduling : public Scheduling {
+ protected:
+  using Outcome = https_check::Outcome;
+  std::vector<std::string> serve(Outcome outcome, UnixMillis time) {
+    alter = [this, outcome](const Observation&) {
+      if (checks.is_due({}))
+        restart().observe_ports(checks.record({{"site/web/a", outcome, "Text.", outcome == Outcome::unknown ? 0 : 1}}));
+    };
+    return pass(time);
+  }
+  PortChecks checks;
+};
+
+TEST_F(PortScheduling, WrongHeadersStayAFindingUntilTheRightOnesAreSeen) {
+  EXPECT_THAT(serve(Outcome::bad_headers, 10 * kSecond), IsEmpty());
+  EXPECT_THAT(serve(Outcome::enforced, 5 * kMinute), IsEmpty());
+  EXPECT_THAT(serve(Outcome::bad_headers, 2 * kMinute), ElementsAre(HasSubstr("watch.https-headers,")));
+  EXPECT_THAT(serve(Outcome::closed, 10 * kMinute), IsEmpty());
+  EXPECT_THAT(serve(Outcome::unknown, 10 * kMinute), ElementsAre(Not(HasSubstr("watch.recovered"))));
+  EXPECT_EQ(state.open_findings().size(), 2U);
+  serve(Outcome::enforced, 10 * kMinute);
+  EXPECT_THAT(state.open_findings(), IsEmpty());
+}
+
+TEST_F(PortScheduling, AShortOutageIsNoNewsAndARemovedHostIsForgotten) {
+  for (const Outcome each : {Outcome::enforced, Outcome::unknown, Outcome::enforced})
+    EXPECT_THAT(serve(each, 2 * kMinute), IsEmpty());
+  EXPECT_THAT(serve(Outcome::report_only, 10 * kMinute), ElementsAre(HasSubstr("watch.https-report-only")));
+  restart().observe_ports({});
+  EXPECT_THAT(state.open_findings(), IsEmpty());
+}
+
 TEST_F(Scheduling, ABurstOverManyRoundsIsOneMessage) {
   for (int i = 0; i < 10; ++i) {
     add("t" + std::to_string(i), Severity::warning);

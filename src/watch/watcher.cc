@@ -22,7 +22,7 @@
 namespace holdfast::watch {
 namespace {
 
-constexpr std::chrono::milliseconds kOutboxPoll(250);
+constexpr std::chrono::milliseconds kOutboxPoll(250), kGatewayFollowsWithin(2000);
 constexpr std::size_t kStateBytesMax = std::size_t{1} << 30;
 
 std::vector<std::string> names_of(const std::vector<Channel>& channels) {
@@ -67,6 +67,7 @@ Watcher::Watcher(Options options, const Clock& clock, Descriptor lock, State sta
       state_(std::move(state)),
       schedule_(state_, options_.timing, names_of(options_.channels), clock.now()) {
   state_.sees_proposals = options_.log.auditor.has_value();
+  if (!options_.https) schedule_.observe_ports({});
 }
 
 Result<std::unique_ptr<Watcher>> Watcher::open(Options options, const Clock& clock) {
@@ -182,10 +183,24 @@ Result<void> Watcher::do_round() {
   HF_CHECK(write_metrics());
   HF_CHECK(seen.round);
   HF_CHECK(snapshot);
-  if (is_verified) return {};
+  lock.unlock();
+  if (is_verified) return ledger ? check_ports(*ledger) : Result<void>();
   return fail(
       Code::corrupt, "watch.log.unverified", options_.log.log,
       "the log is forked, rolled back or damaged, or other keys have signed it; the watcher's message says which");
+}
+
+/// The log's findings are already queued, so a slow site does not delay them.
+Result<void> Watcher::check_ports(const ledger::Ledger& ledger) {
+  if (!options_.https) return {};
+  const https_check::Access& access = *options_.https;
+  const std::vector<https_check::Port> ports = https_ports(ledger, clock_.now());
+  if (!port_checks_.is_due(ports)) return {};
+  const std::vector<PortObservation> hosts = port_checks_.record(https_check::check_ports(ports, access));
+  const std::lock_guard lock(mutex_);
+  schedule_.observe_ports(hosts);
+  HF_CHECK(save());
+  return write_metrics();
 }
 
 Result<void> Watcher::deliver(const Channel& channel, bool flushes) {
@@ -210,6 +225,10 @@ Result<void> Watcher::deliver(const Channel& channel, bool flushes) {
 
 Result<void> Watcher::run_once() {
   Result<void> out = do_round();
+  if (out && port_checks_.awaits_confirmation()) {
+    std::this_thread::sleep_for(kGatewayFollowsWithin);
+    out = do_round();
+  }
   for (const Channel& channel : options_.channels) {
     Result<void> sent = deliver(channel, true);
     if (!sent && !out) options_.warn(sent.error());
@@ -237,6 +256,7 @@ void Watcher::run(std::chrono::milliseconds interval, const std::stop_token& sto
     // A round that fails late reads the same entries again. That may take a fifth of a processor.
     const std::chrono::milliseconds used((std::clock() - begun) * kSecond / CLOCKS_PER_SEC);
     pause = done ? interval : std::max(interval, 4 * used);
+    if (port_checks_.awaits_confirmation()) pause = std::max(pause, kGatewayFollowsWithin);
   }
 }
 

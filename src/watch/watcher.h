@@ -20,8 +20,9 @@ struct Options {
   verify::Options log;
   std::string folder, metrics_file;
   Timing timing;
-  std::vector<Channel> channels;           ///< with distinct names
-  std::function<void(const Error&)> warn;  ///< for failures that are tried again; called from any thread
+  std::vector<Channel> channels;               ///< with distinct names
+  std::function<void(const Error&)> warn;      ///< for failures that are tried again; called from any thread
+  std::optional<https_check::Access> https{};  ///< set: HTTPS ports are checked too
 };
 
 /// The process may be killed at any moment. At worst, a message is then sent twice.
@@ -39,6 +40,7 @@ class Watcher {
   Watcher(Options options, const Clock& clock, Descriptor lock, State state);
 
   Result<void> do_round();
+  Result<void> check_ports(const ledger::Ledger& ledger);
   /// True if the public log should be read instead, because only its private parts keep failing.
   bool gives_up_private_parts(const Error& error);
   Assessment assess(const ledger::Ledger& ledger, UnixMillis previous_entry_at, bool is_reachable);
@@ -55,6 +57,7 @@ class Watcher {
   verify::Monitor monitor_, public_monitor_;
   std::chrono::steady_clock::time_point private_retry_at_;
   fetch::HttpClient server_;
+  PortChecks port_checks_;
 
   std::mutex mutex_;  ///< guards the rest
   State state_;

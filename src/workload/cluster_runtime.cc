@@ -2,9 +2,11 @@
 #include <condition_variable>
 #include <thread>
 
+#include "base/pause.h"
 #include "workload/cluster/deployer.h"
 #include "workload/cluster/inspect.h"
 #include "workload/cluster/rollout.h"
+#include "workload/instance_metrics.h"
 #include "workload/manifests/claims.h"
 #include "workload/runtime.h"
 #include "workload/snapshots/agent.h"
@@ -14,6 +16,7 @@ namespace {
 
 constexpr std::chrono::minutes kPodsStopWithin{10};
 constexpr std::chrono::milliseconds kPodsCheckEvery{500};
+constexpr std::chrono::seconds kContainersListEvery{30};
 
 class ClusterRuntime final : public Runtime {
  public:
@@ -23,6 +26,8 @@ class ClusterRuntime final : public Runtime {
     HF_CHECK(deployer_.recover());
     record_ = deployer_.record();
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+    if (setup_.deploys)
+      container_watcher_ = std::jthread([this](const std::stop_token& stop) { watch_containers(stop); });
     return {};
   }
 
@@ -46,6 +51,11 @@ class ClusterRuntime final : public Runtime {
   InstanceState state() const override {
     const std::lock_guard lock(mutex_);
     return {{}, setup_.deploys ? status_ : ""};
+  }
+
+  RuntimeHealth health() const override {
+    const std::lock_guard lock(mutex_);
+    return {containers_, failing_steps_ + (is_listing_failing_ ? 1 : 0)};
   }
 
   std::string_view awaited_deployer() const override {
@@ -119,6 +129,17 @@ class ClusterRuntime final : public Runtime {
     return applied_;
   }
 
+  /// A pod can begin to crash long after its rollout, when the deployer has nothing to ask the cluster.
+  void watch_containers(const std::stop_token& stop) {
+    while (holdfast::pause_for(kContainersListEvery, stop)) {
+      const auto pods = setup_.kubectl.objects({"get", "pods"});
+      auto containers = pods ? std::optional(containers_of_pods(*pods)) : std::nullopt;
+      const std::lock_guard lock(mutex_);
+      is_listing_failing_ = !pods;
+      containers_ = std::move(containers);
+    }
+  }
+
   void run(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, stop, [this] { return started_.cluster.has_value(); });
@@ -130,6 +151,7 @@ class ClusterRuntime final : public Runtime {
       lock.lock();
       record_ = deployer_.record();
       awaits_removal_ = deployer_.awaits_removal();
+      failing_steps_ = deployer_.failing_steps();
       if (limits != limits_) continue;
       applied_ = deployer_.applied();
       changed_.notify_all();
@@ -148,7 +170,10 @@ class ClusterRuntime final : public Runtime {
   AdmissionRecord record_;
   bool awaits_removal_ = false;
   std::shared_ptr<const ConfinedRelease> applied_;
-  std::jthread thread_;
+  std::optional<std::vector<ContainerState>> containers_;
+  std::size_t failing_steps_ = 0;
+  bool is_listing_failing_ = false;
+  std::jthread thread_, container_watcher_;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <atomic>
 
+#include "workload/instance_metrics.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/agent.h"
 
@@ -13,7 +14,7 @@ using namespace std::chrono_literals;
 /// The server responds at least once a second. A policy is valid for this long after it was requested.
 constexpr auto kLease = 3s;
 constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms;
-constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttemptsEveryMax{60};
+constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttemptsEveryMax{60}, kMetricsEvery{5};
 
 /// During an upgrade the policy is requested this often, so that the new release starts as soon as it is ready.
 constexpr auto kUpgradeCheckEvery = 100ms;
@@ -42,6 +43,7 @@ class Instance {
     if (end_) {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
+      start_task(sandbox_.loop().get_executor(), write_metrics());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
       start_containers();
       sandbox_.loop().run();
@@ -49,6 +51,7 @@ class Instance {
     gateway_.shut_down();
     snapshots_.reset();
     sandbox_.finish();
+    static_cast<void>(write_stopped_metrics(launch_));  // Metrics that stay old raise the same alert.
     gateway_.drop_credit(true);
     if (!has_handed_over_) log_stop(gateway_.unreported());
     return end_;
@@ -283,8 +286,20 @@ class Instance {
     }
   }
 
+  Async<void> write_metrics() {
+    while (!gateway_.is_shut_down()) {
+      const std::string rendered = metrics_.render(gateway_, sandbox_.runtime());
+      const auto write = [this, &rendered] {
+        metrics_.write(rendered);
+        return true;
+      };
+      co_await run_blocking(sandbox_.pools().output, write);
+      co_await pause_for(kMetricsEvery);
+    }
+  }
+
   void keep_for_later(const Report& report) {
-    for (const auto& [attempt, count] : report.blocked) gateway_.count_blocked(attempt, count);
+    for (const auto& [attempt, count] : report.blocked) gateway_.keep_blocked(attempt, count);
     for (const auto& [name, totals] : report.traffic) {
       Totals& kept = gateway_.unreported().traffic[name];
       kept.connections += totals.connections;
@@ -298,6 +313,7 @@ class Instance {
   Control& control_;
   const Launch& launch_;
   const NextRelease& next_release_;
+  InstanceMetrics metrics_{launch_};
   std::string seen_, last_reason_;
   Result<void> end_;
   Upgrade upgrade_ = Upgrade::none;

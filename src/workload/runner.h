@@ -24,6 +24,8 @@ struct Launch {
   std::string output_folder;                 ///< of the OutputLog
   const ClusterSetup* cluster = nullptr;     ///< set: the containers run there, and keep running when the instance ends
   const SnapshotSetup* snapshots = nullptr;  ///< null for a trial, and for a cluster's second gateway
+  std::string metrics_file;                  ///< empty for a trial
+  UnixMillis certificate_expiry = 0;         ///< of the certificate that the gateway shows to the server
 };
 
 /// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of

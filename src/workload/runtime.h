@@ -8,6 +8,12 @@
 
 namespace holdfast::workload {
 
+/// For the trustee's metrics. It does not reach the server.
+struct RuntimeHealth {
+  std::optional<std::vector<ContainerState>> containers;  ///< with distinct names; nothing if they are unknown
+  std::size_t failing_steps = 0;  ///< in the last round of a cluster's deployer or second gateway
+};
+
 /// What runs a release's containers behind the gateway: runc on this machine, or a Kubernetes cluster.
 class Runtime {
  public:
@@ -20,6 +26,7 @@ class Runtime {
   /// Stops what runs on this machine, and blocks until it has ended.
   virtual void stop() = 0;
   virtual InstanceState state() const = 0;
+  virtual RuntimeHealth health() const { return {state().containers}; }
   /// Why nothing may pass until another machine's deployer has acted; empty if there is no such reason.
   virtual std::string_view awaited_deployer() const = 0;
   /// Also applies to later releases. Once a release has started, it blocks until the held containers have ended.

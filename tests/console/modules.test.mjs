@@ -29,10 +29,15 @@ test("the overseer reads what a program may do, signs exactly its statement, and
     await page.getByText("You have signed.").waitFor(); // the server keeps no signature before the release
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save the signed statement" }).click()]);
     assert.equal(JSON.parse(await readFile(await download.path(), "utf8")).signatures.length, 2);
+    const stale = await page.context().newPage();
+    await stale.goto(page.url());
+    await stale.getByRole("button", { name: "Reject this proposal …" }).click();
     await page.getByRole("button", { name: "Release the module" }).click();
     await page.getByText("The module is now active.").waitFor();
     await page.getByText("Version 1 has been active since").waitFor();
     assert.deepEqual(said, []);
+    await stale.getByRole("button", { name: "Reject now" }).click();
+    await stale.getByText("released in the meantime").waitFor();
   }, { as: "party:treasury", path: "#/modules" });
   await visit(async (page) => {
     await page.getByRole("button", { name: "Withdraw …" }).click();

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import platform
+import re
 import socket
 import struct
 import subprocess
@@ -214,6 +215,12 @@ class Instance:
                 return connection.recv(4) == b"ping"
         except ConnectionError:
             return False
+
+    def metrics(self):
+        """Such as {"up": 1, "endpoint_open port web": 1}."""
+        text = (self.state / "workloads/site/metrics.prom").read_text()
+        samples = re.findall(r'^holdfast_workload_(\w+)\{workload="site"(.*)\} (\d+)$', text, re.M)
+        return {" ".join([name, *labels.split('"')[1::2]]): int(value) for name, labels, value in samples}
 
     def published(self):
         return "127.0.0.1", int(self.printed().rsplit("is published at 127.0.0.1:", 1)[1].split()[0])

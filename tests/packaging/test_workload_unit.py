@@ -1,4 +1,4 @@
-"""The packaged holdfast-workload@.service under a real systemd: it serves, restarts after a crash, and stays stopped when told to."""
+"""The packaged holdfast-workload@.service under a real systemd: it serves through an upgrade, restarts after a crash, and stays stopped when told to."""
 import pathlib
 import shutil
 import sys
@@ -52,6 +52,15 @@ def test_it_runs_a_workload_until_it_is_stopped(machine, package, tmp_path):  # 
 
     machine("systemctl", "enable", "--now", UNIT)
     assert "Max core file size 1 1 bytes" in " ".join(wait_for(page, "the site").split())
+    gateway = unit("MainPID")
+    assert f"systemctl restart {UNIT}.service" in machine("dpkg", "-i", f"{FOLDER}/holdfast.deb").stdout
+    metrics = machine.path("/var/lib/holdfast-workloads/workloads/site/metrics.prom")
+    wait_for(lambda: 'restart_pending{workload="site"} 1' in metrics.read_text(), "the notice of the upgrade")
+    assert unit("MainPID") == gateway and page()
+    assert "holdfast.service" not in " ".join(map(unit, ("Requires", "Requisite", "BindsTo", "PartOf")))
+    rule = 'do "/etc/needrestart/conf.d/holdfast.conf"; print map { $nrconf{override_rc}{$_} } grep { $ARGV[0] =~ $_ } keys %{$nrconf{override_rc}}'
+    assert [machine("perl", "-e", rule, f"{name}.service").stdout for name in (UNIT, "holdfast")] == ["0", ""]
+
     machine("kill", "-KILL", unit("MainPID"))
     wait_for(lambda: unit("NRestarts") == "1" and page(), "the site after a crash")
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/http/query.h"
 #include "server/routes/routes.h"
 #include "trustee/modules/submission.h"
 
@@ -52,8 +53,13 @@ Task<void> release(Service& service, Exchange& exchange) {
 }
 
 Task<void> withdraw(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::uint64_t index,
-            co_await service.trustee.modules().withdraw_module(exchange.caller(), exchange.parameter(0)));
+  static constexpr std::string_view kKnown[] = {"keep"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  const bool keeps_in_force = query.text("keep") == "in-force";
+  if (!keeps_in_force && !exchange.match().query.empty())
+    co_return fail(Code::invalid, "request.query", "keep", "expected 'in-force'");
+  HF_CO_TRY(const std::uint64_t index, co_await service.trustee.modules().withdraw_module(
+                                           exchange.caller(), exchange.parameter(0), keeps_in_force));
   answer_receipt(exchange, 200, index);
   co_return Result<void>{};
 }
@@ -65,7 +71,7 @@ std::vector<Operation> module_routes() {
       {{"GET", "/v1/modules"}, Discloses::nothing(), Audience::certificate, list_modules},
       {{"POST", "/v1/modules"}, Discloses::nothing(), Audience::certificate, submit},
       {{"GET", "/v1/modules/{hash}"}, Discloses::nothing(), Audience::certificate, show_module},
-      {{"DELETE", "/v1/modules/{hash}"}, Discloses::nothing(), Audience::certificate, withdraw},
+      {{"DELETE", "/v1/modules/{hash}", false, true}, Discloses::nothing(), Audience::certificate, withdraw},
       {{"POST", "/v1/modules/{hash}/release"}, Discloses::nothing(), Audience::certificate, release},
   };
 }

@@ -280,6 +280,21 @@ std::optional<std::string> name_of(const Trustee::Impl& self, const Hash& hash) 
   });
 }
 
+/// A withdrawal names content, so it would also end a release whose content was submitted again.
+Result<void> check_not_in_force(const Trustee::Impl& self, const Hash& hash) {
+  const auto known = find_known(self, hash);
+  if (!known) return unknown_module();
+  const Released* const released = known->released ? &*known->released : nullptr;
+  if (!runs_file(known->module, released)) return {};
+  if (runs(known->module, released)) {
+    return fail(Code::conflict, "module.in-force", known->module.module,
+                "this version has been released, and stays in force; to stop it for good, withdraw it");
+  }
+  return fail(Code::conflict, "module.in-force", known->module.module,
+              "this proposal has the same content as the version in force, so it cannot be withdrawn separately; "
+              "nothing was changed. Leave it unsigned");
+}
+
 /// Puts on record what was refused. What cannot be admitted is the sender's error, and a refusal all the same.
 template <class T>
 Result<T> recorded(Trustee::Impl& self, const Caller& caller, const char* operation, Result<T> done) {
@@ -311,7 +326,7 @@ Task<std::uint64_t> Modules::release_module(Caller caller, std::string hash_hex,
   });
 }
 
-Task<std::uint64_t> Modules::withdraw_module(Caller caller, std::string hash_hex) {
+Task<std::uint64_t> Modules::withdraw_module(Caller caller, std::string hash_hex, bool keeps_in_force) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
     HF_TRY(const auto active, impl_->active());
     HF_TRY(const Hash hash, parse_module_hash(hash_hex));
@@ -319,6 +334,11 @@ Task<std::uint64_t> Modules::withdraw_module(Caller caller, std::string hash_hex
       HF_CHECK(impl_->party(*active, caller));
       const auto name = name_of(*impl_, hash);
       if (!name) return unknown_module();
+      std::unique_lock no_release(documents_, std::defer_lock);
+      if (keeps_in_force) {
+        no_release.lock();
+        HF_CHECK(check_not_in_force(*impl_, hash));
+      }
       HF_TRY(const auto appended, impl_->append_now(caller.name, evidence::ModuleWithdrawn{*name, hash}));
       return appended.index;
     };

@@ -35,7 +35,8 @@ class Modules {
   Task<std::string> show_module(Caller caller, std::string hash_hex);
   /// From its entry on, flows run it. `envelope`: the statement as it was submitted, with the signatures it needs.
   Task<std::uint64_t> release_module(Caller caller, std::string hash_hex, std::string envelope);
-  Task<std::uint64_t> withdraw_module(Caller caller, std::string hash_hex);
+  /// With `keeps_in_force`, it fails with conflict "module.in-force" instead of withdrawing what is in force.
+  Task<std::uint64_t> withdraw_module(Caller caller, std::string hash_hex, bool keeps_in_force);
   /// All that are submitted and not withdrawn, as JSON.
   Result<std::string> modules(const Caller& caller) const;
   /// What a module wrote to its stderr of late, since the server's start, as text; on record before it is shown. For

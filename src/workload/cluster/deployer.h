@@ -41,6 +41,7 @@ class Deployer {
   std::string_view status() const { return status_; }
   /// True while a second gateway finds a withdrawn release admitted, which it cannot remove itself.
   bool awaits_removal() const { return awaits_removal_; }
+  std::size_t failing_steps() const { return last_errors_.size(); }
   const AdmissionRecord& record() const { return record_; }
   /// What the cluster should have, which is the earlier release until the pre-upgrade hooks have succeeded. Null
   /// until the release in force has passed its checks.

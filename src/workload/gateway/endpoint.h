@@ -45,6 +45,8 @@ struct Endpoint {
   EndpointRule rule;
   std::string closed;  ///< why nothing may pass; empty if it is open
   boost::intrusive::list<Connection, boost::intrusive::constant_time_size<false>> connections;
+  Totals totals;  ///< for the metrics, like the next two
+  std::uint64_t failed_connections = 0, limit_refusals = 0;
 
   // ---- of a destination
   Credit credit;

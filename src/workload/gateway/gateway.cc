@@ -177,7 +177,7 @@ void Gateway::drop_credit(bool to_return) {
   }
 }
 
-void Gateway::count_blocked(const std::string& attempt, std::uint64_t count) {
+void Gateway::keep_blocked(const std::string& attempt, std::uint64_t count) {
   std::map<std::string, std::uint64_t>& blocked = unreported_.blocked;
   const std::string text = attempt.substr(0, ledger::kAttemptBytesMax);
   const std::size_t distinct_max = options_.resolves_all_names ? kHostsMax : ledger::kAttemptsPerEntryMax - 1;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/exposition.h"
 #include "workload/gateway/endpoint.h"
 #include "workload/gateway/options.h"
 #include "workload/host/http_route.h"
@@ -49,7 +50,10 @@ class Gateway {
 
   /// What has not been reported yet.
   Report& unreported() { return unreported_; }
-  void count_blocked(const std::string& attempt, std::uint64_t count = 1);
+  void count_blocked(const std::string& attempt);
+  /// Keeps attempts for the next report, without counting them in the metrics.
+  void keep_blocked(const std::string& attempt, std::uint64_t count);
+  void add_metrics(Exposition& out) const;
 
  private:
   using ConnectionPtr = std::shared_ptr<Connection>;
@@ -123,6 +127,7 @@ class Gateway {
   std::map<std::string, IpAddress> address_of_host_;
   std::map<IpAddress, std::string> host_of_address_;
   Report unreported_;
+  std::map<std::string_view, std::uint64_t> blocked_by_reason_;
   /// All connections read into this one buffer, so an idle connection has none.
   Bytes buffer_;
   int descriptors_max_ = 0;

@@ -56,6 +56,7 @@ Async<void> Gateway::serve_inbound(ConnectionPtr connection) {
   const bool is_connected = co_await await_inside(*connection, peer);
   if (!is_connected) co_return connection->abort();
   ++unreported_.traffic[connection->endpoint->rule.name].connections;
+  ++connection->endpoint->totals.connections;
   relay(connection, {});
 }
 
@@ -67,7 +68,10 @@ Async<bool> Gateway::await_inside(Connection& connection, InsidePeer peer) {
     Async<bool> attempt = peer == InsidePeer::nginx ? connect_nginx(connection) : connect_inside(connection);
     const bool is_connected = co_await std::move(attempt);
     if (is_connected) co_return true;
-    if (steady_now() >= (peer == InsidePeer::nginx ? give_up : std::min(give_up, hold_end_))) co_return false;
+    if (steady_now() >= (peer == InsidePeer::nginx ? give_up : std::min(give_up, hold_end_))) {
+      ++connection.endpoint->failed_connections;
+      co_return false;
+    }
     co_await pause_for(kClientRetryEvery);
   }
 }

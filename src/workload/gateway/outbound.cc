@@ -103,6 +103,7 @@ Async<bool> Gateway::connect_outside(Connection& connection) {
   Endpoint& endpoint = *connection.endpoint;
   if (connection.is_aborted || refuses_for_limit(endpoint)) co_return false;
   const std::vector<IpAddress> addresses = co_await resolve_outside(endpoint.rule);
+  if (addresses.empty()) ++endpoint.failed_connections;
   if (addresses.empty() || connection.is_aborted) co_return false;
   const bool is_logged = co_await reserve(connection, true);
   if (!is_logged) co_return false;
@@ -113,8 +114,11 @@ Async<bool> Gateway::connect_outside(Connection& connection) {
     const Deadline deadline(connection.outside, kConnectWithin);
     const Tcp::endpoint target = to_endpoint(address, endpoint.rule.port);
     const auto [error] = co_await connection.outside.async_connect(target, kTuple);
-    if (!error) co_return !connection.is_aborted;
+    if (error) continue;
+    ++endpoint.totals.connections;
+    co_return !connection.is_aborted;
   }
+  ++endpoint.failed_connections;
   count_blocked("unreachable " + endpoint.rule.name);
   co_return false;
 }

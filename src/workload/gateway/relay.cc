@@ -105,6 +105,7 @@ void Gateway::charge(Connection& connection, std::size_t bytes) {
     endpoint.quota.spend(connection.client, bytes);
   }
   unreported_.traffic[endpoint.rule.name].sent += bytes;
+  endpoint.totals.sent += bytes;
 }
 
 /// Sends all of `bytes`, and reserves more of the limit where that is needed.
@@ -184,6 +185,7 @@ Async<void> Gateway::pass_in(ConnectionPtr connection) {
       continue;
     }
     unreported_.traffic[connection->endpoint->rule.name].received += static_cast<std::uint64_t>(size);
+    connection->endpoint->totals.received += static_cast<std::uint64_t>(size);
     Bytes rest(send_now(connection->inside, {buffer_.data(), static_cast<std::size_t>(size)}));
     if (!rest.empty()) is_good = co_await send_rest(connection->inside, std::move(rest));
     if (!is_good) co_return co_await end_direction(*connection, connection->inside);

@@ -108,7 +108,7 @@ def test_a_module_from_its_source_to_its_release_and_withdrawal(holdfast, source
     assert again.returncode == 1 and "module.version.stale" in again.stderr
     second = holdfast.sign_statement(commit(source, module, 2), "bytedance")
     holdfast.cli("module", "submit", second, module, profile="bytedance")
-    holdfast.cli("module", "withdraw", digest, profile="oracle")  # before it was ever released
+    holdfast.cli("module", "reject", digest, profile="oracle")
 
     mirror = tmp_path / "mirror"
     run("log", "export", mirror, "--log", holdfast.evidence_url)
@@ -142,7 +142,8 @@ def test_a_module_in_force_that_is_submitted_again_is_shown_as_both(holdfast, so
     assert released["predicate"]["version"] == 1 and len(shown["in_force"]["envelope"]["signatures"]) == 2
     assert "submitted, version 1 in force" in holdfast.cli("module", "show", profile="treasury").stdout
     assert "in force    version 1 since" in holdfast.cli("module", "show", digest, profile="treasury").stdout
-    assert holdfast.cli("module", "withdraw", digest, profile="treasury").returncode == 0
+    assert "module.in-force" in holdfast.cli("module", "reject", digest, profile="treasury", check=False).stderr
+    assert "Version 1 of feed-ranker was in force" in holdfast.cli("module", "withdraw", digest, profile="treasury").stdout
     assert overseer.call("GET", "/v1/modules").json() == {"modules": []}
 
 

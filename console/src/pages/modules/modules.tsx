@@ -10,6 +10,7 @@ import { callJson, useCall, type Who } from "../../session/session";
 import { linkTo, useRoute, useWords } from "../../state";
 import { NotForStaff } from "../staff/not-for-staff";
 import { type Module, pageOf, type ReviewPage, reviewTexts, Shown, type ShownModule } from "./shown";
+import type { Withdrawn } from "./withdrawal";
 
 /** Modules and the releases of workloads: what waits for a signature first, then what runs; the newest first. */
 export async function fetchModules(): Promise<Module[]> {
@@ -60,7 +61,7 @@ function List(): VNode {
 }
 
 /** Nothing is left of a program that was taken back but its entries. */
-function Gone({ module, receipt, page }: { module?: ShownModule; receipt: number | undefined; page: ReviewPage }): VNode {
+function Gone({ module, done, page }: { module?: ShownModule; done: Withdrawn | undefined; page: ReviewPage }): VNode {
   const { t: common, number } = useWords();
   const t = reviewTexts(common, page);
   return (
@@ -68,7 +69,7 @@ function Gone({ module, receipt, page }: { module?: ShownModule; receipt: number
       <p><a href={linkTo(page)}>← {t.back}</a></p>
       <section class="panel empty">
         <h1>{module ? `${plain(module.module)}, ${t.version(module.version)}` : t.gone}</h1>
-        <p role="status"><b>{receipt === undefined ? t.goneText : `✓ ${t.withdrawn}`}</b> {receipt !== undefined && <a href={linkTo("evidence", { entry: receipt })}>{t.entry(number(receipt))}</a>}</p>
+        <p role="status"><b>{done ? `✓ ${done.text}` : t.goneText}</b> {done && <a href={linkTo("evidence", { entry: done.receipt })}>{t.entry(number(done.receipt))}</a>}</p>
       </section>
     </>
   );
@@ -91,10 +92,10 @@ export function One(review: Review): VNode {
 function Opened({ hash, who, page }: Review): VNode {
   const [count, setCount] = useState(0);
   const { value, refusal, again } = useCall(() => callJson<ShownModule>(`v1/modules/${hash}`), [hash, count]);
-  const [receipt, setReceipt] = useState<number>();
-  if (receipt !== undefined || refusal?.code === "module.unknown") return <Gone {...(value && { module: value })} receipt={receipt} page={value ? pageOf(value) : page} />;
+  const [done, setDone] = useState<Withdrawn>();
+  if (done || refusal?.code === "module.unknown") return <Gone {...(value && { module: value })} done={done} page={value ? pageOf(value) : page} />;
   if (!value) return refusal ? <RefusalPanel refusal={refusal} again={again} /> : <Busy text="…" />;
-  return <WithLog>{(log) => <Shown shown={value} plan={log.adoptions[0]!.plan} who={who} again={() => setCount(count + 1)} withdrawn={setReceipt} />}</WithLog>;
+  return <WithLog>{(log) => <Shown shown={value} plan={log.adoptions[0]!.plan} who={who} again={() => setCount(count + 1)} withdrawn={setDone} />}</WithLog>;
 }
 
 export default function Modules(): VNode {

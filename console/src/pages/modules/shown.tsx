@@ -15,6 +15,7 @@ import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
 import { Release } from "../workloads/release";
 import { type Envelope, join, keepSigned, payloadText, sign, signersIn, withKept } from "./envelope";
+import { Withdrawal, type Withdrawn } from "./withdrawal";
 
 export interface Module {
   /** Absent for a sealed module. */
@@ -118,14 +119,13 @@ function SealedModule({ shown, plan }: { shown: ShownModule; plan: Plan }): VNod
 }
 
 /** Everything about one program, and what this party can do about it. */
-export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModule; plan: Plan; who: Who; again: () => void; withdrawn: (receipt: number) => void }): VNode {
+export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModule; plan: Plan; who: Who; again: () => void; withdrawn: (done: Withdrawn) => void }): VNode {
   const { t: common, moment, list, number, party } = useWords();
   const page = pageOf(shown), t = reviewTexts(common, page);
   const [envelope, setEnvelope] = useState(() => withKept(shown.hash, shown.envelope));
   const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); };
   const [hasJust, setJust] = useState(false);
   const [isOther, setOther] = useState(false);
-  const [isSure, setSure] = useState(false);
   const [done, setDone] = useState<{ text: string; receipt: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
   const signed = signersIn(envelope, plan);
@@ -184,14 +184,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
           </section>
         </>
       )}
-      {/* Pods of a cluster's superseded release can still be running. */}
-      {mayWithdraw(plan, shown.module, who.party) && (shown.state !== "superseded" || cluster) && (
-        <section class="panel apart">
-          <h2>{t.withdraw}</h2>
-          <p>{cluster ? common.workloads.cluster.withdrawText : t.withdrawText}</p>
-          <button type="button" class="danger" onClick={() => (isSure ? act(`v1/modules/${shown.hash}`, { method: "DELETE" }, withdrawn) : setSure(true))}>{isSure ? t.withdrawSure : `${t.withdraw} …`}</button>
-        </section>
-      )}
+      {mayWithdraw(plan, shown.module, who.party) && <Withdrawal key={shown.state} shown={shown} isCluster={Boolean(cluster)} t={t} send={(query, text) => act(`v1/modules/${shown.hash}${query}`, { method: "DELETE" }, (receipt) => withdrawn({ receipt, text }))} />}
       {done && <p class="verdict good" role="status"><b>✓ {done.text}</b> <a href={linkTo("evidence", { entry: done.receipt })}>{t.entry(number(done.receipt))}</a></p>}
       {refusal && <RefusalPanel refusal={refusal} />}
     </>

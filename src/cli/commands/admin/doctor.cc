@@ -9,6 +9,7 @@
 #include "base/json_access.h"
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/workloads/https_doctor.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -26,6 +27,7 @@ std::string_view word_of(doctor::Grade grade) {
 
 struct DoctorOptions {
   std::string workload, listener;
+  HttpsCheckFlags https;
   ClientOptions client;
 };
 
@@ -40,9 +42,24 @@ json::array examine_installation(const std::string& path) {
   return list;
 }
 
+Result<json::array> examine_as_asked(const DoctorOptions& options) {
+  if (options.workload.empty()) return examine_installation(options.client.dir);
+  if (options.listener.empty() && !options.https.is_wanted) {
+    return fail(Code::invalid, "cli.usage", "--workload",
+                "add --https to check its HTTPS ports, or --listener to check its cluster for other exits and drift");
+  }
+  json::array list;
+  if (options.https.is_wanted) {
+    HF_TRY(list, examine_https_ports(options.client, options.workload, options.https));
+  }
+  if (options.listener.empty()) return list;
+  HF_TRY(const json::array cluster, examine_workload(options.client, options.workload, options.listener));
+  list.insert(list.end(), cluster.begin(), cluster.end());
+  return list;
+}
+
 Result<int> run_doctor(const DoctorOptions& options, bool as_json) {
-  HF_TRY(json::array list, options.workload.empty() ? Result<json::array>(examine_installation(options.client.dir))
-                                                    : examine_workload(options.client, options.workload, options.listener));
+  HF_TRY(json::array list, examine_as_asked(options));
   bool any_bad = false;
   for (const json::value& check : list) {
     const std::string grade = json_string(check, "grade"), mend = json_string(check, "mend");
@@ -64,10 +81,11 @@ void add_doctor(CLI::App& program, Session& session) {
                                   "  holdfast doctor --json | jq '.checks[] | select(.grade != \"ok\")'",
                                   [&session, options] { return run_doctor(*options, session.json); });
   CLI::Option* const workload = command->add_option(
-      "--workload", options->workload, "Check this workload's cluster for other exits and drift instead (trustee only)");
+      "--workload", options->workload, "Check this workload instead: its ports (--https) or its cluster (--listener)");
   CLI::Option* const listener = command->add_option(
       "--listener", options->listener, "ADDRESS:PORT of this machine, outside the border, that the canary tries to reach");
-  workload->needs(listener->needs(workload));
+  listener->needs(workload);
+  add_https_check_flags(*command, options->https)->needs(workload);
   add_client_options(*command, options->client);
   for (const char* name : {"--as", "--server", "--cert", "--key", "--ca"}) command->get_option(name)->needs(workload);
 }

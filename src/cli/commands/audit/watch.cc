@@ -8,6 +8,7 @@
 
 #include "base/plain.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/workloads/https_doctor.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "server/signals.h"
@@ -22,6 +23,7 @@ struct WatchOptions {
   std::string state, metrics, smtp, mail_from;
   std::vector<std::string> mail_to, programs;
   fetch::MailRelay relay;
+  HttpsCheckFlags https;
   watch::Timing timing;
   UnixMillis interval = 10 * watch::kSecond, run_timeout = 30 * watch::kSecond;
   bool is_once = false, is_test = false;
@@ -89,10 +91,12 @@ Result<int> run_watch(const WatchOptions& options, bool as_json) {
   HF_TRY(verify::Options log, to_verify(options.source));
   HF_CHECK(fetch::require_authority(log.http.ca_file));
   HF_TRY(auto channels, watch_channels(options, as_json));
+  HF_TRY(const https_check::Access https, https_access(options.https));
   if (options.is_test) return send_test_message(channels, as_json);
   const SystemClock clock;
   const auto warn = [](const Error& error) { print_warning(to_plain(error.text())); };
   watch::Options wanted{std::move(log), options.state, options.metrics, options.timing, std::move(channels), warn};
+  if (options.https.is_wanted) wanted.https = https;
   HF_TRY(const auto watcher, watch::Watcher::open(std::move(wanted), clock));
   if (options.is_once) {
     HF_CHECK(watcher->run_once());
@@ -161,6 +165,7 @@ void add_watch(CLI::App& program, Session& session) {
       ->required();
   command->add_flag("--once", options->is_once, "Do one round, send all that waits, and exit");
   command->add_flag("--test", options->is_test, "Send a test message through each channel, and exit");
+  add_https_check_flags(*command, options->https);
   add_watch_delivery(*command, *options);
   add_watch_timing(*command, *options);
 }

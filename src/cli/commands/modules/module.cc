@@ -1,4 +1,4 @@
-// holdfast module sign|submit|show|release|withdraw
+// holdfast module sign|submit|show|release
 #include "cli/commands/modules/module.h"
 
 #include <fmt/format.h>
@@ -13,6 +13,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/modules/withdrawal.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/client.h"
 #include "cli/frame/passphrase.h"
@@ -198,6 +199,11 @@ void print_module(const json::object& module) {
       fmt::format("signed by   {}\nneeds       {}", member_text(module, "signed_by"), member_text(module, "needs")));
   print_line(fmt::format("shown to    {}; the agreement requires {}", member_text(module, "shown_to"),
                          member_text(module, "to_be_shown_to")));
+  if (member_text(module, "state") == "submitted") {
+    print_line(module.contains("in_force")
+                   ? "to object   leave it unsigned; withdrawing this file would also stop the version in force"
+                   : "to object   holdfast module reject " + member_text(module, "hash"));
+  }
   print_report(json_object(module, "report"));
 }
 
@@ -240,18 +246,6 @@ Result<int> release(const ModuleOptions& options, bool as_json) {
   } else {
     print_line(fmt::format("released: {} version {}, log entry {}; flows run it from now on",
                            file.statement.name, file.statement.version, answer.header("holdfast-receipt")));
-  }
-  return exit_ok;
-}
-
-Result<int> withdraw(const ModuleOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto answer, client.call("DELETE", "/v1/modules/" + options.hash));
-  if (as_json) {
-    print_body(answer.body);
-  } else {
-    print_line(fmt::format("withdrawn: log entry {}; no flow runs it, and its statement cannot be used again",
-                           answer.header("holdfast-receipt")));
   }
   return exit_ok;
 }
@@ -341,13 +335,7 @@ void add_module(CLI::App& program, Session& session) {
                   [&session, options] { return release(*options, session.json); }));
   add_client_options(*releasing, options->client);
 
-  CLI::App* withdrawing = add_command(
-      *group, session, "withdraw", "Withdraw a module from all flows; its statement cannot be used to release it again",
-      "  holdfast module withdraw 5f0c…a1 --as treasury\n"
-      "  holdfast module withdraw 5f0c…a1 --as oracle --json",
-      [&session, options] { return withdraw(*options, session.json); });
-  withdrawing->add_option("HASH", options->hash, "SHA-256 of the module file")->required();
-  add_client_options(*withdrawing, options->client);
+  add_module_withdrawal(*group, session);
   add_module_try(*group, session);
   add_module_log(*group, session);
 }

@@ -15,18 +15,6 @@ namespace {
 /// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
 constexpr std::chrono::seconds kControlTimeout{10}, kControlConnectTimeout{2};
 
-agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
-  agreement::BrowserPolicy out;
-  for (const boost::json::value& host : json_items(https, "hosts")) {
-    if (host.is_string()) out.hosts.emplace_back(host.get_string());
-  }
-  for (const boost::json::value& each : json_items(https, "origins")) {
-    if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
-  }
-  out.is_report_only = json_member(https, "report_only") == true;
-  return out;
-}
-
 workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   using Protocol = agreement::Destination::Protocol;
   workload::Policy::Entry out;
@@ -76,6 +64,18 @@ Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& 
 }
 
 }  // namespace
+
+agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
+  agreement::BrowserPolicy out;
+  for (const boost::json::value& host : json_items(https, "hosts")) {
+    if (host.is_string()) out.hosts.emplace_back(host.get_string());
+  }
+  for (const boost::json::value& each : json_items(https, "origins")) {
+    if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
+  }
+  out.is_report_only = json_member(https, "report_only") == true;
+  return out;
+}
 
 ServerControl::ServerControl(Settings settings)
     : settings_(std::move(settings)),

@@ -12,6 +12,9 @@
 
 namespace holdfast::cli {
 
+/// Reads a port's member `https`, and leaves out the origins that are closed.
+agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https);
+
 /// A gateway's calls to the server, over a pool of kept-alive connections.
 class ServerControl final : public workload::Control {
  public:

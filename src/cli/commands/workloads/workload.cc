@@ -7,6 +7,7 @@
 #include "base/near.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/modules/withdrawal.h"
 #include "sealed/provenance/workload_spec.h"
 
 namespace holdfast::cli {
@@ -16,6 +17,7 @@ void add_workload(CLI::App& program, Session& session) {
       add_group(program, "workload", "Try, approve and run containers that are confined by the agreement");
   add_workload_try(*group, session);
   add_workload_approval(*group, session);
+  add_workload_withdrawal(*group, session);
   add_workload_run(*group, session);
   add_workload_status(*group, session);
   add_workload_logs(*group, session);

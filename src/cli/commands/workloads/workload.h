@@ -13,7 +13,7 @@ namespace holdfast::cli {
 inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workloads";
 inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
 
-void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release, withdraw
+void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release
 void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
 void add_workload_logs(CLI::App& group, Session& session);
 void add_workload_snapshot(CLI::App& group, Session& session);

@@ -1,4 +1,4 @@
-// holdfast workload submit|show|sign|release|withdraw. A release is approved through the routes of a sealed module.
+// holdfast workload submit|show|sign|release. A release is approved through the routes of a sealed module.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
@@ -204,8 +204,8 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   return exit_ok;
 }
 
-/// The hash of the submission with the given version; without one, of the newest, or of the one in force.
-Result<std::string> find_submission(Client& client, const ApprovalOptions& options, bool prefers_in_force) {
+/// The hash of the submission with the given version; without one, of the newest.
+Result<std::string> find_submission(Client& client, const ApprovalOptions& options) {
   HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
   std::string hash;
   std::tuple<std::uint64_t, bool, std::string> best;
@@ -213,7 +213,6 @@ Result<std::string> find_submission(Client& client, const ApprovalOptions& optio
     const std::uint64_t version = json_number(each, "version");
     if (json_text(each, "module") != options.name || json_text(each, "kind") != "workload") continue;
     if (options.version != 0 && version != options.version) continue;
-    if (prefers_in_force && json_member(each, "in_force").is_object()) return json_text(each, "hash");
     // A corrected submission can have the same version.
     const std::tuple rank(version, json_text(each, "state") == "in force",
                           json_text(json_member(each, "submitted"), "at"));
@@ -237,7 +236,7 @@ std::string joined_names(const boost::json::value& object, std::string_view name
 Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const std::string hash, find_submission(client, options, false));
+  HF_TRY(const std::string hash, find_submission(client, options));
   HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
@@ -260,6 +259,12 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(print_release(statement, manifests, shown));
   print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
                          json_text(shown, "needs"), joined_names(shown, "shown_to")));
+  if (json_text(shown, "state") == "submitted") {
+    print_line(
+        json_member(shown, "in_force").is_object()
+            ? "to object     leave it unsigned; it has the same content as the version in force"
+            : fmt::format("to object     holdfast workload reject {} --release {}", statement.name, statement.version));
+  }
   return exit_ok;
 }
 
@@ -306,19 +311,6 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   return await_rollout(client, file.statement.name, file.statement.version, std::chrono::seconds(options.wait_s));
 }
 
-Result<int> withdraw_workload(const ApprovalOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const std::string hash, find_submission(client, options, true));
-  HF_TRY(const auto response, parse_response(client.call("DELETE", "/v1/modules/" + hash)));
-  if (as_json) {
-    print_json(response);
-  } else {
-    print_line(fmt::format("withdrawn: log entry {}. Instances of this release stop, and it cannot be released again.",
-                           json_number(response, "receipt")));
-  }
-  return exit_ok;
-}
-
 }  // namespace
 
 void add_workload_approval(CLI::App& group, Session& session) {
@@ -359,10 +351,6 @@ void add_workload_approval(CLI::App& group, Session& session) {
       ->add_option("--wait", options->wait_s,
                    "Wait this many seconds for a cluster's rollout; exit with 1 unless it is ready")
       ->check(whole_number());
-  CLI::App* withdraw = add("withdraw", "Withdraw a release, which stops its instances",
-                           "  holdfast workload withdraw site --as treasury\n"
-                           "  holdfast workload withdraw site --release 3 --as oracle",
-                           withdraw_workload);
 
   // In a command that calls the server, --key is the client certificate's key.
   add_signing_key_option(*submit, "--sign-with,-k", options->key);
@@ -370,15 +358,10 @@ void add_workload_approval(CLI::App& group, Session& session) {
   for (CLI::App* command : {sign, release}) {
     command->add_option("STATEMENT", options->file, "Statement file, as written by submit, show or sign")->required();
   }
-  for (CLI::App* command : {show, withdraw}) {
-    command->add_option("NAME", options->name, "Name of the workload")->required();
-    command
-        ->add_option("--release", options->version,
-                     command == show ? "Version of the release (default: the newest)"
-                                     : "Version of the release (default: the one in force)")
-        ->check(whole_number());
-  }
-  for (CLI::App* command : {submit, show, release, withdraw}) add_client_options(*command, options->client);
+  show->add_option("NAME", options->name, "Name of the workload")->required();
+  show->add_option("--release", options->version, "Version of the release (default: the newest)")
+      ->check(whole_number());
+  for (CLI::App* command : {submit, show, release}) add_client_options(*command, options->client);
 }
 
 }  // namespace holdfast::cli

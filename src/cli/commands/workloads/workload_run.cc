@@ -24,6 +24,7 @@
 #include "workdir/certificates.h"
 #include "workload/cluster/deployer.h"
 #include "workload/cluster/secrets.h"
+#include "workload/instance_metrics.h"
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
 #include "workload/snapshots/lifecycle.h"
@@ -38,7 +39,7 @@ constexpr const char* kRestoredImages = "/scratch/restored";
 
 struct WorkloadRunOptions {
   std::string name, machine, secrets, image_limit, state = kWorkloadStateDefault;
-  std::string kubeconfig, network, registry, kubectl, restore;
+  std::string kubeconfig, network, registry, kubectl, restore, metrics;
   bool is_gateway_only = false;
   std::vector<std::string> images;
   GatewayFlags gateway;
@@ -50,6 +51,9 @@ struct WorkloadRunOptions {
 Result<void> add_vault_access(const ServerControl::Settings& settings, workload::Launch& launch) {
   const auto url = boost::urls::parse_uri(settings.server);
   if (!url) return fail(Code::invalid, "cli.client.server", settings.server, "this is not a valid URL");
+  HF_TRY(const std::string certificate, read_file(settings.http.cert_file));
+  HF_TRY(const CertificateFacts facts, read_certificate(certificate));
+  launch.certificate_expiry = facts.not_after;
   constexpr const char* kDomain = "sandbox.internal";
   HF_TRY(const PemPair root, Authority::create(kDomain, kSandboxCertificateDays));
   HF_TRY(const Authority authority, Authority::open(root));
@@ -200,6 +204,8 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
   if (out.gateway.certificates.empty())
     out.gateway.certificates.push_back({folder + "/https/fullchain.pem", folder + "/https/privkey.pem"});
   out.output_folder = folder;
+  HF_CHECK(require_output(options.metrics));
+  out.metrics_file = options.metrics.empty() ? folder + "/metrics.prom" : options.metrics;
   out.images_folder = state + "/images";
   out.pod.name = options.name;
   out.pod.runtime_folder = folder + "/run";
@@ -303,6 +309,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (!must_remove_pods(release) && !has_moved) HF_CHECK(release);
   if (!has_moved) HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
   HF_TRY(const Descriptor lock, lock_workload(folder));
+  static_cast<void>(workload::write_stopped_metrics(launch));  // The instance reports a failure to write.
   HF_TRY(const auto network,
          settings.is_cluster ? workload::SandboxNetwork::attach(options.network) : workload::SandboxNetwork::create());
   workload::ClusterSetup cluster;
@@ -366,6 +373,7 @@ void add_workload_run(CLI::App& group, Session& session) {
                   "Folder for images, volumes and output (default: /var/lib/holdfast-workloads)");
   run->add_option("--secrets", options->secrets,
                   "Folder with one file for each secret (default: STATE/workloads/NAME/secrets)");
+  run->add_option("--metrics", options->metrics, "Prometheus text file (default: STATE/workloads/NAME/metrics.prom)");
   run->add_option("--machine", options->machine, "Name of this machine in the public log (default: the host name)");
   CLI::Option* const restore =
       run->add_option("--restore", options->restore,
