@@ -189,9 +189,7 @@ Result<json::array> Deployer::wanted_secrets() {
   const auto notify_once = [this](const std::string& text) {
     if (secret_notices_.insert(text).second) setup_.notify(text);
   };
-  HF_TRY(json::array secrets, load_secrets(release_, setup_.secrets_folder, kubectl_, notify_once));
-  for (json::value& each : secrets) object_at(each, "metadata.labels")[kReleaseLabel] = label_value(wanted_);
-  return secrets;
+  return load_secrets(release_, label_value(wanted_), setup_.secrets_folder, kubectl_, notify_once);
 }
 
 Result<void> Deployer::prepare(const sealed::WorkloadSpec& spec) {
@@ -205,8 +203,10 @@ Result<void> Deployer::prepare(const sealed::WorkloadSpec& spec) {
   if (!has_images && registry_.has_new_archives()) return {};
   HF_CHECK(or_status("missing-image", has_images));
   release_ = release;
+  HF_TRY(const json::array services, kubectl_.objects({"get", "services"}));
+  keep_headless(release_, services);
   HF_TRY(const json::array secrets, or_status("missing-secret", wanted_secrets()));
-  whole_ = confine_release(release, kubectl_.workload, wanted_);
+  whole_ = confine_release(release_, kubectl_.workload, wanted_);
   if (Result<void> tried = try_release(kubectl_, whole_); !tried) {
     HF_CHECK(kubectl_.run({"get", "--raw=/readyz"}));  // An API server that is down has refused nothing.
     return or_status("refused", std::move(tried));

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "base/json_access.h"
+#include "workload/manifests/confine.h"
 #include "workload/manifests/fields.h"
 #include "workload/manifests/ingress.h"
 #include "workload/manifests/services.h"
@@ -19,6 +20,13 @@ std::string cluster_ip_of(const json::array& applied, const std::string& name) {
 }
 
 }  // namespace
+
+void keep_headless(ClusterRelease& release, const json::array& live) {
+  for (json::value& each : release.objects) {
+    if (json_string(field_at(each, "spec.clusterIP")).empty() && is_headless(find_object(live, kind_and_name(each))))
+      object_at(each, "spec")["clusterIP"] = "None";
+  }
+}
 
 std::map<std::string, std::string> service_addresses(const json::array& applied, const ClusterRelease& release) {
   std::map<std::string, std::string> out;

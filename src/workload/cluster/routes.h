@@ -10,6 +10,10 @@
 
 namespace holdfast::workload {
 
+/// Kubernetes accepts a manifest that drops `clusterIP: None`, but keeps the Service headless. This marks such Services
+/// as the `live` ones are, so that they keep their companions.
+void keep_headless(ClusterRelease& release, const boost::json::array& live);
+
 /// Cluster IPs, by the name of a published port. `applied` has the Services as the cluster returned them.
 std::map<std::string, std::string> service_addresses(const boost::json::array& applied, const ClusterRelease& release);
 std::vector<HttpRoute> resolve_routes(const boost::json::array& applied, const ClusterRelease& release);

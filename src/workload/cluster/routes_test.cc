@@ -57,11 +57,19 @@ TEST(Routes, SeveralIngressesResolveToAddresses) {
     text += fmt::format("{}{}{} {}\n", each.host, each.path, each.is_exact ? "=" : "", each.address.text(each.port));
   EXPECT_EQ(text,
             "a.example/api 192.0.2.2:81\na.example/api/= 192.0.2.1:80\n*.example/s 192.0.2.1:80\n"
-            " 192.0.2.1:80\na.example/ 192.0.2.1:80\n");
+            " 192.0.2.1:80\na.example 192.0.2.1:80\n");
   EXPECT_EQ(service_addresses(applied, release).at("api"), "192.0.2.2");
   EXPECT_FALSE(has_dropped_port(applied, routes));
   object_at(applied.front(), "spec").erase("ports");
   EXPECT_TRUE(has_dropped_port(applied, routes));
+}
+
+TEST(Routes, AServiceThatStaysHeadlessKeepsItsCompanion) {
+  ClusterRelease release = with_services("");
+  const boost::json::array live = applied_objects(release);
+  object_at(release.objects.back(), "spec").erase("clusterIP");
+  keep_headless(release, live);
+  EXPECT_EQ(applied_objects(release), live);
 }
 
 TEST(Routes, AnUnsupportedRuleIsNamed) {
@@ -85,6 +93,8 @@ TEST(Routes, AnHttpsPortNeedsARouteOrAService) {
   EXPECT_TRUE(check_services(release, {{"front", 3000, {"a.example"}}, {"api", 81}}));
   EXPECT_FALSE(check_services(release, {{"front", 3000, {"a.b.example", "example"}}}));
   EXPECT_FALSE(check_services(release, {{"front", 3000}}));
+  EXPECT_THAT(routing_warnings(release, {{"web", 80, {"a.example"}}, {"api", 81, {"b.example"}}}),
+              ElementsAre(HasSubstr("each of the ports web, api")));
   EXPECT_THAT(routing_warnings(release, {{"web", 80, {"a.test"}}}), ElementsAre(HasSubstr("*.example gets no")));
   EXPECT_THAT(routing_warnings(release, {{"front", 80, {"a.example", "a.test"}}}),
               ElementsAre(HasSubstr("rule for a.test")));

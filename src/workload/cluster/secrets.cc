@@ -82,20 +82,18 @@ std::set<std::string> file_versions(const std::string& folder) {
 }
 
 /// A deployer that has lost its folder must not replace the trustee's values by signed ones.
-Result<void> require_secret_folder(const Kubectl& kubectl, const std::string& folder, const std::string& name) {
+Result<void> require_secret_folder(const std::string& folder, const json::value& live) {
+  const std::string name = name_of(live);
   if (std::error_code ignored; std::filesystem::is_directory(std::filesystem::path(folder) / name, ignored)) return {};
-  HF_TRY(const json::array live, kubectl.objects({"get", "secret", name, "--ignore-not-found"}));
-  if (live.empty() || trustee_values(live.front()).empty()) return {};
+  if (trustee_values(live).empty()) return {};
   return fail(Code::not_found, "workload.secret.missing", folder,
               fmt::format("Secret/{0} has keys from the trustee, but {0}/ is missing here. Restore that folder, or "
                           "create an empty one to use only the signed keys",
                           name));
 }
 
-Result<void> renew_secret(const Kubectl& kubectl, const std::string& folder, const json::value& live,
-                          const SecretNotice& notify) {
+void keep_live_values(NamedTexts& files, const json::value& live, const SecretNotice& notify) {
   const std::string name = name_of(live);
-  HF_TRY(NamedTexts files, read_secret_folder(folder, name));
   const NamedTexts all = secret_values(live), before = trustee_values(live);
   // A failed `command > FILE` leaves an empty file.
   std::erase_if(files, [&all](const auto& each) {
@@ -107,8 +105,15 @@ Result<void> renew_secret(const Kubectl& kubectl, const std::string& folder, con
       notify(fmt::format("the file of secret {}/{} is missing or empty, so the cluster keeps its value", name,
                          each.first));
   }
-  if (files == before) return {};
-  json::value renewed = merged_secret(kubectl.workload, name, std::move(files), all);
+}
+
+Result<void> renew_secret(const Kubectl& kubectl, const std::string& folder, const json::value& live,
+                          const SecretNotice& notify) {
+  const std::string name = name_of(live);
+  HF_TRY(NamedTexts files, read_secret_folder(folder, name));
+  keep_live_values(files, live, notify);
+  if (files == trustee_values(live)) return {};
+  json::value renewed = merged_secret(kubectl.workload, name, std::move(files), secret_values(live));
   object_at(renewed, "metadata.labels")[kReleaseLabel] = label_of(live, kReleaseLabel);
   HF_CHECK(apply_secrets(kubectl, json::array(1, renewed)));
   notify(fmt::format("renewed Secret/{}; environment variables from it change when their container next starts", name));
@@ -135,20 +140,30 @@ Result<std::map<std::string, NamedTexts>> read_trustee_secrets(const ClusterRele
                           fmt::join(missing, ", ")));
 }
 
-Result<json::array> load_secrets(const ClusterRelease& release, const std::string& folder, const Kubectl& kubectl,
-                                 const SecretNotice& notify) {
-  HF_TRY(const auto provided, read_trustee_secrets(release, folder));
+Result<json::array> load_secrets(const ClusterRelease& release, const std::string& label, const std::string& folder,
+                                 const Kubectl& kubectl, const SecretNotice& notify) {
+  HF_TRY(auto provided, read_trustee_secrets(release, folder));
   json::array out;
-  for (const auto& [name, files] : provided) {
+  if (provided.empty()) return out;
+  HF_TRY(const json::array existing, kubectl.objects({"get", "secrets"}));
+  for (auto& [name, files] : provided) {
     const json::value& secret = find_object(release.objects, "Secret/" + name);
     if (files.empty() && secret.is_null()) continue;
-    HF_CHECK(require_secret_folder(kubectl, folder, name));
-    const NamedTexts signed_keys = secret_values(secret);
+    const json::value& live = find_object(existing, "Secret/" + name);
+    if (label_of(live, kReleaseLabel) == label) {
+      keep_live_values(files, live, notify);
+    } else {
+      HF_CHECK(require_secret_folder(folder, live));
+    }
+    const NamedTexts signed_keys = secret_values(secret), before = trustee_values(live);
     for (const auto& [key, value] : signed_keys) {
       if (files.contains(key) && files.at(key) != value)
         notify(fmt::format("the trustee's file {}/{} is used instead of the signed value", name, key));
+      if (!files.contains(key) && before.contains(key))
+        notify(fmt::format("the trustee's file {}/{} was removed, so the signed value is used", name, key));
     }
     out.push_back(merged_secret(kubectl.workload, name, files, signed_keys));
+    object_at(out.back(), "metadata.labels")[kReleaseLabel] = label;
   }
   return out;
 }

@@ -21,9 +21,10 @@ using SecretNotice = std::function<void(const std::string&)>;
 /// The files in `folder`/NAME, for each Secret that the release uses. Errors: not_found "workload.secret.missing".
 Result<std::map<std::string, NamedTexts>> read_trustee_secrets(const ClusterRelease& release,
                                                                const std::string& folder);
-/// The Secrets to apply: the trustee's files, and the signed keys for which there is no file. Errors: as above.
-Result<boost::json::array> load_secrets(const ClusterRelease& release, const std::string& folder,
-                                        const Kubectl& kubectl, const SecretNotice& notify);
+/// The Secrets to apply: the trustee's files, and the signed keys for which there is no file. If the cluster
+/// already has the release with this `label`, no key is removed or emptied. Errors: as above.
+Result<boost::json::array> load_secrets(const ClusterRelease& release, const std::string& label,
+                                        const std::string& folder, const Kubectl& kubectl, const SecretNotice& notify);
 /// Its error omits what kubectl printed, which could quote a value.
 Result<void> apply_secrets(const Kubectl& kubectl, const boost::json::array& secrets, bool is_dry_run = false);
 

@@ -44,7 +44,8 @@ class ClusterSecrets : public testing::Test {
   void lose_folder() { std::filesystem::remove_all(folder_); }
 
   Result<void> deploy(const std::string& keys) {
-    HF_TRY(const auto secrets, load_secrets(release_with_secret(keys), folder_, kubectl_, [](const std::string&) {}));
+    HF_TRY(const auto secrets,
+           load_secrets(release_with_secret(keys), keys, folder_, kubectl_, [](const std::string&) {}));
     return apply_secrets(kubectl_, secrets);
   }
   NamedTexts saved(const std::string& keys) {
@@ -80,7 +81,11 @@ TEST_F(ClusterSecrets, NamedKeysAreAwaitedAndTheTrusteesValuesWin) {
   EXPECT_FALSE(saved("HOST: a, MODE: b").contains("MODE"));
   lose_folder();
   EXPECT_FALSE(deploy("HOST: a, MODE: b"));
+  provide("TOKEN", "");
+  EXPECT_TRUE(deploy("HOST: a, MODE: b, TOKEN: random")) << "a restart";
   EXPECT_EQ(after_steps(3), "own;b;t;");
+  EXPECT_TRUE(deploy("HOST: a, MODE: c"));
+  EXPECT_EQ(after_steps(0), "a;c;;");
 }
 
 TEST_F(ClusterSecrets, RenewalWaitsForTheFolderToSettleAndDeletesNothing) {
@@ -109,6 +114,9 @@ TEST(SignedKeys, OnlyThoseThatAPodReadsReplaceIt) {
   const ClusterRelease narrow = release_with_secret("HOST: a, MODE: b, TOKEN: one", host);
   EXPECT_EQ(labels(narrow), labels(release_with_secret("HOST: a, MODE: c", host)));
   EXPECT_FALSE(trustee_secrets(narrow).at("env").is_required);
+  const auto optional =
+      release_with_secret("HOST: a, MODE: b, TOKEN: one", "envFrom: [{secretRef: {name: env, optional: true}}]");
+  EXPECT_FALSE(trustee_secrets(optional).at("env").is_required);
 }
 
 }  // namespace

@@ -36,13 +36,15 @@ void adapt_service(json::value& service, std::vector<std::string>& notices) {
                                 fmt::join(dropped, ", ")));
 }
 
-/// The first name of the form SERVICE.`space`.svc in `text` whose Service is among `objects`.
+/// The first name of the form SERVICE.`space` in `text` whose Service is among `objects`.
 std::string find_service_name(const std::string& text, const std::string& space, const json::array& objects) {
-  const std::string suffix = fmt::format(".{}.svc", space);
+  const std::string suffix = fmt::format(".{}", space);
   if (text.find(suffix) == std::string::npos) return "";
   for (const json::value& each : objects) {
-    if (json_string(each, "kind") == "Service" && text.find(name_of(each) + suffix) != std::string::npos)
-      return name_of(each) + suffix;
+    if (json_string(each, "kind") != "Service") continue;
+    for (const char* end : {".svc", ":", "/", "\""}) {
+      if (text.find(name_of(each) + suffix + end) != std::string::npos) return name_of(each) + suffix;
+    }
   }
   return "";
 }
@@ -63,6 +65,11 @@ std::vector<std::string> adapt_objects(json::array& objects, const std::string& 
   for (const json::value& each : objects) {
     const std::string text = json::serialize(each);
     for (const std::string& space : spaces) {
+      if (text.find(fmt::format(R"("kubernetes.io/metadata.name":"{}")", space)) != std::string::npos) {
+        notices.push_back(
+            fmt::format("{} selects the namespace '{}', which has none of the pods; render with --namespace {}",
+                        kind_and_name(each), space, workload));
+      }
       if (const std::string name = find_service_name(text, space, objects); !name.empty()) {
         notices.push_back(fmt::format("{} contains the name {}, which will not resolve; render with --namespace {}",
                                       kind_and_name(each), name, workload));

@@ -107,6 +107,8 @@ std::string advice_for_change(const json::value& object, const json::value& chan
   if (field == kClaimSizeField &&
       quantity_bytes(json_member(change, "after")) > quantity_bytes(json_member(change, "before")))
     return "The cluster refuses this unless the claim's storage class can expand volumes, so ask the trustee first";
+  if (kind == "Service" && json_member(change, "after") == "")
+    return "The field is immutable, so the Service stays headless unless you give it another name";
   const std::string lead = "The field is immutable, so the cluster cannot apply this. Keep the earlier value, or ";
   if (kind == "PersistentVolumeClaim") return lead + "add a claim with another name and copy the data with a Job";
   if (kind != "StatefulSet") return lead + "give the object another name";

@@ -52,7 +52,7 @@ class IngressReader {
       if (!host.empty() && !is_host_name(host.substr(host.starts_with("*.") ? 2 : 0)))
         return refuse(field + ".host", "expected a DNS name in lower case without a port; it may begin with '*.'");
       if (fallback && has_room(field))
-        fallbacks_.push_back({name_, host, "/", false, fallback->service, fallback->port});
+        fallbacks_.push_back({name_, host, "", false, fallback->service, fallback->port});
       visit_fields(
           rule, "http.paths.*", [&](const std::string& at, const json::value& path) { read_path(host, at, path); },
           field);

@@ -27,6 +27,7 @@ void add_uses(const json::value& object, std::string_view kind, ObjectUses& out)
     use.named_keys.insert(keys.begin(), keys.end());
     if (json_member(reference, "optional") == true) return;
     use.is_required = true;
+    use.requires_all = use.requires_all || keys.empty();
     use.required_keys.merge(keys);
   };
   for (const std::string& pattern :

@@ -37,6 +37,7 @@ struct ObjectUse {
   std::set<std::string> required_keys;
   std::set<std::string> named_keys;  ///< including optional ones
   bool reads_all = false;
+  bool requires_all = false;  ///< A reference that is not optional reads all keys.
 
   bool reads(const std::string& key) const { return reads_all || named_keys.contains(key); }
 };

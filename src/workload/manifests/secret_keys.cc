@@ -82,9 +82,16 @@ Result<std::vector<std::string>> add_secrets(ClusterRelease& release, const json
       continue;
     }
     if (!chosen.empty() || keys.empty()) release.objects.push_back(std::move(secret));
-    for (const auto& each : keys) {
-      if (!chosen.contains(each.first) && uses.at(name).reads(each.first))
-        release.trustee_keys[name].insert(each.first);
+    std::vector<std::string> empty;
+    for (const auto& [key, value] : keys) {
+      if (chosen.contains(key) || !uses.at(name).reads(key)) continue;
+      release.trustee_keys[name].insert(key);
+      if (value == "") empty.push_back(key);
+    }
+    if (!empty.empty()) {
+      notices.push_back(fmt::format(
+          "Secret/{}: the trustee is asked for the empty keys [{}]; to keep them empty, list them under 'secrets'",
+          name, fmt::join(empty, ", ")));
     }
   }
   return notices;
@@ -101,7 +108,7 @@ ObjectUses trustee_secrets(const ClusterRelease& release) {
   for (auto& [name, use] : out) {
     const json::value& secret = find_object(release.objects, "Secret/" + name);
     for (const auto& each : decode_keys(secret)) use.required_keys.erase(each.first);
-    if (const auto named = release.trustee_keys.find(name); named != release.trustee_keys.end())
+    if (const auto named = release.trustee_keys.find(name); use.requires_all && named != release.trustee_keys.end())
       use.required_keys.insert(named->second.begin(), named->second.end());
     use.is_required = !use.required_keys.empty() || (use.is_required && secret.is_null());
   }

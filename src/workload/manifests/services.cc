@@ -47,6 +47,21 @@ bool has_route(const std::vector<IngressRoute>& routes, const std::string& host)
   return std::ranges::any_of(routes, [&](const IngressRoute& each) { return each.matches(host); });
 }
 
+/// Ports can have different audiences, and an Ingress cannot choose among them.
+void note_shared_route(const IngressRoute& route, const std::vector<AgreedPort>& ports,
+                       std::set<std::string>& warnings) {
+  std::vector<std::string> names;
+  for (const AgreedPort& port : ports) {
+    if (std::ranges::any_of(port.https_hosts, [&route](const std::string& host) { return route.matches(host); }))
+      names.push_back(port.name);
+  }
+  if (names.size() < 2) return;
+  warnings.insert(
+      fmt::format("{}: Service/{} is served on each of the ports {}, in place of their own Services. To separate them, "
+                  "give each port and rule its own host",
+                  route.ingress, route.service, fmt::join(names, ", ")));
+}
+
 }  // namespace
 
 bool is_headless(const json::value& service) {
@@ -136,6 +151,7 @@ std::vector<std::string> routing_warnings(const ClusterRelease& release, const s
                              route.ingress, route.host, fmt::join(hosts, ", ")));
     } else {
       served.insert("Service/" + route.service);
+      note_shared_route(route, ports, out);
     }
   }
   out.merge(network_policy_warnings(release.objects, served));

@@ -105,6 +105,13 @@ class JsonBuilder final : public YAML::EventHandler {
 
   bool expects_key() const { return !parents_.empty() && parents_.back().value.is_object() && !parents_.back().key; }
 
+  /// A chart renders an empty value there as null, unless it quotes it.
+  bool is_in_secret_data() const {
+    if (parents_.size() < 2) return false;
+    const Parent& owner = parents_[parents_.size() - 2];
+    return json_string(owner.value, "kind") == "Secret" && is_among(owner.key.value_or(""), "data stringData");
+  }
+
   /// Aliases can multiply a small file.
   void charge(std::size_t bytes, const YAML::Mark& mark) {
     copied_bytes_ += bytes;
@@ -165,6 +172,7 @@ class JsonBuilder final : public YAML::EventHandler {
       parent.key = json_string(value);
       return;
     }
+    if (value.is_null() && is_in_secret_data()) value = "";
     // Charts often repeat a label with the same value.
     json::value& place = parent.value.get_object()[*parent.key];
     if (!place.is_null() && place != value)

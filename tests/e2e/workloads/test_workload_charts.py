@@ -6,14 +6,14 @@ import pytest
 import yaml
 
 from test_workload_manifests import VERSIONS, ClusterSite, container, pod, resource
-from workload_api import SERVICE, Release
+from workload_api import SECTION, SERVICE, Release
 
 NETWORKING = "networking.k8s.io/v1"
 
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    one = ClusterSite(tmp_path_factory.mktemp("charts"))
+    one = ClusterSite(tmp_path_factory.mktemp("charts"), section=SECTION.replace("and hour}", "and hour, https: {hosts: [shop.example]}}"))
     yield one
     one.stop()
 
@@ -23,7 +23,7 @@ def named(name, each, **metadata):
 
 
 def chart(*objects, service=SERVICE):
-    return yaml.safe_dump_all([service, *objects])
+    return yaml.safe_dump_all([service, *objects], sort_keys=False)
 
 
 def encoded(value):
@@ -48,12 +48,14 @@ def test_only_listed_keys_are_signed_and_the_others_are_named(site):
     site.submit(settings(MODE="three", TOKEN="random"), secrets=listed)
     assert [(each["object"], each["field"], each["after"]) for each in json.loads(site.show("--json"))["changes"]] == [
         ("trustee-keys/env", "keys", ["PASSWORD", "TOKEN"]), ("Secret/env", "stringData.MODE", "three")]
+    assert "the empty keys [UNSET]" in site.submit(settings(UNSET=None)).stderr
     site.submit(settings(), omit=["Secret", "Secret/env/LOGO"])
     assert site.document()["trustee_keys"] == {"env": ["HOST", "MODE", "PASSWORD"]}
 
 
 def test_a_wrong_list_of_keys_is_refused_without_a_value(site):
-    for listed, advice in (({"env": ["*"]}, "HOST, LOGO"), ({"evn": ["HOST"]}, "no Secret"), ({"env": "all"}, "a list"), ({"env": ["PIN"]}, "in quotes")):
+    for listed, advice in (({"env": ["*"]}, "HOST, LOGO"), ({"evn": ["HOST"]}, "no Secret"), ({"env": "all"}, "a list"),
+                           ({"env": ["PIN"]}, "in quotes")):
         printed = site.refusal(settings(PIN=271828), secrets=listed)
         assert advice in printed and "271828" not in printed and "hunter2" not in printed
 
@@ -64,11 +66,13 @@ def test_submit_adapts_what_the_server_would_refuse(site):
     deep = named("deep", resource("CustomResourceDefinition", spec=json.loads('{"properties":' * 60 + "{}" + "}" * 60)))
     assert "list it under 'omit'" in site.refusal(chart(deep))
     printed = site.submit(chart(link, deep, service=service), omit=["CustomResourceDefinition"]).stderr
-    assert all(each in printed for each in ("'shop' becomes 'site'", "LoadBalancer becomes ClusterIP", "ConfigMap/link contains the name web.shop.svc"))
+    for each in ("'shop' becomes 'site'", "LoadBalancer becomes ClusterIP", "ConfigMap/link contains the name web.shop,"):
+        assert each in printed
     assert site.document()["objects"] == [named("web", resource("Service", spec={"type": "ClusterIP", **SERVICE["spec"]}), namespace="site"), link]
     hidden = named("holdfast", resource("Secret", type="kubernetes.io/service-account-token", data={"script": encoded(b"text")}))
     detail = Release(site, next(VERSIONS), objects=[service, hidden]).submit().json()["detail"]
-    assert all(f": {each}: " in detail for each in ("metadata.namespace", "spec.type", "spec.ports[0].nodePort", "metadata.name", "type", "data.script"))
+    for each in ("metadata.namespace", "spec.type", "spec.ports[0].nodePort", "metadata.name", "type", "data.script"):
+        assert f": {each}: " in detail
 
 
 def test_submit_and_show_name_a_changed_immutable_field_and_allow_the_way_back(site):
@@ -89,9 +93,14 @@ def test_submit_and_show_name_a_changed_immutable_field_and_allow_the_way_back(s
     assert "changes from" not in submit("3Gi")
 
 
-def test_submit_and_show_name_what_has_no_effect_in_an_ingress(site):
-    paths = [{"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "web", "port": {"number": 8000}}}}]
-    spec = {"ingressClassName": "nginx", "tls": [{"secretName": None}], "rules": [{"host": "shop.example", "http": {"paths": paths}}]}
-    done = site.submit(chart(named("shop", resource("Ingress", NETWORKING, spec=spec), annotations={"example.org/auth-url": "x"})))
+def test_an_ingress_serves_an_https_port_and_what_has_no_effect_is_named(site):
+    def routed(*hosts):
+        paths = [{"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "front", "port": {"number": 8000}}}}]
+        spec = {"ingressClassName": "nginx", "tls": [{"secretName": None}], "rules": [{"host": each, "http": {"paths": paths}} for each in hosts]}
+        ingress = named("shop", resource("Ingress", NETWORKING, spec=spec), annotations={"example.org/auth-url": "x"})
+        return chart(ingress, service=named("front", SERVICE))
+    assert "the host shop.example; Ingress/shop has other.example" in site.refusal(routed("other.example"))
+    done = site.submit(routed("shop.example", "other.example"))
     for printed in (done.stdout + done.stderr, site.show()):
-        assert all(each in printed for each in ("shop.example/ to web:8000", "example.org/auth-url", "spec.tls", "ingressClassName", "has 'https'"))
+        for each in ("shop.example/ to front:8000", "example.org/auth-url", "spec.tls", "ingressClassName", "other.example gets no requests"):
+            assert each in printed

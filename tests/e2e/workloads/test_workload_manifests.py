@@ -18,8 +18,8 @@ VERSIONS = itertools.count(1)
 
 
 class ClusterSite(Site):
-    def __init__(self, folder, changes=""):
-        super().__init__(folder, lambda text: with_workload(text, SECTION + KUBERNETES) + changes)
+    def __init__(self, folder, changes="", section=SECTION):
+        super().__init__(folder, lambda text: with_workload(text, section + KUBERNETES) + changes)
         self.image, self.file = Image(), folder / "site.statement"
         self.image.save(folder / "web.tar")
 

@@ -182,9 +182,14 @@ void print_signed_value(const std::string& key, const std::string& value) {
 void print_secrets(const workload::ClusterRelease& release, bool with_values) {
   for (const auto& [name, use] : workload::trustee_secrets(release)) {
     const boost::json::value& secret = workload::find_object(release.objects, "Secret/" + name);
-    if (use.is_required || secret.is_null()) {
-      print_line(to_plain(fmt::format("secret        {}, from the trustee{}{}", name,
-                                      use.required_keys.empty() ? "" : ": ", fmt::join(use.required_keys, ", "))));
+    std::set<std::string> provided = use.required_keys;
+    if (release.trustee_keys.contains(name)) {
+      for (const std::string& key : release.trustee_keys.at(name))
+        provided.insert(use.required_keys.contains(key) ? key : key + " (optional)");
+    }
+    if (!provided.empty() || secret.is_null()) {
+      print_line(to_plain(fmt::format("secret        {}, from the trustee{}{}", name, provided.empty() ? "" : ": ",
+                                      fmt::join(provided, ", "))));
     }
     if (secret.is_null()) continue;
     const auto values = workload::secret_values(secret);

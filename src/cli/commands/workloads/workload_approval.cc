@@ -194,9 +194,10 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   }
   HF_CHECK(print_release(statement, manifests, {}));
   print_release_jobs(jobs);
-  print_line(fmt::format("submitted: {} version {}, log entry {}. {}; keep passwords in secrets.", statement.name,
-                         statement.version, json_number(response, "receipt"),
-                         manifests.empty() ? "These settings are public" : "All signers can read the manifests"));
+  print_line(fmt::format("submitted: {} version {}, log entry {}. {}.", statement.name, statement.version,
+                         json_number(response, "receipt"),
+                         manifests.empty() ? "These settings are public; keep passwords in secrets"
+                                           : "All signers can read the manifests and the signed keys"));
   print_line(
       fmt::format("Next: give the image files to the trustee, and have the other parties review and sign:\n"
                   "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key",
