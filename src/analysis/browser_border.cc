@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "agreement/checks/workload_channels.h"
+
 namespace holdfast::analysis {
 namespace {
 
@@ -20,6 +22,13 @@ std::string port_reliance(const agreement::Workload& workload, const agreement::
       "Port '{}' of workload '{}' has no border in the browser, because {}. Its pages can send data to any site, so "
       "this rests on the operator's word.",
       port.name, workload.name, port.https ? "it is report-only: browsers block nothing" : "it lacks 'https'");
+}
+
+bool leads_to_host(const agreement::Plan& plan, const agreement::Channel& channel, const std::string& host) {
+  if (const auto* origin = browser_origin_of(plan, channel)) return origin->origin == "https://" + host;
+  if (channel.kind != agreement::Channel::Kind::destination) return false;
+  const auto& destination = plan.workloads[channel.workload.value_or(0)].destinations[channel.endpoint];
+  return destination.host == host && destination.port == 443;
 }
 
 }  // namespace
@@ -58,6 +67,27 @@ void add_browser_limits(const agreement::Plan& plan, const agreement::Workload& 
            "Pages that are already open or cached keep their old list, and a listed origin can redirect "
            "onwards. The operator can still connect as a user.",
            workload.name)});
+}
+
+std::vector<agreement::Finding> find_hosts_of_others(const agreement::Plan& plan) {
+  std::vector<agreement::Finding> out;
+  for (const agreement::Workload& workload : plan.workloads) {
+    for (const agreement::PublishedPort& port : workload.ports) {
+      if (!port.https) continue;
+      const agreement::HttpsTerms& https = *port.https;
+      for (const std::string& host : https.hosts) {
+        const auto other = std::ranges::find_if(plan.channels, [&](const agreement::Channel& each) {
+          return leads_to_host(plan, each, host) && each.to != workload.party && each.to != plan.trustee();
+        });
+        if (other == plan.channels.end()) continue;
+        out.push_back({"analysis.https.host", https.line, 1,
+                       fmt::format("line {} gives the host {} to another party; move it from 'hosts' to 'origins', so "
+                                   "that prohibitions and suspensions apply",
+                                   other->line, host)});
+      }
+    }
+  }
+  return out;
 }
 
 std::string https_text(const agreement::PublishedPort& port) {

@@ -13,6 +13,8 @@ namespace holdfast::analysis {
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out);
 /// Adds what each port leaves to a party's word, also if it has no border.
 void add_browser_limits(const agreement::Plan& plan, const agreement::Workload& workload, std::vector<Assurance>& out);
+/// Hosts of HTTPS ports that the agreement also gives to another party. Pages may contact a host unchecked.
+std::vector<agreement::Finding> find_hosts_of_others(const agreement::Plan& plan);
 /// Continues the description of a port: ", HTTPS for git.example". Empty for a plain port.
 std::string https_text(const agreement::PublishedPort& port);
 

@@ -66,9 +66,10 @@ std::string endpoint_terms(const Plan& plan, const Destination& destination) {
 }
 
 std::string endpoint_terms(const Plan& plan, const PublishedPort& port) {
-  return fmt::format("{} to {}{}{}, from {}, at most {}{}", port.port, audience_text(plan, port.party),
+  return fmt::format("{} to {}{}{}, from {}, at most {}{}{}", port.port, audience_text(plan, port.party),
                      port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text,
-                     port.proxy_protocol ? ", with the PROXY protocol" : https_text(port));
+                     port.proxy_protocol ? ", with the PROXY protocol" : https_text(port),
+                     port.https ? "; check who controls each name" : "");
 }
 
 /// Collects the changes to one workload, destination or port.
@@ -114,10 +115,11 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
     return;
   }
   if (!was.https) {
-    return changes.add(now.https->is_report_only ? Kind::alters : Kind::narrows,
-                       fmt::format("gains 'https' for {}: {}", fmt::join(now.https->hosts, ", "),
-                                   now.https->is_report_only ? "it is report-only, so browsers block nothing"
-                                                             : "browsers block unlisted sites"));
+    return changes.add(
+        now.https->is_report_only ? Kind::alters : Kind::narrows,
+        fmt::format("gains 'https' for {} (check who controls each name): {}", fmt::join(now.https->hosts, ", "),
+                    now.https->is_report_only ? "it is report-only, so browsers block nothing"
+                                              : "browsers block unlisted sites"));
   }
   const HttpsTerms &old = *was.https, &https = *now.https;
   if (https.is_report_only && !old.is_report_only)
@@ -137,6 +139,7 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
 /// An origin as an endpoint of its workload.
 struct PortOrigin : BrowserOrigin {
   std::string name;  ///< "https://cdn.example of port 'web'"
+  std::string port;
 };
 
 std::vector<PortOrigin> port_origins(const Workload& workload) {
@@ -144,7 +147,7 @@ std::vector<PortOrigin> port_origins(const Workload& workload) {
   for (const PublishedPort& port : workload.ports) {
     if (!port.https) continue;
     for (const BrowserOrigin& each : port.https->origins)
-      out.push_back({each, fmt::format("{} of port '{}'", each.origin, port.name)});
+      out.push_back({each, fmt::format("{} of port '{}'", each.origin, port.name), port.name});
   }
   return out;
 }
@@ -236,11 +239,24 @@ void compare_log_access(const Plan& before, const Workload& was, const Plan& aft
   }
 }
 
+/// Removing an origin looks like a restriction, but browsers obey only an enforced list.
+void add_unblocked_origins(const Plan& before, const Workload& was, const Workload& now, std::vector<Change>& out) {
+  const std::vector<PortOrigin> listed = port_origins(now);
+  for (const PortOrigin& old : port_origins(was)) {
+    const PublishedPort* port = now.find_port(old.port);
+    if (!port || (port->https && !port->https->is_report_only)) continue;
+    if (std::ranges::count(listed, old.name, &PortOrigin::name) > 0) continue;
+    const WorkloadChanges changes{endpoint_name(was, old), before, old.party, port->line, old.line, out};
+    changes.add(Kind::alters, "is unlisted but not blocked, because the port has no border in the browser");
+  }
+}
+
 void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
                            std::vector<Change>& out) {
   compare_endpoints(before, was, after, now, was.destinations, now.destinations, out);
   compare_endpoints(before, was, after, now, was.ports, now.ports, out);
   compare_endpoints(before, was, after, now, port_origins(was), port_origins(now), out);
+  add_unblocked_origins(before, was, now, out);
   compare_log_access(before, was, after, now, out);
 }
 

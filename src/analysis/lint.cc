@@ -12,6 +12,7 @@
 #include "agreement/syntax/spelling.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
+#include "analysis/browser_border.h"
 #include "analysis/budgets.h"
 #include "analysis/custody_terms.h"
 #include "analysis/joint.h"
@@ -69,6 +70,7 @@ std::vector<Finding> find_doubtful_destinations(const Plan& plan) {
 std::vector<Finding> find_check_warnings(const Plan& plan) {
   std::vector<Finding> out = find_uncategorised_keys(plan);
   for (Finding& each : find_doubtful_destinations(plan)) out.push_back(std::move(each));
+  for (Finding& each : find_hosts_of_others(plan)) out.push_back(std::move(each));
   for (Finding& each : find_escrow_warnings(plan)) out.push_back(std::move(each));
   return out;
 }

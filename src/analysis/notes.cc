@@ -246,6 +246,7 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
     for (const PublishedPort& port : workload.ports) {
       const std::string name = fmt::format("port '{}' of workload '{}'", port.name, workload.name);
       if (!port.party) claims.push_back(name + " serves only subjects");
+      if (!port.party && !port.https) claims.back() += " and its pages contact no other site";
       if (port.https && port.https->is_report_only)
         claims.push_back("the pages of " + name + ", which is report-only, contact no unlisted site");
     }

@@ -151,9 +151,10 @@ std::string ticket_use_text(const Ticket& ticket, bool is_partial) {
 json::array country_rows(const Report& report) {
   json::array out;
   for (const Country& country : report.countries) {
+    const bool has_origin = origin_countries(report).contains(country.code);
     // Aggregates, counts and workload traffic name no subject, so a 0 would read as if no data had gone there.
     const std::uint64_t counts = counts_of(report, country);
-    const bool got_data = country.releases > 0 || !country.endpoints.empty() || counts > 0;
+    const bool got_data = country.releases > 0 || !country.endpoints.empty() || counts > 0 || has_origin;
     const auto figure = [&](std::uint64_t count, const std::string& text) -> std::string {
       if (country.withheld) return kNotKnown;
       return count == 0 && got_data ? "–" : text;
@@ -162,6 +163,7 @@ json::array country_rows(const Report& report) {
                                {"abroad", country.abroad},
                                {"parties", fmt::format("{}", fmt::join(parties_of(report, country), ", "))},
                                {"has_endpoints", !country.endpoints.empty()},
+                               {"has_origin", has_origin},
                                {"counts", counts > 0 ? counted(counts, "exact count", "exact counts") : ""},
                                {"releases", with_commas(country.releases)},
                                {"handovers", with_commas(handovers_of(report, country))},
@@ -188,6 +190,7 @@ class Page {
     put_caveats(out);
     put_findings(out);
     out["has_origins"] = has_origins(report_);
+    out["origin_countries"] = fmt::format("{}", fmt::join(origin_countries(report_), ", "));
     out["has_countries"] = !report_.countries.empty();
     out["country_totals"] = country_rows(report_);
     put_recipients(out);

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <algorithm>
+#include <set>
+#include <string>
 
 #include "agreement/checks/channels.h"
 #include "report/report.h"
@@ -14,6 +16,14 @@ inline bool is_origin(const StandingChannel& standing) {
 
 /// True if an agreement of the period lists an origin.
 inline bool has_origins(const Report& report) { return std::ranges::any_of(report.channels, is_origin); }
+
+inline std::set<std::string> origin_countries(const Report& report) {
+  std::set<std::string> out;
+  for (const StandingChannel& each : report.channels) {
+    if (is_origin(each) && each.party) out.insert(each.party->countries.begin(), each.party->countries.end());
+  }
+  return out;
+}
 
 inline bool has_origin_abroad(const Report& report) {
   return std::ranges::any_of(

@@ -303,6 +303,7 @@ export const workloads = {
     title: "Who may have received your data from the app",
     text: "It is allowed to send data to these parties. Holdfast cannot see whose data it sends, and your choices below do not stop it.",
     none: "The agreement lists no other party that it may send data to.",
+    devices: "Its pages and phone apps may also send data to unlisted sites.",
     origin: "The app’s pages can send it data from any visitor’s browser. It also sees your IP address.",
     logs: "Its engineers can read the logs of the app’s server, with approval and for a limited time. Logs may contain your data.",
     database: "The app’s server may keep its own copy of your data, which this page does not show.",

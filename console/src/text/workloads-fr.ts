@@ -304,6 +304,7 @@ export const workloads: typeof english.workloads = {
     text: "Il a le droit d’envoyer des données à ces parties. Holdfast ne voit pas qui elles concernent, et vos choix ci-dessous ne l’en empêchent pas.",
     none: "L’accord ne prévoit aucune autre partie à qui il puisse en envoyer.",
     origin: "Les pages de l’application peuvent lui envoyer des données depuis le navigateur de tout visiteur. Votre adresse IP lui parvient aussi.",
+    devices: "Ses pages et applications mobiles peuvent aussi envoyer des données à des sites non prévus.",
     logs: "Ses ingénieurs peuvent lire les logs du serveur de l’application, sur approbation et pour un temps limité. Vos données peuvent y figurer.",
     database: "Le serveur de l’application peut garder sa propre copie de vos données, que cette page ne montre pas.",
     choices:

@@ -97,6 +97,7 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
     for change, reason in ((REPORT_ONLY, "it is report-only"), ((HTTPS, ""), "it lacks 'https'")):
         told = ask(*change)
         assert f"no border in the browser, because {reason}" in told and "tells browsers" not in told
+        assert "contact no" in told.splitlines()[0]
     for change, expected in (((), False), (REPORT_ONLY, True)):
         [way] = agreement("ask", "can IE learn user.name", document(*change))[1]["ways"]
         assert {item["while_suspended"] for item in way["carries"]} == {expected}
@@ -108,13 +109,25 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
     ((ORIGIN, ORIGIN + ORIGIN.replace("cdn.", "img.")), {"opens"}, {"closes"}),
     (("8443: {to: mailer", "8443: {to: cdn"), {"opens", "closes"}, {"opens", "closes"}),
     (("use: functional", "use: analytics"), {"opens", "closes"}, {"opens", "closes"}),
-    ((HTTPS, "      proxy-protocol: true\n"), {"widens", "closes"}, {"narrows", "opens"}),
+    ((HTTPS, "      proxy-protocol: true\n"), {"widens", "closes", "alters"}, {"narrows", "opens"}),
     ((HTTPS, HTTPS.replace(MAPS + ORIGIN, ORIGIN + MAPS).replace(CDN, CDN + ":443/").replace("git", "Git")), set(), set())])
 def test_diff_reports_each_change_to_the_border(document, change, forward, backward):
     before, after = document(), document(*change, name="after.yaml")
     for pair, kinds in (((before, after), forward), ((after, before), backward)):
         code, told = agreement("diff", *pair)
         assert {each["kind"] for each in told["changes"]} == kinds and code == bool(kinds & {"opens", "widens"})
+
+
+def test_unlisting_an_origin_of_a_report_only_port_is_no_restriction(document):
+    code, told = agreement("diff", document(*REPORT_ONLY), document(ORIGIN, "        report-only: true\n", name="after.yaml"))
+    assert code == 1 and "unlisted but not blocked" in told["changes"][0]["text"]
+
+
+def test_check_warns_of_a_host_that_is_another_partys_destination(document):
+    path = document("git.example", "mail.example.com")
+    for port, warns in ((587, False), (443, True)):
+        path.write_text(path.read_text().replace("port: 587", f"port: {port}"))
+        assert any("move it from 'hosts'" in note for note in agreement("check", path)[1]["notes"]) == warns
 
 
 def test_the_policy_follows_suspensions_and_is_closed_for_an_earlier_gateway(holdfast):
@@ -152,4 +165,5 @@ def test_the_evidence_and_an_export_name_a_former_origin_and_imply_no_count(hold
     assert "reveals your IP address" in holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
     assert {"workload": "site", "origin": CDN, "to": "cdn"} in json.loads(holdfast.verify("--json").stdout)["workloads"]["origins"]
     page = holdfast.report()
-    assert all(text in page for text in (CDN, "figures in this report omit it", "not countable")) and "Nothing was released" not in page
+    assert all(text in page for text in (CDN, "send data to IE, US", "figures in this report omit it", "not countable"))
+    assert "Nothing was released" not in page

@@ -15,7 +15,7 @@ export function AppCopy({ workloads, isMirrored }: { workloads: HeldWorkload[]; 
       {isMirrored && <p>{t.mirror}</p>}
       {workloads.length > 0 && (
         <p>
-          {t.database} {workloads.every(({ destinations }) => destinations.length === 0) && t.none}
+          {t.database} {workloads.every(({ destinations }) => destinations.length === 0) && t.none} {t.devices}
         </p>
       )}
       {workloads.map(
