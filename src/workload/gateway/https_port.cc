@@ -95,6 +95,7 @@ void HttpsPort::check_processes() {
     ++restarts_;
     back_off(ended->exit_reason());
   }
+  if (serving_) serving_->kill_if_stuck(steady_now());
   if (!starting_) return;
   if (!starting_->is_listening()) {
     if (steady_now() > started_at_ + kNginxStartsWithin) starting_->kill();
@@ -117,7 +118,7 @@ void HttpsPort::start_wanted(const CertificateOffer& offer) {
   if (std::exchange(certificate_problem_, choice.problem) != choice.problem && !choice.problem.empty())
     callbacks_.notify(choice.problem);
   if (choice.chosen.empty()) return fail_closed("it has no usable certificate");
-  HttpsSite wanted{policy_, std::move(choice.chosen), {}, {}, 0};
+  HttpsSite wanted{policy_, std::move(choice.chosen), {}, {}, 0, Nginx::installed_program()};
   callbacks_.fill_targets(wanted);
   if (serving_ && serving_->site() == wanted) return refused_.reset();
   if (refused_ == wanted && steady_now() < retry_at_) return;

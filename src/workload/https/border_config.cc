@@ -12,7 +12,7 @@ constexpr std::string_view kRefusedRedirect = "/.holdfast/refused-redirect";
 constexpr std::size_t kWordBytesMax = 2000;
 
 /// Browsers enforce every policy, so the app's own can only restrict. Its reports are exempt, and are removed. A 304
-/// would replace it in a browser's cache with ours alone, so a sandboxed response is not stored.
+/// would replace it in a browser's cache with ours alone, so a document that has one is not stored.
 constexpr std::string_view kAppPolicy = R"conf(map $upstream_http_content_security_policy $policy_without_uri {
   "~*^(?<before_uri>.*?)(?<![^;,\s])report-uri[^;,]*(?<after_uri>.*)$" $before_uri$after_uri;
   default $upstream_http_content_security_policy;
@@ -24,9 +24,9 @@ map $policy_without_uri $policy_without_reports {
 map $policy_without_reports $app_policy {
   "~*^(?!.*(?<![\w./-])report-(?:uri|to))[\x09\x20-\x7e]+$" $policy_without_reports;
 }
-map $app_policy $sandbox_caching { "~*(?:^|[;,])\s*sandbox" no-store; }
+map "$upstream_http_content_type\n$app_policy" $policy_caching { "~*^(?:.*(?:html|xml).*)?\n." no-store; }
 add_header Content-Security-Policy $app_policy always;
-add_header Cache-Control $sandbox_caching always;
+add_header Cache-Control $policy_caching always;
 )conf";
 
 /// APIs page with Link, and browsers fetch nothing from elsewhere for these forms. A signed exchange would redirect to
@@ -116,15 +116,21 @@ std::string border_directives(const agreement::BrowserPolicy& policy) {
     header_lines += fmt::format(R"({}: ${}\r\n)", name, variable);
   }
   out += redirect_directives(policy);
-  if (policy.is_report_only) return out;
+  // Browsers remember these, so they would outlast report-only mode.
+  if (policy.is_report_only)
+    return out + "proxy_hide_header Alt-Svc;\nproxy_hide_header NEL;\nproxy_hide_header Report-To;\n";
+  // The empty service worker must be able to replace one of any scope.
+  out += "map $http_service_worker $worker_scope { script /; }\nadd_header Service-Worker-Allowed $worker_scope;\n";
   for (const std::string_view name : agreement::removed_headers()) out += fmt::format("proxy_hide_header {};\n", name);
   return out.append(kAppPolicy).append(kLinksAndTypes) + fmt::format(kUnframedBodies, header_lines);
 }
 
 std::string border_refusals(const agreement::BrowserPolicy& policy) {
   if (policy.is_report_only) return "";
-  // A service worker could make up pages that have none of the headers.
-  return fmt::format(R"(if ($http_service_worker) {{ return 403 "This site may not install a service worker.\n"; }}
+  // A service worker could make up pages that have none of the headers. An error would leave an installed one in
+  // place, so browsers get one that does nothing.
+  return fmt::format(R"(if ($http_service_worker) {{ rewrite ^ /.holdfast/service-worker last; }}
+  location = /.holdfast/service-worker {{ internal; default_type text/javascript; return 200 "skipWaiting();"; }}
   location = {} {{ return 403 "This site redirected you to another site that its agreement does not list.\n"; }})",
                      kRefusedRedirect);
 }

@@ -46,8 +46,6 @@ bool covers(const SiteCertificate& certificate, const std::string& host) {
                          X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, nullptr) == 1;
 }
 
-}  // namespace
-
 Result<SiteCertificate> load_site_certificate(const CertificateFiles& files) {
   HF_TRY(const std::string chain, read_pem(files.chain));
   HF_TRY(const std::string key_text, read_pem(files.key));
@@ -75,6 +73,8 @@ Result<SiteCertificate> load_site_certificate(const CertificateFiles& files) {
   return SiteCertificate{files.chain, std::string(pem, size), millis_of(X509_get0_notBefore(leaf.get())),
                          millis_of(X509_get0_notAfter(leaf.get())), leaf};
 }
+
+}  // namespace
 
 CertificateOffer CertificateReader::read() {
   std::string contents;

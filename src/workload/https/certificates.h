@@ -26,10 +26,8 @@ struct SiteCertificate {
   bool operator==(const SiteCertificate& other) const { return pem == other.pem; }
 };
 using CertificateOfHost = std::map<std::string, SiteCertificate>;
+/// One item for each pair of files. Errors: invalid "workload.https.certificate".
 using CertificateOffer = std::vector<Result<SiteCertificate>>;
-
-/// Errors: invalid "workload.https.certificate".
-Result<SiteCertificate> load_site_certificate(const CertificateFiles& files);
 
 /// Follows files that an ACME client replaces.
 class CertificateReader {

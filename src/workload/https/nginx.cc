@@ -21,6 +21,7 @@ namespace {
 /// No account and no container has this ID.
 constexpr uid_t kNginxUser = kFirstHostId - 1;
 constexpr unsigned kNginxWorkersMax = 8;
+constexpr std::chrono::seconds kProbeEvery{1}, kProbeWithin{10};
 constexpr const char* kConfigFile = "/nginx.conf";
 
 /// The file stays root's, and `mode` says what nginx may do as its group.
@@ -91,6 +92,11 @@ Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSi
   return out;
 }
 
+std::int64_t Nginx::installed_program() {
+  struct stat file {};
+  return stat(find_program("nginx", "nginx").value_or("").c_str(), &file) == 0 ? file.st_ctime : 0;
+}
+
 Nginx::~Nginx() {
   kill();
   if (process_ != 0) wait_for_exit(process_);
@@ -108,7 +114,22 @@ bool Nginx::has_exited() {
   return process_ == 0;
 }
 
+void Nginx::kill_if_stuck(std::chrono::steady_clock::time_point now) {
+  if (now < probed_at_ + kProbeEvery) return;
+  char byte = 0;
+  const bool is_unanswered = probe_ && recv(probe_.get(), &byte, 1, 0) < 0 && errno == EAGAIN;
+  if (!is_unanswered) {
+    probe_ = connect();
+    probed_at_ = now;
+    if (probe_) shutdown(probe_.get(), SHUT_WR);
+  } else if (now > probed_at_ + kProbeWithin) {
+    was_stuck_ = true;
+    kill();
+  }
+}
+
 std::string Nginx::exit_reason() const {
+  if (was_stuck_) return "nginx stopped responding";
   const std::string end = WIFEXITED(status_) ? fmt::format("nginx exited with code {}", WEXITSTATUS(status_))
                                              : fmt::format("nginx was ended by signal {}", WTERMSIG(status_));
   return listener_ ? end : fmt::format("{} ({})", end, end_of_output(output_.get()));

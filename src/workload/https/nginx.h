@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -24,6 +25,8 @@ class Nginx {
  public:
   /// Errors: those of nginx_config; unavailable "workload.tool.missing", "workload.system".
   static Result<std::shared_ptr<Nginx>> start(const NginxHome& home, const HttpsSite& site);
+  /// For HttpsSite::program; 0 if nginx is not installed.
+  static std::int64_t installed_program();
   Nginx(const Nginx&) = delete;
   Nginx& operator=(const Nginx&) = delete;
   ~Nginx();
@@ -31,6 +34,8 @@ class Nginx {
   const HttpsSite& site() const { return site_; }
   bool is_listening();
   bool has_exited();
+  /// Probes the workers once a second, and kills nginx if none responds for ten.
+  void kill_if_stuck(std::chrono::steady_clock::time_point now);
   /// Why it has exited. This has nginx's own words only if it never had a client.
   std::string exit_reason() const;
   /// A connected, non-blocking socket that expects a PROXY header; invalid on failure.
@@ -51,6 +56,9 @@ class Nginx {
   Descriptor listener_;  ///< pins the socket's file, so that nginx cannot lead the gateway elsewhere with a link
   pid_t process_ = 0;    ///< 0 once it has been reaped
   int status_ = 0;
+  Descriptor probe_;  ///< a connection without a request, which a worker closes
+  std::chrono::steady_clock::time_point probed_at_;
+  bool was_stuck_ = false;
 };
 
 }  // namespace holdfast::workload

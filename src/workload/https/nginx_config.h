@@ -31,6 +31,7 @@ struct HttpsSite {
   std::vector<HttpRoute> routes;
   std::optional<IpAddress> address;  ///< of the app, for hosts without routes
   std::uint16_t port = 0;
+  std::int64_t program = 0;  ///< changes when nginx's package is updated
   bool operator==(const HttpsSite&) const = default;
 };
 

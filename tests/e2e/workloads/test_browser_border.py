@@ -76,7 +76,6 @@ def test_a_page_reaches_only_listed_origins_unless_the_port_only_reports(tmp_pat
 
         visit(other)
         assert browser.run("return new Promise(done => new WebSocket('/own').onmessage = event => done(event.data))") == "<http>"
-        assert "403" in browser.run("return navigator.serviceWorker.register('/worker.js').catch(String)")
         visit(listed)
         wait_until(lambda: HTTP_WAYS <= listed.seen.keys(), lambda: HTTP_WAYS - listed.seen.keys())
         assert not other.seen and not was_called()
@@ -89,3 +88,19 @@ def test_a_page_reaches_only_listed_origins_unless_the_port_only_reports(tmp_pat
         visit(other)
         wait_until(lambda: HTTP_WAYS <= other.seen.keys() and was_called(), lambda: HTTP_WAYS - other.seen.keys())
         assert any(origin[other] + "/pixel" in each["message"] for each in browser.call("POST", "/se/log", {"type": "browser"}))
+
+        # A service worker from that time is replaced once the port enforces its list.
+        app.pages["/js/service.js"] = (200, [("Content-Type", "text/javascript"), ("Service-Worker-Allowed", "/")],
+                                       b"onactivate = () => clients.claim(); onfetch = event => event.respondWith(new Response('made up'))")
+
+        def is_made_up():
+            return browser.run("return fetch('/').then(each => each.text())") == "made up"
+
+        browser.run("return navigator.serviceWorker.register('/js/service.js', {scope: '/'}).then(each => { window.service = each })")
+        wait_until(is_made_up)
+        site.port = https_port()
+        site.adopt(3)
+        wait_until(lambda: "allows fewer sites" in instance.printed(), instance.printed)
+        browser.wait(lambda: browser.run("return service.update().then(() => true)"), "the update")
+        browser.wait(lambda: browser.run("return !service.installing && !service.waiting"), "the replacement")
+        assert not is_made_up()

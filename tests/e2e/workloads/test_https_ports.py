@@ -101,7 +101,8 @@ def test_uploads_ranges_and_streams_pass_and_leave_nothing_on_disk(port):
         assert done.stdout == data + b"2", done.stderr
     port.app.pages["/video"] = 206, [("Content-Range", "bytes 2-3/9"), ("Content-Type", "video/mp4")], b"cd"
     part = fetch(connection, "/video", headers={"Range": "bytes=2-3"})
-    assert (part.status, part.headers.get_all("Content-Type"), part.body, port.app.seen["/video"]["Range"]) == (206, ["video/mp4"], b"cd", "bytes=2-3")
+    assert (part.status, part.headers.get_all("Content-Type"), part.body) == (206, ["video/mp4"], b"cd")
+    assert port.app.seen["/video"]["Range"] == "bytes=2-3"
     port.app.pages["/events"] = lambda handler: handler.wfile.write(b"HTTP/1.1 200 OK\r\nX-Accel-Buffering: yes\r\n\r\nfirst\n")
     connection.request("GET", "/events")
     assert connection.getresponse().readline() == b"first\n"
@@ -117,12 +118,13 @@ def test_uploads_ranges_and_streams_pass_and_leave_nothing_on_disk(port):
 
 def test_every_response_has_the_border_and_the_app_cannot_weaken_it(port):
     removed = ["Refresh", "link", "NEL", "Report-To", "Reporting-Endpoints", "ALT-SVC", "Expect-CT", "Content-Security-Policy-Report-Only",
-               "Speculation-Rules", "Attribution-Reporting-Register-Source", "Secure-Session-Registration", "Connection-Allowlist", "X-Accel-Redirect"]
+               "Speculation-Rules", "Attribution-Reporting-Register-Source", "Secure-Session-Registration", "Connection-Allowlist",
+               "X-Accel-Redirect"]
     for status in 200, 204, 304, 404, 500:
         response = port.passed(status, *[(name, "https://other.example") for name in removed * 2])
         assert response.status == status and has_border(response) and "other.example" not in str(response.headers)
     for status, path, headers in [(421, "/", {"Host": "other.example"}), (400, "/../x", {}), (414, "/" + "a" * 40_000, {}), (403, REFUSED, {}),
-                                  (403, "/worker.js", {"Service-Worker": "script"}), (404, "/.holdfast/draining", {})]:
+                                  (200, "/worker.js", {"Service-Worker": "script"}), (404, "/.holdfast/draining", {})]:
         response = fetch(port.connect(), path, headers=headers)
         assert response.status == status and has_border(response)
     assert port.passed(200, ("Content-Type", "application/signed-exchange;v=b3")).headers["Content-Type"] == "application/octet-stream"
@@ -136,13 +138,16 @@ def test_the_apps_own_policy_survives_without_its_reports(port):
     name = "Content-Security-Policy"
     headers = port.passed(200, (name, "img-src 'none';REPORT-URI //other.example;report-to a; sandbox")).headers
     assert headers.get_all(name) == [POLICY, "img-src 'none';;; sandbox"] and headers["Cache-Control"] == "no-store"
+    caching = [port.passed(200, ("Content-Type", kind), (name, policy)).headers["Cache-Control"]
+               for kind, policy in [("image/svg+xml", "script-src 'none'"), ("image/png", "script-src 'none'"), ("text/html", "")]]
+    assert caching == ["no-store", None, None]
     for values in ["sandbox", "report-uri //other.example"], ["report-uri /a,report-uri //other.example"], ["a;\freport-uri\t//other.example"]:
         headers = port.passed(200, *[(name, value) for value in values]).headers
         assert headers[name] == POLICY and "other.example" not in str(headers)
 
 
-@pytest.mark.parametrize("start", [b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP", b"HTTP/1.1 100 Continue\r\n\r\nHTTP", b"HTTP/1.1 101 Switching\r\n\r\nHTTP",
-                                   b"HTTP/1.1 205 Reset\r\n\r\nHTTP", b"http", b"\r\nHTTP"])
+@pytest.mark.parametrize("start", [b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP", b"HTTP/1.1 100 Continue\r\n\r\nHTTP",
+                                   b"HTTP/1.1 101 Switching\r\n\r\nHTTP", b"HTTP/1.1 205 Reset\r\n\r\nHTTP", b"http", b"\r\nHTTP"])
 def test_a_response_that_nginx_does_not_parse_becomes_an_error(port, start):
     def respond(handler):
         handler.wfile.write(start + b"/1.1 200 OK\r\nContent-Type: text/html\r\n\r\n<script>")
@@ -191,8 +196,18 @@ def test_a_bad_renewal_keeps_the_certificate(tmp_path):
             damage()
             port.says(message)
             assert port.certificate() == first
-        refused = subprocess.run(port.site.run_command("two", files.flags), capture_output=True, text=True)
-        assert refused.returncode == 2 and "workload.https.certificate" in refused.stderr
+
+
+@pytest.mark.full
+def test_a_stuck_nginx_closes_its_port_and_is_replaced(tmp_path):
+    with Port(tmp_path) as port:
+        fetch(port.connect())
+        for _ in range(2):  # The master may still have been starting workers.
+            for pid in port.nginx():
+                os.kill(pid, signal.SIGSTOP)
+        port.says("port 'web' is closed: nginx stopped responding")
+        port.says("port 'web' is open again")
+        assert has_border(fetch(port.connect()))
 
 
 @pytest.mark.full
@@ -273,7 +288,7 @@ def test_nginx_is_unprivileged_is_restarted_and_dies_with_the_gateway(tmp_path):
             assert (int(status["CapPrm"], 16), int(status["NoNewPrivs"])) == (0, 1)
             assert "Max core file size 1 1" in " ".join(pathlib.Path(f"/proc/{pid}/limits").read_text().split())
             assert os.readlink(f"/proc/{pid}/ns/net") == os.readlink(f"/proc/{port.instance.container()}/ns/net")
-        os.kill(*port.nginx("master"), signal.SIGKILL)
+        os.kill(port.nginx()[0], signal.SIGKILL)
         port.says("port 'web' is closed: nginx was ended by signal 9")
         with pytest.raises(BROKEN):
             fetch(kept)

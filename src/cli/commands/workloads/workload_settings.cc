@@ -50,7 +50,6 @@ Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags) {
     return fail(Code::invalid, "cli.usage", "--https-key", "expected one for each --https-cert, in the same order");
   for (std::size_t index = 0; index < flags.https_keys.size(); ++index) {
     out.certificates.push_back({flags.https_certificates[index], flags.https_keys[index]});
-    HF_CHECK(workload::load_site_certificate(out.certificates.back()));
   }
   return out;
 }

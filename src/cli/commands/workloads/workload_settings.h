@@ -13,7 +13,7 @@ struct GatewayFlags {
   std::vector<std::string> publish, allowed, own, resolve, https_certificates, https_keys;
 };
 
-/// Errors: invalid "cli.usage", which names the option; "workload.https.certificate".
+/// Errors: invalid "cli.usage", which names the option.
 Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags);
 
 }  // namespace holdfast::cli
