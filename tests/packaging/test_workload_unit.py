@@ -1,4 +1,4 @@
-"""The packaged holdfast-workload@.service under a real systemd: it serves through an upgrade, restarts after a crash, and stays stopped when told to."""
+"""The packaged holdfast-workload@.service under a real systemd: it outlasts an upgrade, restarts after a crash, and stays stopped when told to."""
 import pathlib
 import shutil
 import sys

@@ -804,7 +804,7 @@ export const en = {
     released: "The module is now active.",
     reject: {
       title: "Reject this proposal", sure: "Reject now", done: "The proposal was rejected. Nothing was stopped.",
-      text: "This version, and earlier proposals, can then never be released. The active version keeps running.",
+      text: "This version and earlier proposals cannot be released afterwards. The active version keeps running.",
     },
     withdrawActive: (version: number) => `Withdraw the active version ${version}`,
     sameContent: (version: number) => `This proposal has the same content as version ${version}, so a withdrawal ends both. To object only to the proposal, leave it unsigned.`,
