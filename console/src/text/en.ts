@@ -106,7 +106,7 @@ export const en = {
     "module.statement.other": "This statement differs from the submitted one. Sign the statement on this page.",
     "module.unknown": "This module was withdrawn or has not been submitted.",
     "module.unseen": "A party must still review this module before it can run.",
-    "module.in-force": "This version has been released in the meantime, so nothing was changed. Reload the page.",
+    "module.in-force": "This version has been released in the meantime, and stays active. Reload the page.",
     "module.version.stale": "This version was already released or withdrawn. The operator must submit a higher version.",
     "order.ended": "The order’s end time has passed. Sign a new order.",
     "order.final": "A revocation is permanent. Request a new certificate.",
@@ -803,7 +803,7 @@ export const en = {
     releaseText: "Flows will run this module from then on. It replaces any earlier version with the same name.",
     released: "The module is now active.",
     reject: {
-      title: "Reject this proposal", sure: "Reject now", done: "The proposal was rejected. Nothing was stopped.",
+      title: "Reject this proposal", sure: "Reject now", done: "The proposal was rejected.",
       text: "This version and earlier proposals cannot be released afterwards. The active version keeps running.",
     },
     withdrawActive: (version: number) => `Withdraw the active version ${version}`,

@@ -791,7 +791,7 @@ const texts: Texts = {
     releaseText: "Dès lors, les flux exécutent ce programme. Celui du même nom qui était en marche est remplacé.",
     released: "Il est en marche.",
     reject: {
-      title: "Rejeter cette proposition", sure: "La rejeter maintenant", done: "La proposition a été rejetée. Rien n’a été arrêté.",
+      title: "Rejeter cette proposition", sure: "La rejeter maintenant", done: "La proposition a été rejetée.",
       text: "Cette version et les propositions antérieures ne pourront plus être approuvées. La version en vigueur continue de fonctionner.",
     },
     withdrawActive: (version) => `Retirer la version ${version}, en vigueur`,
