@@ -566,6 +566,7 @@ def exercise_modules(call, one, app, operator, nobody):
     shown = json.loads(overseer.call("GET", module).body)
     call(nobody, "GET", "/log/statement/" + shown["statement"])
     call(nobody, "GET", "/log/statement/" + "0" * 64)
+    call(operator, "DELETE", module + "?keep=in-force")
     for client in (nobody, app, operator, operator):
         call(client, "DELETE", module)
     exercise_jobs(call, one, app, nobody)
