@@ -182,9 +182,16 @@ std::string run_of(const json::value& job) {
 json::array forecast_jobs(const ClusterRelease& before, const ClusterRelease& after) {
   JobHistory history;
   play_rollout(history, confine_release(before, "", sha256("before")).objects);
-  json::array out = play_rollout(history, confine_release(after, "", sha256("after")).objects);
-  std::set<std::string> listed;
-  for (const json::value& each : out) listed.insert(json_string(each, "job"));
+  const json::array played = play_rollout(history, confine_release(after, "", sha256("after")).objects);
+  std::set<std::string> listed, due;
+  for (const json::value& each : played) {
+    listed.insert(json_string(each, "job"));
+    if (json_string(each, "runs") == "yes") due.insert(json_string(each, "job"));
+  }
+  json::array out;
+  for (const json::value& each : played) {
+    if (json_string(each, "runs") == "yes" || !due.contains(json_string(each, "job"))) out.push_back(each);
+  }
   for (const json::value& each : after.objects) {
     if (is_job(each) && !listed.contains(name_of(each)))
       out.push_back(json::object{{"job", name_of(each)}, {"phase", "unknown"}, {"runs", "no"}});

@@ -219,7 +219,7 @@ def test_the_overseer_sees_the_changes_since_the_last_release(site):
 def test_submit_and_show_say_which_jobs_will_run(site):
     def job(name, hook):
         return pod("Job") | {"apiVersion": "batch/v1", "metadata": {"name": name, "annotations": {"helm.sh/hook": hook}}}
-    chart = yaml.safe_dump_all([*OBJECTS, job("seed", "post-install"), job("credit", ""), job("migrate", "pre-upgrade")])
+    chart = yaml.safe_dump_all([*OBJECTS, job("seed", "post-install"), job("credit", ""), job("migrate", "post-install,pre-upgrade")])
     site.submit(chart)
     site.release()
     for printed in (site.submit(chart).stdout, site.show()):
