@@ -17,6 +17,8 @@ namespace {
 constexpr std::chrono::minutes kPodsStopWithin{10};
 constexpr std::chrono::milliseconds kPodsCheckEvery{500};
 constexpr std::chrono::seconds kContainersListEvery{30};
+constexpr std::chrono::seconds kStepEndsWithin{2};
+constexpr int kDriftTriesMax = 3;
 
 class ClusterRuntime final : public Runtime {
  public:
@@ -103,12 +105,18 @@ class ClusterRuntime final : public Runtime {
   Result<std::string> read(const OutputRequest& request) const override {
     if (!request.canary) return read_cluster_output(setup_.kubectl, request);
     HF_TRY(const std::string unfinished, run_canaries(setup_.kubectl, *request.canary));
-    std::unique_lock lock(mutex_);
-    const AdmissionRecord record = record_;
-    const auto applied = applied_;
-    lock.unlock();
-    HF_TRY(const std::string drift, find_drift(setup_.kubectl, record, applied.get()));
-    return unfinished + drift;
+    for (int tries = 1;; ++tries) {
+      std::unique_lock lock(mutex_);
+      const AdmissionRecord record = record_;
+      const auto applied = applied_;
+      lock.unlock();
+      HF_TRY(const std::string drift, find_drift(setup_.kubectl, record, applied.get()));
+      lock.lock();
+      // The deployer's own change to the record is no drift, and shows here only when its step has ended.
+      const auto has_advanced = [&] { return record_.releases != record.releases; };
+      if (drift.empty() || tries == kDriftTriesMax || !changed_.wait_for(lock, kStepEndsWithin, has_advanced))
+        return unfinished + drift;
+    }
   }
 
   std::vector<IpAddress> addresses_of(const std::string& port) const override {
@@ -163,7 +171,7 @@ class ClusterRuntime final : public Runtime {
   const ClusterSetup& setup_;
   Deployer deployer_;         ///< Only `thread_` uses it.
   mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
-  std::condition_variable_any changed_;
+  mutable std::condition_variable_any changed_;
   sealed::WorkloadSpec staged_, started_;
   RunLimits limits_;
   std::string_view status_ = "pending";
