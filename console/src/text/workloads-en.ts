@@ -64,7 +64,7 @@ export const workloads = {
   browser: {
     hosts: (hosts: string) => `HTTPS for ${hosts}`,
     origin: (origin: string) => `From visitors’ browsers to ${origin}`,
-    reportOnly: "Report-only: browsers block nothing",
+    reportOnly: "Report-only: browsers do not block other sites",
     unlimited: "No byte limit",
     uncounted: "not counted",
     omitted: "What browsers send there is not counted",
