@@ -237,9 +237,10 @@ Result<void> SnapshotAgent::save(const Work& work, bool is_final) {
   const auto add_part = [&parts](std::string name, ByteSource source) {
     parts.push_back({std::move(name), std::move(source)});
   };
+  std::string contents;
   add_part(kContentsPart, [&](const ByteSink& sink) -> Result<void> {
     HF_CHECK(prepared);  // The store logs the failure of a part.
-    HF_TRY(const std::string contents, describe_contents(work.spec));
+    HF_TRY(contents, describe_contents(work.spec));
     return sink(contents);
   });
   add_image_parts(setup_, work.spec.images(), work.stop, parts);
@@ -259,6 +260,9 @@ Result<void> SnapshotAgent::save(const Work& work, bool is_final) {
   }
   add_part(kSecretsPart, [&](const ByteSink& sink) -> Result<void> {
     if (is_final) HF_CHECK(run_only({}, work.stop));
+    // The volumes may have the results of a Job that the contents do not list, and a restore would repeat it.
+    if (!is_final && describe_contents(work.spec) != contents)
+      return fail(Code::unavailable, "workload.snapshot.rollout", "", "a rollout advanced meanwhile; trying again");
     HF_TRY(const auto secrets, setup_.data.secrets(work.spec));
     return sink(boost::json::serialize(boost::json::value_from(secrets)));
   });
