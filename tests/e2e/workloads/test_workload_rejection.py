@@ -50,3 +50,10 @@ def test_a_person_is_asked_before_the_release_in_force_is_withdrawn(site):
         assert release.show().status == status
     os.close(keyboard)
     os.close(terminal)
+
+
+def test_a_superseded_proposal_does_not_delay_a_withdrawal(site):
+    approve(site)
+    assert [Release(site, version).submit().status for version in (2, 3)] == [201, 201]
+    assert "Version 3" in overseer(site, "reject site").stdout
+    assert "Version 1 of site was in force" in overseer(site, "withdraw site").stdout

@@ -104,7 +104,7 @@ Result<int> withdraw_submission(const WithdrawalOptions& options, bool is_by_nam
   HF_TRY(const auto versions, list_versions(client, options, is_by_name));
   const auto in_force = std::ranges::find(versions, true, &ListedVersion::is_in_force);
   const ListedVersion& chosen = in_force == versions.end() ? versions.front() : *in_force;
-  const bool has_newer = chosen.version != versions.front().version;
+  const bool has_newer = versions.front().is_waiting && chosen.version != versions.front().version;
   if (has_newer && chosen.is_workload) {
     return fail(
         Code::invalid, "cli.withdraw.ambiguous", chosen.name,
