@@ -70,6 +70,13 @@ groups:
         annotations:
           summary: "a container of {{ $labels.workload }} keeps exiting"
           action: "read holdfast workload logs, and call the operator"
+      - alert: HoldfastWorkloadPodsUnready
+        expr: holdfast_workload_unready_pods > 0 and ignoring(status) holdfast_workload_rollout{status="ready"} == 1
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "pods of {{ $labels.workload }} are pending or not ready"
+          action: "check the nodes and volumes, and read holdfast workload logs"
       - alert: HoldfastWorkloadRolloutStuck
         expr: sum without(status) (holdfast_workload_rollout{status!="ready"}) > 0
         for: 20m

@@ -20,6 +20,7 @@ struct ProbeState {
   std::size_t bytes = 0;
   bool is_complete = false;
   UnixMillis certificate_expiry = 0;
+  long status = 0;
 };
 
 UnixMillis peer_certificate_expiry(CURL* curl) {
@@ -36,9 +37,9 @@ std::size_t on_probe_header(char* data, std::size_t /*one*/, std::size_t size, v
   auto& state = *static_cast<ProbeState*>(user);
   state.bytes += size;
   if (state.bytes > kProbeHeaderBytesMax) return 0;
-  long status = 0;
-  curl_easy_getinfo(state.curl, CURLINFO_RESPONSE_CODE, &status);
-  if (status < 200 || std::string_view(data, size).find_first_not_of("\r\n") != std::string_view::npos) return size;
+  curl_easy_getinfo(state.curl, CURLINFO_RESPONSE_CODE, &state.status);
+  if (state.status < 200 || std::string_view(data, size).find_first_not_of("\r\n") != std::string_view::npos)
+    return size;
   state.is_complete = true;
   state.certificate_expiry = peer_certificate_expiry(state.curl);
   return 0;
@@ -84,7 +85,7 @@ Result<ProbeResponse> probe_https(const std::string& url, const std::string& add
     set(CURLOPT_CAPATH, static_cast<char*>(nullptr));
   }
   const CURLcode code = curl_easy_perform(state.curl);
-  if (state.is_complete) return ProbeResponse{final_headers(state.curl), state.certificate_expiry};
+  if (state.is_complete) return ProbeResponse{final_headers(state.curl), state.certificate_expiry, state.status};
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
     long reason = X509_V_OK;
     curl_easy_getinfo(state.curl, CURLINFO_SSL_VERIFYRESULT, &reason);

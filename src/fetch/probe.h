@@ -10,6 +10,7 @@ namespace holdfast::fetch {
 struct ProbeResponse {
   Headers headers;  ///< names in lower case
   UnixMillis certificate_expiry = 0;
+  long status = 0;
 };
 
 /// Sends a GET on a new connection, without a client certificate, and stops after the response's header. It takes five

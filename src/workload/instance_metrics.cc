@@ -31,6 +31,15 @@ bool runs_replaced_code() {
   return false;
 }
 
+bool is_unready(const boost::json::value& pod_status) {
+  const auto denies_ready = [](const boost::json::value& each) {
+    return json_string(each, "type") == "Ready" && json_string(each, "status") != "True";
+  };
+  const std::string phase = json_string(pod_status, "phase");
+  return phase == "Pending" ||
+         (phase == "Running" && std::ranges::any_of(json_items(pod_status, "conditions"), denies_ready));
+}
+
 }  // namespace
 
 void RestartCounter::update(const std::vector<ContainerState>& containers) {
@@ -47,6 +56,8 @@ std::vector<ContainerState> containers_of_pods(const boost::json::array& pods) {
   std::vector<ContainerState> out;
   for (const boost::json::value& pod : pods) {
     const boost::json::value& status = json_member(pod, "status");
+    const std::string uid = json_string(json_member(pod, "metadata"), "uid");
+    if (is_unready(status)) out.push_back({uid, "unready", 0});
     for (const char* list : {"initContainerStatuses", "containerStatuses"}) {
       for (const boost::json::value& each : json_items(status, list)) {
         const boost::json::object& state = json_object(each, "state");
@@ -55,8 +66,7 @@ std::vector<ContainerState> containers_of_pods(const boost::json::array& pods) {
         const bool has_finished =
             json_string(status, "phase") == "Failed" || json_member(json_member(state, "terminated"), "exitCode") == 0;
         const char* const word = state.contains("running") ? "running" : "restarting";
-        out.push_back({json_string(json_member(pod, "metadata"), "uid") + "/" + json_string(each, "name"),
-                       has_finished ? "finished" : word, restarts});
+        out.push_back({uid + "/" + json_string(each, "name"), has_finished ? "finished" : word, restarts});
       }
     }
   }
@@ -76,6 +86,10 @@ std::string InstanceMetrics::render(const Gateway& gateway, const Runtime& runti
     out.family("containers", "Containers in each state.");
     for (const std::string_view state : {"running", "restarting", "finished"})
       out.sample(std::ranges::count(containers, state, &ContainerState::state), metric_label("state", state));
+    if (launch_.cluster) {
+      out.single("unready_pods", "Pods that cannot serve.",
+                 std::ranges::count(containers, "unready", &ContainerState::state));
+    }
   }
   if (launch_.cluster) out.single("cluster_errors", "Steps on the cluster that are failing.", health.failing_steps);
   if (const std::string_view status = runtime.state().rollout; !status.empty()) {

@@ -24,7 +24,8 @@ class RestartCounter {
   std::uint64_t total_ = 0;
 };
 
-/// The containers of Kubernetes pods. One that is still being created is left out.
+/// The containers of Kubernetes pods. One that is still being created is left out. A pod that cannot serve adds an
+/// entry with the state "unready".
 std::vector<ContainerState> containers_of_pods(const boost::json::array& pods);
 
 /// Only one thread at a time may call it.

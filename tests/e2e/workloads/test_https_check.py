@@ -54,7 +54,8 @@ def test_the_gateway_passes_and_a_copy_of_its_headers_fails_after_a_suspension(s
     with site.other_server() as other:
         other.pages["/"] = 200, headers
         assert "/holdfast-header-check: Content-Security-Policy is missing" in site.doctor(other.port)
-        other.pages["/holdfast-header-check"] = 404, headers
+        other.pages["/holdfast-header-check"] = 502, headers
+        assert site.doctor(other.port).startswith("warn")
         assert site.watch(other.port) == []
         site.order("suspend", "mailer")
         assert "Connection-Allowlist differs" in site.doctor(other.port) and site.watch(other.port) == ["watch.https-headers"]

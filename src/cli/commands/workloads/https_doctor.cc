@@ -27,6 +27,10 @@ boost::json::object grade_https_host(const https_check::HostResult& result) {
   using https_check::Outcome;
   switch (result.outcome) {
     case Outcome::enforced:
+      if (result.is_app_down) {
+        return https_row("https headers", "warn", result.text + " The app behind it is unavailable.",
+                         "check 'holdfast workload list', and run this again when the app responds");
+      }
       return https_row("https headers", "ok", result.text);
     case Outcome::report_only:
       return https_row("https headers", "warn", result.text, "adopt a version of the agreement without 'report-only'");
