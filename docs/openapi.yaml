@@ -4134,7 +4134,7 @@ components:
       description: A release for Kubernetes. Its statement has the SHA-256 of this document
       required: [salt, images, services, objects]
       properties:
-        salt: {type: string, description: 'Random, so that the public hash confirms no guess'}
+        salt: {type: string, description: 'Random, so that the public hash confirms no guess. Use a new one for each version: submitting a replaced release again ends its remaining pods'}
         images: {type: object, additionalProperties: {type: string}, description: The digest for each image name}
         services: {type: object, additionalProperties: {type: string}, description: The Service of each published port that has another name}
         trustee_keys: {type: object, additionalProperties: {type: array, items: {type: string}}, description: 'For each Secret, keys that the trustee must provide. A Secret among `objects` has the signed keys'}
