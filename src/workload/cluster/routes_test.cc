@@ -8,6 +8,7 @@
 #include "workload/manifests/checks.h"
 #include "workload/manifests/confine.h"
 #include "workload/manifests/fields.h"
+#include "workload/manifests/ingress.h"
 #include "workload/manifests/services.h"
 #include "workload/manifests/yaml_objects.h"
 
@@ -81,11 +82,22 @@ TEST(Routes, AnUnsupportedRuleIsNamed) {
     EXPECT_THAT(refusal(rule(host, "/")), HasSubstr("Ingress/b: spec.rules[0].host: ")) << host;
   for (const char* path : {"", "a", "/a b", "/a;", "/a\\n", "/a/..", "//", "/%2f", "/*"})
     EXPECT_THAT(refusal(rule("", path)), HasSubstr("paths[0].path: ")) << path;
-  EXPECT_THAT(refusal(rule("", "/a(/|$)(.*)", "ImplementationSpecific")), HasSubstr("regular expressions"));
+  EXPECT_THAT(refusal(rule("", "/v[12](/|$)(.*)", "ImplementationSpecific")), HasSubstr("regular expressions"));
   EXPECT_THAT(refusal(rule("", "/", "exact")), HasSubstr("pathType"));
   EXPECT_THAT(refusal(rule("", "/", "Prefix", kToApi)), HasSubstr("Ingress/a sends the same requests"));
   EXPECT_THAT(refusal("defaultBackend: {service: {name: wbe, port: {number: 80}}}"), HasSubstr("no Service/wbe"));
   EXPECT_THAT(refusal("defaultBackend: {resource: {name: bucket}}"), HasSubstr("expected 'service'"));
+}
+
+TEST(Routes, ACatchAllExpressionIsAPrefixUnlessItIsRewritten) {
+  const char* const cases[][2] = {{"/a(/|$)(.*)", "/a"}, {"/a/b/.*", "/a/b"}, {"/(.*)", "/"}, {"/?(.*)", "/"}};
+  for (const auto& each : cases) {
+    ClusterRelease release = with_services(ingress("a", rule("", each[0], "ImplementationSpecific")));
+    EXPECT_EQ(read_ingresses(release.objects).routes.at(0).path, each[1]);
+    object_at(release.objects.back(), "metadata.annotations")["nginx.ingress.kubernetes.io/rewrite-target"] = "/$2";
+    EXPECT_THAT(read_ingresses(release.objects).problems.at("Ingress/a").at(0).why, HasSubstr("rewrites"));
+    EXPECT_FALSE(check_release(with_services(ingress("a", rule("", each[0], "Exact"))), "site"));
+  }
 }
 
 TEST(Routes, AnHttpsPortNeedsARouteOrAService) {
@@ -109,9 +121,39 @@ TEST(Routes, APolicyThatAdmitsOnlyPodsIsNamed) {
   for (const char* spec : {"podSelector: {}", "ingress: [{from: [{namespaceSelector: {}}]}]",
                            "podSelector: {matchExpressions: [{key: app, operator: Exists}]}"})
     EXPECT_EQ(warnings(spec), 1U) << spec;
-  for (const char* spec : {"policyTypes: [Egress]", "ingress: [{ports: [{port: 81}]}]",
+  for (const char* spec : {"policyTypes: [Egress], egress: [{}]", "ingress: [{ports: [{port: 81}]}]",
                            "ingress: [{from: [{ipBlock: {}}]}]", "podSelector: {matchLabels: {app: database}}"})
     EXPECT_EQ(warnings(spec), 0U) << spec;
+}
+
+std::string policy_warnings(const std::string& spec) {
+  const ClusterRelease release = with_services(R"(
+--- {kind: Service, metadata: {name: app}, spec: {selector: {app: a}, ports: [{port: 80, targetPort: http}, {port: 9}]}}
+--- {kind: Deployment, spec: {template: {metadata: {labels: {app: a}}, spec: {
+     volumes: [{secret: {secretName: holdfast}}], containers: [{ports: [{name: http, containerPort: 8080}]}]}}}}
+--- {kind: NetworkPolicy, spec: {)" + spec + "}}");
+  return fmt::format("{}", fmt::join(routing_warnings(release, {{"app", 80}}), "\n"));
+}
+
+TEST(Routes, APolicyMustAdmitThePodsOwnPort) {
+  const auto warnings = [](const std::string& port) { return policy_warnings("ingress: [{ports: [{" + port + "}]}]"); };
+  for (const char* port : {"port: 80", "port: metrics", "port: 8080, protocol: UDP"})
+    EXPECT_THAT(warnings(port), HasSubstr("the pod's port 8080")) << port;
+  for (const char* port : {"port: 8080", "port: http", "port: 8000, endPort: 9000", "protocol: TCP"})
+    EXPECT_EQ(warnings(port), "") << port;
+}
+
+TEST(Routes, APolicyMustAllowDnsAndTheVault) {
+  const auto warnings = [](const std::string& rules) {
+    return policy_warnings("ingress: [{}], egress: [" + rules + "]");
+  };
+  const std::string dns = "{to: [{namespaceSelector: {}}], ports: [{port: 53, protocol: UDP}]}, ";
+  for (const char* rules : {"{ports: [{port: 53}]}", "{to: [{podSelector: {}}]}"})
+    EXPECT_THAT(warnings(rules), HasSubstr("block DNS")) << rules;
+  for (const char* rules : {"{ports: [{port: 5432}]}", "{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [198.18.0.0/15]}}]}"})
+    EXPECT_THAT(warnings(dns + rules), HasSubstr("block the vault")) << rules;
+  for (const char* rules : {"{ports: [{port: 443}]}", "{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8]}}]}"})
+    EXPECT_EQ(warnings(dns + rules), "") << rules;
 }
 
 }  // namespace

@@ -36,6 +36,15 @@ void adapt_service(json::value& service, std::vector<std::string>& notices) {
                                 fmt::join(dropped, ", ")));
 }
 
+/// Many charts ask for a token by default, although their app never uses it.
+void drop_api_token(json::value& object, std::vector<std::string>& notices) {
+  const AllowedKind* const kind = allowed_kind_of(object);
+  if (!kind || field_at(pod_template_of(object), "spec.automountServiceAccountToken") != true) return;
+  object_at(object, fmt::format("{}.spec", kind->pod_template))["automountServiceAccountToken"] = false;
+  notices.push_back(kind_and_name(object) +
+                    ": automountServiceAccountToken becomes false, so its pods cannot use the Kubernetes API");
+}
+
 /// The first name of the form SERVICE.`space` in `text` whose Service is among `objects`.
 std::string find_service_name(const std::string& text, const std::string& space, const json::array& objects) {
   const std::string suffix = fmt::format(".{}", space);
@@ -56,6 +65,7 @@ std::vector<std::string> adapt_objects(json::array& objects, const std::string& 
   std::set<std::string> spaces;
   for (json::value& each : objects) {
     if (json_string(each, "kind") == "Service") adapt_service(each, notices);
+    drop_api_token(each, notices);
     const std::string space = json_string(field_at(each, "metadata.namespace"));
     if (space.empty() || space == workload) continue;
     object_at(each, "metadata")["namespace"] = workload;

@@ -7,8 +7,8 @@
 
 namespace holdfast::workload {
 
-/// Moves the objects to the workload's namespace, and turns LoadBalancer and NodePort Services into ClusterIP ones.
-/// Returns notices about the changes.
+/// Moves the objects to the workload's namespace, turns LoadBalancer and NodePort Services into ClusterIP ones, and
+/// turns off API tokens. Returns notices about the changes.
 std::vector<std::string> adapt_objects(boost::json::array& objects, const std::string& workload);
 
 }  // namespace holdfast::workload

@@ -124,31 +124,39 @@ std::string describe_side(const json::value& change, std::string_view side) {
   return value.is_null() || value == "" ? "(absent)" : fmt::format("{:.200}", json::serialize(value));
 }
 
+void warn_about_object(const json::value& object, const std::vector<EarlierRelease>& earlier,
+                       std::vector<std::string>& out) {
+  const std::string name = kind_and_name(object);
+  const auto agrees = [&](const EarlierRelease& each) {
+    const json::value& old = find_object(each.objects, name);
+    return !old.is_null() && immutable_changes(old, object).empty();
+  };
+  const auto other = std::ranges::find_if_not(earlier, agrees);
+  if (other == earlier.end()) return;
+  const json::value& before = find_object(other->objects, name);
+  const auto same = std::find_if(other, earlier.end(), agrees);
+  const bool is_repeated = other != earlier.begin(), is_return = same != earlier.end();
+  if (before.is_null() || (is_repeated && is_return)) return;
+  for (const json::value& change : immutable_changes(before, object)) {
+    std::string advice =
+        is_return ? fmt::format("This returns to version {}, which works if the cluster did not apply the later value",
+                                same->version)
+                  : advice_for_change(object, change);
+    if (is_repeated) {
+      advice = fmt::format("Version {} has this value too, so ignore this if that release became ready. {}",
+                           earlier.front().version, advice);
+    }
+    out.push_back(fmt::format("{}: {} changes from {} in version {} to {}. {}", name, json_string(change, "field"),
+                              describe_side(change, "before"), other->version, describe_side(change, "after"), advice));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> immutable_field_warnings(const json::array& objects,
                                                   const std::vector<EarlierRelease>& earlier) {
   std::vector<std::string> out;
-  if (earlier.empty()) return out;
-  for (const json::value& object : objects) {
-    const std::string name = kind_and_name(object);
-    const json::value& before = find_object(earlier.front().objects, name);
-    if (before.is_null()) continue;
-    const auto same = std::ranges::find_if(earlier, [&](const EarlierRelease& each) {
-      const json::value& old = find_object(each.objects, name);
-      return !old.is_null() && immutable_changes(old, object).empty();
-    });
-    for (const json::value& change : immutable_changes(before, object)) {
-      const std::string advice =
-          same == earlier.end()
-              ? advice_for_change(object, change)
-              : fmt::format("This returns to version {}, which works if the cluster did not apply the later value",
-                            same->version);
-      out.push_back(fmt::format("{}: {} changes from {} in version {} to {}. {}", name, json_string(change, "field"),
-                                describe_side(change, "before"), earlier.front().version,
-                                describe_side(change, "after"), advice));
-    }
-  }
+  for (const json::value& object : objects) warn_about_object(object, earlier, out);
   return out;
 }
 

@@ -13,8 +13,8 @@ struct EarlierRelease {
   boost::json::array objects;
 };
 
-/// Compares `objects` with the first of `earlier`, which begins with the newest. The results are warnings, because
-/// the cluster may have refused that release, and the trustee may have deleted an object.
+/// Compares each object with the first of `earlier`, newest first, in which it differs. The results are warnings,
+/// because the cluster may have refused any of those releases, and the trustee may have deleted an object.
 std::vector<std::string> immutable_field_warnings(const boost::json::array& objects,
                                                   const std::vector<EarlierRelease>& earlier);
 

@@ -34,12 +34,27 @@ std::string_view path_problem(const std::string& path) {
   return "";
 }
 
+/// The prefix that a regular expression such as "/api(/|$)(.*)" stands for. Any other path is unchanged.
+std::string without_catch_all(const std::string& path) {
+  if (path == "/?(.*)") return "/";
+  for (const std::string_view end : {"(/|$)(.*)", "(/|$)", "/(.*)", "/.*"}) {
+    if (path.ends_with(end)) return path.substr(0, path.size() - end.size()) + "/";
+  }
+  return path;
+}
+
+/// A controller's snippet has the word in its value.
+bool has_rewrite(const json::value& ingress) {
+  return json::serialize(field_at(ingress, "metadata.annotations")).find("rewrite") != std::string::npos;
+}
+
 class IngressReader {
  public:
   explicit IngressReader(const json::array& objects) : objects_(objects) {}
 
   void read(const json::value& ingress) {
     name_ = kind_and_name(ingress);
+    has_rewrite_ = has_rewrite(ingress);
     const json::value& spec = json_member(ingress, "spec");
     std::optional<IngressRoute> fallback;
     if (const json::value& backend = json_member(spec, "defaultBackend"); !backend.is_null()) {
@@ -113,6 +128,14 @@ class IngressReader {
   void read_path(const std::string& host, const std::string& field, const json::value& entry) {
     const std::string type = json_string(entry, "pathType");
     std::string path = json_string(entry, "path");
+    if (const std::string prefix = without_catch_all(path); type != "Exact" && prefix != path) {
+      if (has_rewrite_) {
+        return refuse(
+            field + ".path",
+            "rewrites are not supported; have the app serve the whole path, and remove the rewrite annotation");
+      }
+      path = prefix;
+    }
     if (!is_among(type, "Exact Prefix")) {
       // Cloud load balancers write a prefix as "/static/*".
       if (path.ends_with("/*")) path.pop_back();
@@ -141,6 +164,7 @@ class IngressReader {
 
   const json::array& objects_;
   std::string name_;
+  bool has_rewrite_ = false;
   std::vector<IngressRoute> fallbacks_;
   std::size_t count_ = 0;
   Ingresses out_;

@@ -131,11 +131,12 @@ Result<void> check_services(const ClusterRelease& release, const std::vector<Agr
 
 std::vector<std::string> routing_warnings(const ClusterRelease& release, const std::vector<AgreedPort>& ports) {
   const Ingresses ingresses = read_ingresses(release.objects);
-  std::set<std::string> out(ingresses.warnings.begin(), ingresses.warnings.end()), hosts, served;
+  std::set<std::string> out(ingresses.warnings.begin(), ingresses.warnings.end()), hosts;
+  ServedPorts served;
   for (const AgreedPort& port : ports) {
     hosts.insert(port.https_hosts.begin(), port.https_hosts.end());
     if (has_service(release, port)) {
-      served.insert(service_of(release, port));
+      served[service_of(release, port)].insert(port.number);
       continue;
     }
     for (const std::string& host : port.https_hosts) {
@@ -150,7 +151,7 @@ std::vector<std::string> routing_warnings(const ClusterRelease& release, const s
       out.insert(fmt::format("{}: the host {} gets no requests, because the agreement's HTTPS ports have only {}",
                              route.ingress, route.host, fmt::join(hosts, ", ")));
     } else {
-      served.insert("Service/" + route.service);
+      served["Service/" + route.service].insert(route.port);
       note_shared_route(route, ports, out);
     }
   }

@@ -59,6 +59,22 @@ json::value repaired_text(const std::string& text) {
   return out;
 }
 
+/// A Secret's keys stay, because a chart renders an empty value as null unless it quotes it.
+void drop_null_members(json::value& value, bool is_secret_data = false) {
+  if (value.is_array()) {
+    for (json::value& item : value.get_array()) drop_null_members(item);
+  }
+  if (!value.is_object()) return;
+  const bool is_secret = json_string(value, "kind") == "Secret";
+  json::object kept;
+  for (auto& member : value.get_object()) {
+    if (is_secret_data && member.value().is_null()) member.value() = "";
+    drop_null_members(member.value(), is_secret && is_among(member.key(), "data stringData"));
+    if (!member.value().is_null()) kept.emplace(member.key(), std::move(member.value()));
+  }
+  value = std::move(kept);
+}
+
 /// yaml-cpp stops only for an exception, so this class throws that library's own.
 class JsonBuilder final : public YAML::EventHandler {
  public:
@@ -105,13 +121,6 @@ class JsonBuilder final : public YAML::EventHandler {
 
   bool expects_key() const { return !parents_.empty() && parents_.back().value.is_object() && !parents_.back().key; }
 
-  /// A chart renders an empty value there as null, unless it quotes it.
-  bool is_in_secret_data() const {
-    if (parents_.size() < 2) return false;
-    const Parent& owner = parents_[parents_.size() - 2];
-    return json_string(owner.value, "kind") == "Secret" && is_among(owner.key.value_or(""), "data stringData");
-  }
-
   /// Aliases can multiply a small file.
   void charge(std::size_t bytes, const YAML::Mark& mark) {
     copied_bytes_ += bytes;
@@ -143,7 +152,7 @@ class JsonBuilder final : public YAML::EventHandler {
     }
     json::object out;
     for (auto& member : own) {
-      if (member.key() != "<<" && !member.value().is_null()) out.emplace(member.key(), std::move(member.value()));
+      if (member.key() != "<<") out.emplace(member.key(), std::move(member.value()));
     }
     return out;
   }
@@ -158,6 +167,7 @@ class JsonBuilder final : public YAML::EventHandler {
   void add_document(json::value value, const YAML::Mark& mark) {
     if (value.is_null()) return;
     parse_checked(json::serialize(value), mark);
+    drop_null_members(value);
     if (json_string(value, "kind") != "List") return objects_.push_back({std::move(value), mark.line + 1});
     for (const json::value& item : json_items(value, "items")) objects_.push_back({item, mark.line + 1});
   }
@@ -172,7 +182,6 @@ class JsonBuilder final : public YAML::EventHandler {
       parent.key = json_string(value);
       return;
     }
-    if (value.is_null() && is_in_secret_data()) value = "";
     // Charts often repeat a label with the same value.
     json::value& place = parent.value.get_object()[*parent.key];
     if (!place.is_null() && place != value)

@@ -49,6 +49,8 @@ def test_only_listed_keys_are_signed_and_the_others_are_named(site):
     assert [(each["object"], each["field"], each["after"]) for each in json.loads(site.show("--json"))["changes"]] == [
         ("trustee-keys/env", "keys", ["PASSWORD", "TOKEN"]), ("Secret/env", "stringData.MODE", "three")]
     assert "the empty keys [UNSET]" in site.submit(settings(UNSET=None)).stderr
+    in_kustomizes_order = yaml.safe_dump_all(yaml.safe_load_all(settings().replace(encoded(b"database"), "")), sort_keys=True)
+    assert "the empty keys [HOST]" in site.submit(in_kustomizes_order).stderr
     site.submit(settings(), omit=["Secret", "Secret/env/LOGO"])
     assert site.document()["trustee_keys"] == {"env": ["HOST", "MODE", "PASSWORD"]}
 
@@ -75,6 +77,23 @@ def test_submit_adapts_what_the_server_would_refuse(site):
         assert f": {each}: " in detail
 
 
+def test_submit_turns_off_the_api_token_that_the_server_would_refuse(site):
+    asking = named("web", pod(automountServiceAccountToken=True))
+    assert "Deployment/web: automountServiceAccountToken becomes false" in site.submit(chart(asking)).stderr
+    assert site.document()["objects"][1] == named("web", pod(automountServiceAccountToken=False))
+    assert "no credentials" in Release(site, next(VERSIONS), objects=[SERVICE, asking]).submit().json()["detail"]
+
+
+def test_show_prints_equal_changes_of_a_label_once(site):
+    def submit(**versions):
+        site.submit(chart(*(named(name, resource("ConfigMap"), labels={"chart": each}) for name, each in versions.items())))
+    submit(a="v1", b="v1", c="v1")
+    site.release()
+    submit(a="v2", b="v3", c="v2")
+    assert ('changed ConfigMap/a, ConfigMap/c: metadata.labels.chart before "v1" after "v2" '
+            'changed ConfigMap/b: metadata.labels.chart before "v1" after "v3"') in " ".join(site.show().split())
+
+
 def test_submit_and_show_name_a_changed_immutable_field_and_allow_the_way_back(site):
     def submit(size):
         claim = {"metadata": {"name": "data"}, "spec": {"resources": {"requests": {"storage": size}}}}
@@ -87,8 +106,11 @@ def test_submit_and_show_name_a_changed_immutable_field_and_allow_the_way_back(s
         assert "immutable" in printed
     assert "1Gi" not in site.show("--json", party="mailer", check=False)
     site.release()
+    assert "has this value too" in submit("2Gi")
     assert "This returns to version" in submit("1Gi")
     site.release()
+    assert "changes from" not in submit("1Gi")
+    site.cli("workload", "reject", "site", profile="treasury")
     site.cli("workload", "withdraw", "site", profile="treasury")
     assert "changes from" not in submit("3Gi")
 

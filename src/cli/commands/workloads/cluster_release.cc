@@ -209,6 +209,30 @@ void print_routes(const workload::Ingresses& ingresses) {
   }
 }
 
+/// A chart puts its version into labels of every object. Equal changes of a label are printed once, and last, so that
+/// they do not bury the others.
+void print_release_changes(const boost::json::array& changes) {
+  std::map<std::vector<std::string>, std::string> relabelled;
+  const auto print = [](const std::string& change, const std::string& objects, const std::vector<std::string>& field) {
+    print_line(fmt::format("  {:8}{}{}{}", change, objects, field[0].empty() ? "" : ": ", field[0]));
+    if (field[0].empty()) return;
+    print_line("          before " + field[1]);
+    print_line("          after  " + field[2]);
+  };
+  for (const boost::json::value& each : changes) {
+    std::vector<std::string> field{json_text(each, "field")};
+    for (const char* side : {"before", "after"})
+      field.push_back(json_member(each, side).is_null() ? "(absent)" : visible_json(json_member(each, side)));
+    if (field[0].starts_with("metadata.labels.") || field[0].starts_with("spec.template.metadata.labels.")) {
+      std::string& objects = relabelled[field];
+      objects.append(objects.empty() ? "" : ", ").append(json_text(each, "object"));
+    } else {
+      print(json_text(each, "change"), json_text(each, "object"), field);
+    }
+  }
+  for (const auto& [field, objects] : relabelled) print("changed", objects, field);
+}
+
 }  // namespace
 
 Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
@@ -242,16 +266,7 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
   const std::uint64_t before = json_number(shown, "compared_with");
   print_line(before == 0 ? "This is the first release:"
                          : fmt::format("Changes since version {}:{}", before, changes.empty() ? " none" : ""));
-  for (const boost::json::value& each : changes) {
-    const std::string field = json_text(each, "field");
-    print_line(fmt::format("  {:8}{}{}{}", json_text(each, "change"), json_text(each, "object"),
-                           field.empty() ? "" : ": ", field));
-    for (const char* side : {"before", "after"}) {
-      const boost::json::value& value = json_member(each, side);
-      if (!field.empty())
-        print_line(fmt::format("          {:7}{}", side, value.is_null() ? "(absent)" : visible_json(value)));
-    }
-  }
+  print_release_changes(changes);
   print_line("--manifests prints all objects.");
 }
 
