@@ -37,8 +37,8 @@ help:
 	@echo 'make check             the unit tests and the tutorial'
 	@echo 'make test-full         all of these, the optimised build with large sizes, long campaigns, packages and fresh Debian systems; resumes after a failure; as root'
 	@echo 'make test-release      every test on the optimised build, and those of the Debian packages'
-	@echo 'make test-kubernetes   the Kubernetes demo, and the deployer under faults; as root, with micromamba'
-	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, and two changes of trustee; as root, with micromamba'
+	@echo 'make test-kubernetes   the Kubernetes demo, a Helm chart, and the deployer under faults; as root, with micromamba'
+	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
@@ -254,7 +254,7 @@ demo-workload: build
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/demo.py build/release/bin/holdfast
 
 deps-gitea: quick
-	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver ffmpeg python3-aiosmtpd)
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver curl ffmpeg python3-aiosmtpd)
 	@PYTHONPATH=examples/workload $(PYTHON) -B examples/gitea/gitea_images.py build/quick/bin/holdfast
 
 demo-gitea: deps-gitea

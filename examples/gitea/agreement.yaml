@@ -94,7 +94,11 @@ workloads:
     collects: [user]
     snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
     ports:
-      web: {port: 3000, to: subjects, limit: 1GiB per address and hour}
+      web:
+        port: 3000
+        to: subjects
+        limit: 1GiB per address and hour
+        https: {hosts: [gitea.localhost]}                         # no `origins`, so its pages may contact no other site
 
 flows:
   support:

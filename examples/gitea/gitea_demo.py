@@ -33,9 +33,10 @@ class Demo:
         return results
 
     def set_up(self, cleans_up: bool) -> None:
-        heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them without a network")
+        heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them with one HTTPS port and no other network")
         self.site.serve()
         self.site.start()
+        self.holdfast("doctor", "--workload", WORKLOAD, *self.site.port.doctor_options(), "--as", OVERSEER)
         self.mira, self.noah, self.priya = people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
         for person in people:
             person.move_in()
@@ -130,7 +131,7 @@ class Demo:
     def keep_running(self) -> None:
         heading("Everything is still running")
         with contextlib.suppress(KeyboardInterrupt):
-            print(f"Gitea      http://127.0.0.1:{self.site.port}")
+            print(f"Gitea      {self.site.port.url}, with a certificate from {self.site.port.certificates.ca}")
             for account in (self.priya, self.site.administrator):
                 print(f"           as {account.name} with the password {account.password}")
             print(f"Commands   as root: cd {self.site.folder}; export HOLDFAST_DIR=hf PATH={self.site.deployment.binary.parent}:$PATH\n"

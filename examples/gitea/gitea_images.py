@@ -46,15 +46,19 @@ def write_mappings(folder: pathlib.Path) -> pathlib.Path:
     return folder
 
 
+def build_program_image(out: pathlib.Path, package: str, program: str, *folders: pathlib.Path) -> str:
+    """The folders' files go to /srv, and must include start.sh."""
+    layers = [package_layer(["git", "bash", "dash", "coreutils", "curl", "tini"]), program_layer(package, program),
+              file_layer(dict.fromkeys(folders, "/srv"))]
+    return str(write_layout(out, layers, {"Cmd": ["sh", "/srv/start.sh"], "Env": ["PATH=/usr/bin", "HOME=/tmp", "USER=app"]}))
+
+
 def build_images(binary: pathlib.Path) -> dict[str, str]:
     """Returns the image IDs, by the name of each image's folder."""
-    system = package_layer(["git", "bash", "dash", "coreutils", "curl", "tini"])
-    images = {}
-    for name, package, program in (("app", GITEA, "gitea"), ("storage", MINIO, "minio")):
-        layers = [system, program_layer(package, program), file_layer({HERE / name: "/srv"})]
-        images[name] = write_layout(IMAGES / name, layers, {"Cmd": ["sh", "/srv/start.sh"], "Env": ["PATH=/usr/bin", "HOME=/tmp", "USER=app"]})
-    return images | {"database": build_database_image(IMAGES / "database", "gitea", HERE / "mirror.sql"),
-                     "mirror": build_mirror_image(binary, IMAGES / "mirror", write_mappings(IMAGES / "mappings"))}
+    return {"app": build_program_image(IMAGES / "app", GITEA, "gitea", HERE / "app"),
+            "storage": build_program_image(IMAGES / "storage", MINIO, "minio", HERE / "storage"),
+            "database": build_database_image(IMAGES / "database", "gitea", HERE / "mirror.sql"),
+            "mirror": build_mirror_image(binary, IMAGES / "mirror", write_mappings(IMAGES / "mappings"))}
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 import base64
 import functools
 import hashlib
-import http.client
 import json
 import secrets
 import struct
@@ -10,7 +9,8 @@ import subprocess
 import zlib
 from typing import Any
 
-from deployment import WAIT_SECONDS, wait_for
+from deployment import wait_for
+from https_port import HttpsPort
 from site_demo import expect
 
 AVATAR_PIXELS, VIDEO_BYTES = 64, 300_000
@@ -31,23 +31,13 @@ def clip() -> bytes:
     return subprocess.run(command.split(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=True).stdout
 
 
-def fetch(port: int, path: str, method: str = "GET", body: bytes | None = None, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_SECONDS)
-    try:
-        connection.request(method, path, body, headers or {})
-        response = connection.getresponse()
-        return response.status, response.read()
-    finally:
-        connection.close()
-
-
 class Account:
-    def __init__(self, port: int, name: str, password: str) -> None:
+    def __init__(self, port: HttpsPort, name: str, password: str) -> None:
         self.port, self.name, self.password = port, name, password
 
     def call(self, method: str, path: str, body: Any = None, content_type: str = "application/json") -> Any:
         headers = {"Authorization": "Basic " + base64.b64encode(f"{self.name}:{self.password}".encode()).decode(), "Content-Type": content_type}
-        status, content = fetch(self.port, f"/api/v1{path}", method, json.dumps(body).encode() if isinstance(body, dict) else body, headers)
+        status, content = self.port.fetch(f"/api/v1{path}", method, json.dumps(body).encode() if isinstance(body, dict) else body, headers)
         expect(status < 300, f"Gitea to accept {method} {path}, but got {status} {content!r}")
         return json.loads(content or "null")
 
@@ -129,7 +119,7 @@ class Person(Account):
 
     def check_pages_and_files(self) -> None:
         for path, text in self.pages:
-            status, page = fetch(self.port, path)
+            status, page = self.port.fetch(path)
             expect(status == 200 and text.encode() in page, f"{path} to show {text}, but got status {status}")
         for path, content in self.files.items():
-            expect(fetch(self.port, path) == (200, content), f"{path} to be {self.name}'s upload")
+            expect(self.port.fetch(path) == (200, content), f"{path} to be {self.name}'s upload")

@@ -11,15 +11,16 @@ from typing import Any
 
 import yaml  # type: ignore[import]
 
-from deployment import WAIT_SECONDS, Deployment, responds, stop_process, write_site_secrets
+from deployment import WAIT_SECONDS, Deployment, stop_process, write_site_secrets
 from gitea_images import HERE, IMAGES, REPORT_ONLY_MAPPING
 from gitea_people import Account
+from https_port import HttpsPort
 from mocks import available_port
 from site_demo import expect
 
 mail_rig: Any = importlib.import_module("mail_rig")  # site_demo has put the tests' folder on the path.
 
-WORKLOAD, PARTY = "gitea", "gitea-us"
+WORKLOAD, PARTY, HOST = "gitea", "gitea-us", "gitea.localhost"
 VOLUMES = f"state/workloads/{WORKLOAD}/volumes"
 MIRROR_STATE = f"{VOLUMES}/mirror"
 MAIN_PROGRAMS = {"app": "tini", "storage": "minio", "database": "postgres", "mirror": "holdfast"}
@@ -46,7 +47,7 @@ class Site:
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         self.folder, self.cleanup, self.volumes, self.version = folder, cleanup, folder / VOLUMES, 0
         self.deployment = Deployment(binary, folder, "hf/parties", shows_commands=True)
-        self.port = available_port("127.0.0.1", 3000)
+        self.port = HttpsPort(folder, HOST, available_port("127.0.0.1", 3000))
         self.administrator = Account(self.port, "keeper", write_site_secrets(folder / "secrets"))
         password = secrets.token_hex(16)
         (folder / "secrets/storage-password").write_text(password)
@@ -66,10 +67,11 @@ class Site:
         print(f"The trustee adds this under 'console' in holdfast.yaml, and restarts: mail: {mail}")
         self.deployment.serve(0, self.cleanup)
 
-    def release(self, mapping: str | None) -> None:
+    def release(self, mapping: str | None, app_image: str = "images/app") -> None:
         """Releases workload.yaml under the next version, with one of the mappings in the mirror's image, or without the mirror."""
         text = (HERE / "workload.yaml").read_text().replace("../../build/gitea", "images")
         workload = yaml.safe_load(text.replace("mirror.yaml", mapping or ""))
+        workload["containers"]["app"]["image"] = app_image
         if not mapping:
             del workload["containers"]["mirror"], workload["volumes"]["mirror"]
             workload["containers"]["database"]["secrets"].remove("mirror.pgpass")
@@ -83,10 +85,11 @@ class Site:
 
     def wait_for_release(self) -> None:
         log = self.folder / f"{WORKLOAD}.log"
-        self.wait(lambda: f"starting {WORKLOAD} version {self.version}" in log.read_text() and responds(self.port, "/api/healthz"), "Gitea")
+        self.wait(lambda: f"starting {WORKLOAD} version {self.version}" in log.read_text() and self.port.responds("/api/healthz"), "Gitea")
 
     def run(self, *options: str) -> None:
-        self.process = self.deployment.start(WORKLOAD, PARTY, *options, "--publish", f"web=127.0.0.1:{self.port}")
+        self.process = self.deployment.start(WORKLOAD, PARTY, *options, *self.port.certificates.flags,
+                                             "--publish", f"web=127.0.0.1:{self.port.number}")
         self.cleanup.callback(stop_process, self.process)
 
     def start(self) -> None:

@@ -5,12 +5,31 @@ import pathlib
 import re
 
 from custody.rig import Incumbent
-from deployment import Deployment, responds
+from deployment import Deployment
 from gitea_images import HERE, build_images
 from gitea_people import Person
-from gitea_site import VOLUMES, Site
+from gitea_site import HOST, VOLUMES, Site
 from holdfast import BINARY, free_port
-from webdriver import Browser
+from https_port import HttpsPort
+
+
+def print_logs(folder):
+    """pytest shows them after a failure."""
+    for log in (*folder.glob("**/gitea.log"), *folder.glob("**/output.log")):
+        print(log, *log.read_text(errors="replace").splitlines()[-30:], sep="\n  ")
+
+
+def fill_in(browser, selector, text):
+    browser.call("POST", f"/element/{browser.find(selector)}/value", {"text": text})
+
+
+def sign_in(browser, person):
+    browser.open(f"{person.port.url}/api/healthz")
+    browser.call("DELETE", "/cookie")
+    browser.open(f"{person.port.url}/user/login?redirect_to=/user/settings/account")
+    fill_in(browser, "#user_name", person.name)
+    fill_in(browser, "#password", person.password + "\n")
+    browser.shows(person.email)
 
 
 class GiteaTrustee(Incumbent):
@@ -38,27 +57,22 @@ class Service:
         self.site.start_mirror(cleans_up=True)
         self.people[0].visit(self.people[2])
         self.site.wait_for_mirror()
-        self.browser = cleanup.enter_context(contextlib.closing(Browser(trustee.folder, 1280, 900)))
 
     def move_to(self, successor):
-        """Runs the workload without images or secrets, and returns at its port's first response."""
+        """Runs the workload with the successor's own certificate, but without images or secrets, and returns at its port's first response."""
         self.trustee, self.site = successor.start(), copy.copy(self.site)
         site = self.site
-        site.folder, site.volumes, site.port = successor.folder, successor.folder / VOLUMES, free_port()
+        site.folder, site.volumes, site.port = successor.folder, successor.folder / VOLUMES, HttpsPort(successor.folder, HOST, free_port())
+        self.browser = site.cleanup.enter_context(contextlib.closing(site.port.open_browser(site.folder, 1280, 900)))
         site.deployment = Deployment(site.deployment.binary, successor.folder, ".", shows_commands=True)
         for account in (site.administrator, *self.people):
             account.port = site.port
         site.run()
-        site.wait(lambda: responds(site.port, "/api/healthz"), "the restored Gitea")
+        site.wait(lambda: site.port.responds("/api/healthz"), "the restored Gitea")
 
     def sign_in_and_play(self, person):
-        browser, site = self.browser, f"http://127.0.0.1:{self.site.port}"
-        browser.open(f"{site}/api/healthz")
-        browser.call("DELETE", "/cookie")
-        browser.open(f"{site}/user/login?redirect_to=/user/settings/account")
-        for field, text in (("#user_name", person.name), ("#password", person.password + "\n")):
-            browser.call("POST", f"/element/{browser.find(field)}/value", {"text": text})
-        browser.shows(person.email)
+        browser = self.browser
+        sign_in(browser, person)
         for path in (each for each in person.files if each.startswith("/attachments/")):
             browser.run("window.clip = Object.assign(document.createElement('video'), {src: arguments[0], muted: true});"
                         "document.body.prepend(clip); clip.play()", path)

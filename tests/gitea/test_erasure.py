@@ -10,7 +10,6 @@ import tempfile
 
 import pytest
 
-from deployment import responds
 from gitea_demo import Demo
 from gitea_images import build_images
 from gitea_search import search
@@ -49,7 +48,8 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
                 assert line, "the demo ended early"
                 print(line, end="", flush=True)
                 shown += line
-            assert responds(int(re.search(r"Gitea +http://[\d.]+:(\d+)", shown)[1]), "/priya/clips/issues")
+            url, authority = re.search(r"Gitea +(https:\S+), with a certificate from (.+)", shown).groups()
+            assert b"own-issue" in subprocess.check_output(["curl", "-fsS", "--noproxy", "*", "--cacert", authority, f"{url}/priya/clips/issues"])
         finally:
             process.send_signal(signal.SIGINT)
             rest = process.communicate(timeout=HANG_SECONDS)[0]

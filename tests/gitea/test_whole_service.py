@@ -5,9 +5,9 @@ import tempfile
 
 import pytest
 
-from deployment import responds, stop_process
-from gitea_people import Person, fetch
-from gitea_rig import GiteaTrustee, Service
+from deployment import stop_process
+from gitea_people import Person
+from gitea_rig import GiteaTrustee, Service, print_logs
 from gitea_search import search
 from holdfast import disclose, run
 
@@ -17,12 +17,6 @@ def service():
     with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, contextlib.ExitStack() as cleanup:
         cleanup.callback(print_logs, pathlib.Path(folder))
         yield Service(cleanup.enter_context(GiteaTrustee(pathlib.Path(folder))).start(), cleanup)
-
-
-def print_logs(folder):
-    """pytest shows them after a failure."""
-    for log in (*folder.glob("**/gitea.log"), *folder.glob("**/output.log")):
-        print(log, *log.read_text(errors="replace").splitlines()[-30:], sep="\n  ")
 
 
 def support(service, person):
@@ -61,7 +55,7 @@ def recover_from_escrow(service):
     new.sign()
     print(new.recover(copy).stdout)
     service.move_to(new)
-    assert [fetch(service.site.port, f"/{each.name}")[0] for each in (mira, late, noah)] == [404, 404, 200]
+    assert [service.site.port.fetch(f"/{each.name}")[0] for each in (mira, late, noah)] == [404, 404, 200]
     assert search(service.site, mira) == [{}]
     assert [support(service, each) for each in service.people] == ["vault.subject.unknown", "subject.restricted", 200]
     for person in (noah, priya):
@@ -77,9 +71,9 @@ def hand_over(service):
     service.trustee.cli("erase", priya.id, "--yes", profile="newco")
     omar.comment(omar.issue, "last comment")
     print(new.take_over().stdout)
-    assert not responds(former.port, "/api/healthz")
+    assert not former.port.responds("/api/healthz")
     service.move_to(new)
-    assert fetch(service.site.port, f"/{priya.name}")[0] == 404
+    assert service.site.port.fetch(f"/{priya.name}")[0] == 404
     assert search(service.site, mira, priya) == [{}, {}]
     assert [support(service, each) for each in (noah, omar)] == ["subject.restricted", 200]
     for person in (noah, omar):

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs Gitea. The first start creates its settings, a bucket with versioning, its tables and its administrator.
 set -eu
-export GITEA_WORK_DIR=/var/lib/gitea GITEA_CUSTOM=/var/lib/gitea/custom
+# An image can add its own templates in /srv/templates.
+export GITEA_WORK_DIR=/var/lib/gitea GITEA_CUSTOM=/srv
 settings=$GITEA_WORK_DIR/app.ini
 until sh /srv/s3.sh '' --head || sh /srv/s3.sh '' --request PUT; do sleep 1; done >/dev/null
 if [ ! -f $settings ]; then
