@@ -22,13 +22,16 @@ def build_database_image(out: pathlib.Path, owner: str, mirror_sql: pathlib.Path
     return str(write_layout(out, [postgres, scripts], config))
 
 
+def build_web_image(out: pathlib.Path, *more_layers: pathlib.Path) -> str:
+    config = {"Cmd": ["python3", "start.py"], "WorkingDir": "/srv/web", "Env": ["PATH=/usr/bin", "PYTHONUNBUFFERED=1"]}
+    return str(write_layout(out, [python_layer(), file_layer({HERE / "web": "/srv/web"}), *more_layers], config))
+
+
 def build_images() -> dict[str, str]:
     """Returns the image IDs, by the name of each image's folder."""
-    web = [python_layer(), file_layer({HERE / "web": "/srv/web"})]
-    starts_web = {"Cmd": ["python3", "start.py"], "WorkingDir": "/srv/web", "Env": ["PATH=/usr/bin", "PYTHONUNBUFFERED=1"]}
     return {"database": build_database_image(IMAGES / "database", "django", HERE / "database/mirror.sql"),
-            "web-1": write_layout(IMAGES / "web-1", web, starts_web),
-            "web-2": write_layout(IMAGES / "web-2", [*web, file_layer({HERE / "telemetry": "/srv/web"})], starts_web)}
+            "web-1": build_web_image(IMAGES / "web-1"),
+            "web-2": build_web_image(IMAGES / "web-2", file_layer({HERE / "telemetry": "/srv/web"}))}
 
 
 def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirror", mappings: pathlib.Path = HERE / "mirror") -> str:

@@ -20,9 +20,9 @@ from kube_node import NODE_ADDRESS, POD_RANGE, SERVICE_RANGE
 from oci_image import ROOT, add_member, add_system, output_of, store_layer, write_layout
 
 TOOLS = ROOT / "build/kubernetes"
-KUBECTL = TOOLS / "conda/bin/kubectl"
+KUBECTL, HELM = TOOLS / "conda/bin/kubectl", TOOLS / "conda/bin/helm"
 # Kubernetes 1.35 drops control groups v1, and 1.36 needs a newer containerd than Debian's.
-CONDA_PACKAGES = ("kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "etcd", "coredns")
+CONDA_PACKAGES = ("kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "kubernetes-helm", "etcd", "coredns")
 # Installing these would start services, so they are only unpacked.
 DEBIAN_PACKAGES = ("containerd", "containernetworking-plugins", "docker-registry", "busybox-static")
 PATH = f"{TOOLS}/conda/bin:{TOOLS}/debian/usr/bin:/usr/sbin:/usr/bin"
@@ -32,16 +32,20 @@ WITH_OWN_VAR_LIB = ("unshare", "--mount", "sh", "-ec", 'mount --no-mtab -t tmpfs
 OWN_NETWORK, CLONE_NEWNET = "/proc/thread-self/ns/net", 0x40000000
 
 
+def has_tools() -> bool:
+    return bool((TOOLS / "debian").exists() and HELM.exists())
+
+
 def can_install_tools() -> bool:
-    return (TOOLS / "debian").exists() or shutil.which("micromamba") is not None
+    return has_tools() or shutil.which("micromamba") is not None
 
 
 def install_tools() -> None:
-    if (TOOLS / "debian").exists():
+    if has_tools():
         return
     if not can_install_tools():
         raise SystemExit("This needs micromamba, to install Kubernetes from conda-forge.")
-    print(f"downloading Kubernetes and containerd into {TOOLS}", file=sys.stderr, flush=True)
+    print(f"downloading Kubernetes, Helm and containerd into {TOOLS}", file=sys.stderr, flush=True)
     shutil.rmtree(TOOLS, ignore_errors=True)
     subprocess.run(["micromamba", "create", "-qy", "-p", str(TOOLS / "conda"), "--override-channels", "-c", "conda-forge", *CONDA_PACKAGES],
                    check=True)

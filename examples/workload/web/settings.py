@@ -8,7 +8,8 @@ def secret(name: str) -> str:
 
 
 SECRET_KEY = secret("secret-key")
-ALLOWED_HOSTS = ["127.0.0.1", "localhost"]
+ALLOWED_HOSTS = ["127.0.0.1", ".localhost"]
+LANGUAGE_CODE = os.environ.get("LANGUAGE_CODE", "en-us")
 ROOT_URLCONF = "urls"
 STATIC_URL = "/static/"
 LOGIN_URL = "/admin/login/"

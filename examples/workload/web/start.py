@@ -1,6 +1,6 @@
 """Waits for the database, migrates it, creates the first accounts, and runs gunicorn.
 
-Replicas must not migrate at the same time, so in a cluster a Job runs `start.py migrate` and they run `start.py serve`.
+Arguments select single steps. Replicas must not migrate at the same time, so in a cluster a Job does that.
 """
 # mypy: disable-error-code="import"
 import os
@@ -11,7 +11,7 @@ from collections.abc import Callable
 import django
 from django.contrib.auth import get_user_model
 from django.core.management import call_command
-from django.db import DatabaseError, connection
+from django.db import DatabaseError, connection, transaction
 from gunicorn.app.wsgiapp import run
 
 from settings import secret
@@ -35,6 +35,16 @@ def wait_for_database(query: Callable[[], object]) -> None:
 def migrate() -> None:
     wait_for_database(connection.ensure_connection)
     call_command("migrate", verbosity=0)
+    if statements := os.environ.get("MIGRATION"):
+        with transaction.atomic(), connection.cursor() as cursor:
+            cursor.execute(statements)
+
+
+def flush() -> None:
+    call_command("flush", interactive=False)
+
+
+def seed() -> None:
     users = get_user_model().objects
     if not users.exists():
         users.create_superuser("admin", "admin@site.example", secret("admin-password"))
@@ -43,18 +53,23 @@ def migrate() -> None:
             users.create_user(name, f"{name}@example.com", first_name=name.title())
 
 
-def main() -> None:
-    os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
-    django.setup()
-    if "serve" not in sys.argv:
-        migrate()
-    if "migrate" in sys.argv:
-        return
+def wait_for_tables() -> None:
     wait_for_database(get_user_model().objects.exists)
+
+
+def serve() -> None:
     connection.close()  # The workers must not share it.
     sys.argv = ["gunicorn", "--bind", f"{os.environ.get('ADDRESS', '127.0.0.1')}:{os.environ.get('PORT', '8000')}", "--threads", "8", "--preload",
                 "django.core.wsgi:get_wsgi_application()"]
     run()
+
+
+def main() -> None:
+    os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+    django.setup()
+    steps = {"migrate": migrate, "flush": flush, "seed": seed, "wait": wait_for_tables, "serve": serve}
+    for name in sys.argv[1:] or ["migrate", "seed", "serve"]:
+        steps[name]()
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ spec:
       initContainers:
         - name: django
           image: example/web:1
-          command: [python3, start.py, migrate]
+          command: [python3, start.py, migrate, seed]
           env: [{name: PGHOST, value: database}]
           volumeMounts: [{name: secrets, mountPath: /run/secrets}]
       containers:

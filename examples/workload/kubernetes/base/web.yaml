@@ -19,7 +19,7 @@ spec:
       containers:
         - name: django
           image: example/web:1
-          command: [python3, start.py, serve]
+          command: [python3, start.py, wait, serve]
           env:
             - {name: ADDRESS, value: 0.0.0.0}
             - {name: PGHOST, value: database}
