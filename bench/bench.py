@@ -21,7 +21,8 @@ from table import Table  # noqa: E402
 GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "importing", "indexed_import", "social", "files", "append", "analysis",
           "decision", "bulk", "upheaval", "witnessed", "erasures", "erasure_scale", "export", "upkeep", "suspension", "batch", "memory", "start",
           "consents", "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_scale", "postgres_import", "mirror", "writes",
-          "mirror_erasure", "ceph_writes", "workload", "workload_site", "kubernetes", "succession", "snapshots", "screens", "watch")
+          "mirror_erasure", "ceph_writes", "workload", "workload_site", "workload_https", "kubernetes", "succession", "snapshots", "screens",
+          "watch")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
 
 

@@ -10,16 +10,18 @@ from machine import free_port
 class Confined:
     """Releases and runs a workload with the published port `in`. `terms` are its terms in the agreement, besides `runs-as` and `ports`."""
 
-    def __init__(self, bench: Any, name: str, inside_port: int, terms: str = "") -> None:
+    def __init__(self, bench: Any, name: str, inside_port: int, terms: str = "", https_host: str = "") -> None:
         if os.geteuid() != 0:
             raise SystemExit("confined workloads need root")
         parties = "  confined-us: {role: recipient, country: US, operated-by: oracle}\n  sink: {role: recipient, country: US}\n"
+        https = f", https: {{hosts: [{https_host}]}}" if https_host else ""
         # The agreement of the tests ends with the section `changes`.
         ending = ("  suspend: {signed-by: overseer}\nauditors: [treasury]\n"
                   f"workloads:\n  {name}:\n    runs-as: confined-us\n{terms}"
-                  f"    ports: {{in: {{port: {inside_port}, to: subjects, limit: 100GiB per address and hour}}}}\n")
+                  f"    ports: {{in: {{port: {inside_port}, to: subjects, limit: 100GiB per address and hour{https}}}}}\n")
         self.bench, self.name, self.port = bench, name, free_port()
-        self.ours = bench.another(f"workload-{name}", 1000, lambda text: text.replace("collections:\n", parties + "collections:\n") + ending)
+        self.ours = bench.another(f"workload-{https_host or name}", 1000,
+                                  lambda text: text.replace("collections:\n", parties + "collections:\n") + ending)
         self.folder: pathlib.Path = self.ours.folder
         self.deployment = Deployment(bench.build / "bin/holdfast", self.folder, keys="")
 

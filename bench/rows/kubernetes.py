@@ -10,13 +10,14 @@ from typing import Any
 
 import workload_load
 from deployment import OPERATOR, OVERSEER, Deployment, responds, wait_for, write_site_secrets
+from django_session import LOGIN
 from images import IMAGES, build_images, build_mirror_image, python_layer
 from kube_cluster import Cluster, Network, can_install_tools
 from kube_demo import render_releases
 from machine import LOAD_CORE, SERVER_CORE
 from oci_image import file_layer, write_layout
 from rows.workload import CONTROL_PORT, SENDING_CONNECTIONS, SINK_HOST, NginxStream, Remote, last_byte_seconds, start_outside
-from rows.workload_site import LOGIN, visit
+from rows.workload_site import visit
 from workload_load import SINK_ADDRESS
 
 NEEDS = ("nginx-light",)

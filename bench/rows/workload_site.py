@@ -1,53 +1,27 @@
 """The Django site of `make demo-workload`, confined and unconfined: a login and a user's profile page."""
 import contextlib
 import http.client
-import http.cookies
 import shutil
 import statistics
 import time
-import urllib.parse
 from typing import Any
 
 from confined import Confined
 from deployment import responds, wait_for, write_site_secrets
+from django_session import LOGIN, Session
 from images import HERE, IMAGES, build_images
 from machine import free_port
 from peers.containers import UnconfinedContainer
 
 NEEDS = ()
-LOGIN, PROFILE = "/admin/login/", "/admin/auth/user/1/change/"
 PAGES_PER_LOGIN = 3
-
-
-class Visit:
-    """One browser session on a new connection."""
-
-    def __init__(self, port: int, address: str) -> None:
-        self.connection = http.client.HTTPConnection(address, port, timeout=300)
-        self.cookies: Any = http.cookies.SimpleCookie()
-
-    def request(self, path: str, status: int, form: dict[str, str] | None = None) -> bytes:
-        headers = {"Cookie": "; ".join(f"{name}={cookie.value}" for name, cookie in self.cookies.items()),
-                   "Host": "localhost", "Content-Type": "application/x-www-form-urlencoded"}
-        self.connection.request("POST" if form else "GET", path, urllib.parse.urlencode(form).encode() if form else None, headers)
-        response = self.connection.getresponse()
-        for cookie in response.headers.get_all("Set-Cookie", []):
-            self.cookies.load(cookie)
-        assert response.status == status, f"{path} returned {response.status}"
-        return response.read()
-
-    def profile_ms(self) -> float:
-        started = time.perf_counter()
-        assert b"admin@site.example" in self.request(PROFILE, 200), "the profile page lacks the user's address"
-        return (time.perf_counter() - started) * 1e3
 
 
 def visit(port: int, password: str, address: str = "127.0.0.1") -> tuple[float, float]:
     """The time of a login with the profile page, and the median time of that page afterwards, in ms."""
-    started, session = time.perf_counter(), Visit(port, address)
+    started, session = time.perf_counter(), Session(http.client.HTTPConnection(address, port, timeout=300), "http://localhost")
     with contextlib.closing(session.connection):
-        session.request(LOGIN, 200)
-        session.request(LOGIN, 302, {"username": "admin", "password": password, "csrfmiddlewaretoken": session.cookies["csrftoken"].value})
+        session.log_in(password)
         session.profile_ms()
         return (time.perf_counter() - started) * 1e3, statistics.median(session.profile_ms() for _ in range(PAGES_PER_LOGIN))
 
