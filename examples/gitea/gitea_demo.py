@@ -77,6 +77,7 @@ class Demo:
         self.browser.find("dialog[open]")
         self.browser.follow("Download all (ZIP)")
         download = self.site.wait(lambda: next(filter(zipfile.is_zipfile, self.site.folder.glob("*.zip")), None), "the download")
+        self.browser.run("document.querySelector('dialog[open]').close()")
         with zipfile.ZipFile(download) as archive:
             files = {name: archive.read(name) for name in archive.namelist() if name != "export.json"}
         expect(sorted(files.values()) == sorted(self.mira.files.values()), f"exactly her uploads in the archive, but it has {list(files)}")
