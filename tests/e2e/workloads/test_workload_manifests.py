@@ -226,6 +226,8 @@ def test_submit_and_show_say_which_jobs_will_run(site):
         assert "Jobs that will run, in order:\n  pre-upgrade   Job/migrate\nJobs that will not run:\n" in printed
     assert [(each["job"], each["runs"]) for each in json.loads(site.show("--json"))["jobs"]] == [
         ("migrate", "yes"), ("credit", "if-unfinished"), ("seed", "if-installing")]
+    printed = site.submit(yaml.safe_dump_all([*OBJECTS, job("migrate", "post-install,pre-upgrade")])).stdout
+    assert "pre-upgrade   Job/migrate" in printed and "will not run" not in printed
 
 
 def test_the_public_and_recipients_cannot_read_manifests(site):

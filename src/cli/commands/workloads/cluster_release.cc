@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 #include <boost/json.hpp>
 #include <filesystem>
@@ -279,9 +280,12 @@ void print_release_jobs(const boost::json::array& jobs) {
   std::vector<std::string> due, others;
   for (const boost::json::value& each : jobs) {
     const std::string line = fmt::format("  {:14}Job/{}", json_text(each, "phase"), json_text(each, "job"));
-    if (json_text(each, "runs") == "yes") {
+    const auto runs_this_job = [&each](const boost::json::value& step) {
+      return json_text(step, "runs") == "yes" && json_text(step, "job") == json_text(each, "job");
+    };
+    if (runs_this_job(each)) {
       due.push_back(line);
-    } else {
+    } else if (std::ranges::none_of(jobs, runs_this_job)) {
       others.push_back(fmt::format("{} ({})", line, reasons[json_text(each, "runs")]));
     }
   }
