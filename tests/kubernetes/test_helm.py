@@ -3,6 +3,7 @@ import contextlib
 import os
 import re
 import signal
+import types
 
 import pytest
 
@@ -10,7 +11,7 @@ from deployment import OVERSEER
 from django_session import LOGIN
 from helm_site import HOST, NAME, WEB, HelmSite
 from site_demo import USER_IDS
-from workload_rig import descendants, program_of
+from workload_rig import Instance, descendants, program_of
 
 RESET = "/accounts/password_reset/"
 
@@ -97,3 +98,12 @@ def test_the_port_closes_when_nginx_is_killed(site):
             assert connection.sock.recv(1) == b""
     site.wait(lambda: site.port.responds(LOGIN), "a new nginx")
     assert re.search(r"(?s)port 'web' is closed.*nginx was ended by signal 9.*port 'web' is open again", (site.folder / "site.log").read_text())
+
+
+def test_the_metrics_describe_the_cluster(site):
+    def metrics():
+        return Instance.metrics(types.SimpleNamespace(state=site.folder / "state"))
+
+    expected = {"rollout ready": 1, "cluster_errors": 0, "unready_pods": 0, "containers restarting": 0, "nginx_up web": 1}
+    site.wait(lambda: metrics().items() >= expected.items(), "healthy metrics")
+    assert metrics()["containers running"] > len(site.pods(WEB))
