@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <boost/json.hpp>
+
 #include "server/http/fields.h"
 #include "server/http/query.h"
 #include "server/routes/guards.h"
