@@ -100,8 +100,8 @@ std::vector<std::string> header_faults(const agreement::BrowserPolicy& policy, c
   for (const auto& [name, value] : agreement::border_headers(served)) {
     const std::vector<std::string> seen = list_members(headers, name);
     if (seen.empty()) {
-      out.push_back(name +
-                    (list_members(headers, name + "-Report-Only").empty() ? " is missing" : " is sent as report-only"));
+      const bool is_missing = list_members(headers, name + "-Report-Only").empty();
+      out.push_back(name + (is_missing ? " is missing" : " is sent as report-only"));
     } else if (std::ranges::count(seen, value) == 0 ||
                (name == allowlist_name && seen.size() > 1 && !policy.is_report_only)) {
       out.push_back(name + " differs from the agreed one");
