@@ -2,7 +2,6 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { useWords } from "../../state";
 import type { Texts } from "../../text/en";
-import type { ShownModule } from "./shown";
 
 export interface Withdrawn {
   receipt: number;
@@ -10,7 +9,7 @@ export interface Withdrawn {
 }
 
 interface Props {
-  shown: ShownModule;
+  shown: { state: string; in_force?: { version: number } };
   isCluster: boolean;
   t: Texts["modules"];
   send: (query: string, doneText: string) => void;
