@@ -116,6 +116,8 @@ struct Config {
   std::map<std::string, std::chrono::microseconds> witness_intervals;
   std::string rules;     ///< directory of the rule packs that agreements may adopt
   unsigned threads = 0;  ///< 0: one per core
+  /// RocksDB's cache and memtables. 0: the engine's default.
+  std::size_t cache_bytes = 0, write_buffer_bytes = 0;
   Bounds bounds;
   sealed::Options sealed;  ///< how sealed modules are run; its `pool.program` is left empty
   LogLevel log_level = LogLevel::warn;

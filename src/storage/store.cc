@@ -7,7 +7,9 @@ namespace {
 
 Result<LockerContent> fetch_one(const Store& store, Shelf shelf, const LockerRead& read) {
   LockerContent out;
-  HF_TRY(out.version, store.version(shelf, read.locker));
+  if (read.needs_version) {
+    HF_TRY(out.version, store.version(shelf, read.locker));
+  }
   if (!read.keys) {
     const Bytes from = read.after.empty() ? Bytes() : read.after + '\0';
     HF_CHECK(store.scan(shelf, read.locker, read.prefix, from, [&](ByteView key, ByteView value) {
@@ -33,6 +35,11 @@ std::vector<Result<LockerContent>> Store::fetch(Shelf shelf, std::span<const Loc
   out.reserve(reads.size());
   for (const LockerRead& read : reads) out.push_back(fetch_one(*this, shelf, read));
   return out;
+}
+
+std::vector<Result<Version>> Store::apply_with_summary(std::span<const LockerChange>, const Summary&) {
+  HF_ASSERT(is_embedded());  // Such an engine overrides this function.
+  return {};
 }
 
 }  // namespace holdfast::storage

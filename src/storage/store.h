@@ -37,6 +37,10 @@ struct Item {
   Bytes key, value;
 };
 
+/// Begins the key of a small item of the records shelf that changes often. An engine may store such items next to the
+/// locker's version, apart from the large ones. They behave like any other item.
+inline constexpr char kHotItem = '\xff';
+
 /// A change to one locker: all of it or none. The locker comes into being with its first put, and its
 /// version grows by one with every change, also when it is removed and put again.
 struct LockerChange {
@@ -45,6 +49,15 @@ struct LockerChange {
   Version expected = kAnyVersion;  ///< else: conflict unless the locker's version is this
   std::vector<Item> puts;
   std::vector<Bytes> deletes;  ///< item keys, removed before the puts; absent ones are fine
+};
+
+/// An item that records which changes of a call were applied. It neither locks its locker nor changes its version, so
+/// concurrent calls do not wait for each other.
+struct Summary {
+  LockerId locker;  ///< on the records shelf; it must exist, and must never be removed
+  /// Takes positions among the changes, and returns an item with a new key. It must not call the store. A very large
+  /// call is written in pieces, each with an item of its own.
+  std::function<Item(std::span<const std::size_t> applied)> describe;
 };
 
 /// What to fetch from one locker.
@@ -56,6 +69,7 @@ struct LockerRead {
   /// snapshot, so a busy locker does not delay it.
   std::size_t limit = 0;
   Bytes after = {};
+  bool needs_version = true;  ///< otherwise the result's version may be 0
 };
 
 struct LockerContent {
@@ -71,12 +85,15 @@ struct Blob {
 
 /// Where everything lies. Made so that an embedded engine (RocksDB) and a distributed one (Ceph RADOS: a locker
 /// is an object with its omap, a blob an object, a lease a fenced lock) are the same to everything above.
-/// Nothing here promises an order or atomicity across lockers, blobs or journals. Thread-safe.
+/// Only apply_with_summary promises an order or atomicity across lockers, blobs or journals. Thread-safe.
 /// Errors: conflict (version, position, lease), corrupt (a stored checksum fails; names the place),
 /// unavailable (disk full, I/O; nothing was acknowledged), invalid (a bound above).
 class Store {
  public:
   virtual ~Store() = default;
+
+  /// True if a read costs no round trip, and apply_with_summary is supported.
+  virtual bool is_embedded() const { return false; }
 
   // ---- lockers
   /// One item; nothing when item or locker is absent.
@@ -87,6 +104,9 @@ class Store {
   /// Applies every change, each atomic alone; returns once all that were applied are on disk. One result per
   /// change, its new version, in order; a conflict of one does not touch the others. One call syncs once.
   virtual std::vector<Result<Version>> apply(std::span<const LockerChange>) = 0;
+  /// As `apply`, on the records shelf. A change is on disk if and only if an item of the summary that names it is.
+  /// Requires is_embedded().
+  virtual std::vector<Result<Version>> apply_with_summary(std::span<const LockerChange>, const Summary&);
   /// Items whose key starts with `prefix`, in key order, from `from` on; stops when `visit` answers false.
   virtual Result<void> scan(Shelf, const LockerId&, ByteView prefix, ByteView from,
                             const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;

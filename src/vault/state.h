@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "storage/store.h"
 #include "vault/index/index.h"
-#include "vault/index/named_locks.h"
+#include "base/named_locks.h"
 #include "vault/lifecycle/migration.h"
 #include "vault/schema.h"
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "vault/vault.h"
 
@@ -20,6 +21,12 @@ inline constexpr std::chrono::hours kIdempotencyKept{24};
 struct Remembered {
   Hash request;  ///< a retry with another digest is another request under the same key
   Bytes answer;
+};
+
+/// The outcomes of one subject's lines in a batch. They must contain no id and no value.
+struct SubjectOutcomes {
+  std::uint64_t first_line = 0;  ///< identifies the subject within the batch
+  Bytes outcomes;
 };
 
 class Draft;
@@ -42,6 +49,13 @@ class Answers {
   Result<void> remember_batch(std::string_view key, const Remembered&);
   /// Several keys with one sync.
   Result<void> remember_batches(std::span<const std::pair<std::string, Remembered>> answers);
+  /// As Drafts::commit, and stores each draft's outcomes atomically with it. An embedded store gets one item for all of
+  /// them, which `recall_parts` reads. Any other gets one for each subject, which `recall` reads. `remember_batch` must
+  /// have been called for `key`.
+  std::vector<Result<void>> commit_part(std::vector<Draft> drafts, std::string_view key,
+                                        std::span<const SubjectOutcomes> outcomes);
+  /// In no particular order. A subject occurs once for each part that wrote lines of it.
+  Result<std::vector<SubjectOutcomes>> recall_parts(std::string_view key) const;
 
  private:
   Vault::Impl* impl_;

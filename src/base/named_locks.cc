@@ -1,8 +1,8 @@
-#include "vault/index/named_locks.h"
+#include "base/named_locks.h"
 
 #include <algorithm>
 
-namespace holdfast::vault {
+namespace holdfast {
 
 NamedLocks::Guard::Guard(NamedLocks& locks, std::optional<Names> names) : locks_(locks), names_(std::move(names)) {
   if (names_) std::ranges::sort(*names_);
@@ -23,8 +23,11 @@ NamedLocks::Guard::~Guard() {
 
 bool NamedLocks::Guard::conflicts_with(const Guard& other) const {
   if (!names_ || !other.names_) return true;
-  const Names& theirs = *other.names_;
-  return std::ranges::any_of(*names_, [&](std::size_t name) { return std::ranges::binary_search(theirs, name); });
+  for (auto ours = names_->begin(), theirs = other.names_->begin(); ours != names_->end() && theirs != other.names_->end();) {
+    if (*ours == *theirs) return true;
+    ++(*ours < *theirs ? ours : theirs);
+  }
+  return false;
 }
 
-}  // namespace holdfast::vault
+}  // namespace holdfast

@@ -1,11 +1,11 @@
-#include "vault/index/named_locks.h"
+#include "base/named_locks.h"
 
 #include <gtest/gtest.h>
 
 #include <array>
 #include <thread>
 
-namespace holdfast::vault {
+namespace holdfast {
 namespace {
 
 TEST(NamedLocks, DisjointSetsAreHeldTogetherInDifferentSlots) {
@@ -40,4 +40,4 @@ TEST(NamedLocks, OverlappingSetsExcludeEachOther) {
 }
 
 }  // namespace
-}  // namespace holdfast::vault
+}  // namespace holdfast

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace holdfast::vault {
+namespace holdfast {
 
 /// Locks on sets of names, such as the owners and the unique values of a commit. A name is a hash, so a collision only
 /// causes a wait. A set is granted as a whole and in the order of arrival, which prevents deadlock and starvation.
@@ -40,4 +40,4 @@ class NamedLocks {
   std::list<const Guard*> guards_;  ///< Guarded by `mutex_`. Holding and waiting, in the order of arrival.
 };
 
-}  // namespace holdfast::vault
+}  // namespace holdfast
