@@ -23,7 +23,8 @@ NamedLocks::Guard::~Guard() {
 
 bool NamedLocks::Guard::conflicts_with(const Guard& other) const {
   if (!names_ || !other.names_) return true;
-  for (auto ours = names_->begin(), theirs = other.names_->begin(); ours != names_->end() && theirs != other.names_->end();) {
+  for (auto ours = names_->begin(), theirs = other.names_->begin();
+       ours != names_->end() && theirs != other.names_->end();) {
     if (*ours == *theirs) return true;
     ++(*ours < *theirs ? ours : theirs);
   }

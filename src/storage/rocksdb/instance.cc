@@ -35,9 +35,14 @@ constexpr std::size_t kMemtableBuckets = 16'384;
 constexpr int kCompactionThreads = 6;
 constexpr int kReasonsMax = 133;  // of Linux's errno
 
-std::size_t memtable_bytes(FamilyKind kind) {
+/// The sizes in this file suit the default budget of the memtables, and follow the configured one.
+std::size_t scaled(std::size_t size, const RocksShared& shared) {
+  return size / 1024 * shared.write_buffers->buffer_size() / (RocksOptions().write_buffer_bytes / 1024);
+}
+
+std::size_t memtable_bytes(FamilyKind kind, const RocksShared& shared) {
   if (kind == FamilyKind::states) return 1u << 20;  // stays in the processor's caches
-  return kind == FamilyKind::keys || kind == FamilyKind::key_tree ? 4u << 20 : 16u << 20;
+  return scaled(kind == FamilyKind::keys || kind == FamilyKind::key_tree ? 4u << 20 : 16u << 20, shared);
 }
 
 /// Compactions of keys run while requests are served. A filter is the one thing that the engine calls all along that
@@ -72,7 +77,7 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
 
   rocksdb::ColumnFamilyOptions options;
   options.compression = rocksdb::kNoCompression;  // ciphertext does not shrink, and shred searches files for bytes
-  options.write_buffer_size = memtable_bytes(kind);
+  options.write_buffer_size = memtable_bytes(kind, shared);
   options.target_file_size_base = kind == FamilyKind::keys ? 2u << 20 : 32u << 20;
   options.level_compaction_dynamic_level_bytes = true;
   static const YieldingFilter yielding;
@@ -85,7 +90,12 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
     // hash table, which is put in order when it is flushed.
     // The lookup index is one locker. With the default height of 4, each insert would walk a 64th of its list.
     constexpr int kListHeight = 9;
-    options.memtable_factory.reset(rocksdb::NewHashSkipListRepFactory(kMemtableBuckets, kListHeight));
+    options.memtable_factory.reset(rocksdb::NewHashSkipListRepFactory(scaled(kMemtableBuckets, shared), kListHeight));
+  } else if (kind == FamilyKind::hot_states) {
+    // Most lookups miss the memtable, and a filter saves them the walk through its skip list.
+    options.memtable_whole_key_filtering = true;
+    options.memtable_prefix_bloom_size_ratio = 0.02;
+    options.level0_file_num_compaction_trigger = 8;
   } else {
     // Hardly anything of these is read again, and each backup flushes a small table of the log: merged in larger lots.
     options.level0_file_num_compaction_trigger = 12;
@@ -117,7 +127,7 @@ rocksdb::DBOptions database_options(const RocksShared& shared) {
   options.paranoid_checks = true;
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;  // it finds none (end_logs)
   options.recycle_log_file_num = 0;  // a recycled log would keep what shred removes
-  options.max_total_wal_size = 32u << 20;
+  options.max_total_wal_size = scaled(32u << 20, shared);
   options.write_buffer_manager = shared.write_buffers;
   options.max_open_files = 512;
   options.allow_concurrent_memtable_write = false;  // the memtables of lockers are not made for that

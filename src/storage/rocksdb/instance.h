@@ -33,6 +33,7 @@ enum class FamilyKind {
   keys,      ///< as items, few and hot: small files, indexes always in memory
   key_tree,  ///< as keys, but many, and flushed by every shred
   states,    ///< as plain, tiny, and written with every change of a locker
+  hot_states,  ///< as states, with the hot items of their lockers
   plain,     ///< points and ranges
   blobs,     ///< as plain, large, and written while requests wait for the same disk
 };

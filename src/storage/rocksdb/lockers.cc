@@ -1,5 +1,7 @@
 #include "storage/rocksdb/lockers.h"
 
+#include <rocksdb/snapshot.h>
+
 #include <algorithm>
 #include <map>
 
@@ -15,6 +17,8 @@ Bytes encode(const LockerState& state) {
   return out;
 }
 
+std::size_t lock_name(const LockerId& id) { return std::hash<ByteView>{}(id.view()); }
+
 }  // namespace
 
 Result<LockerState> decode_locker(ByteView stored, const std::string& path) {
@@ -28,7 +32,7 @@ Result<LockerState> decode_locker(ByteView stored, const std::string& path) {
 }
 
 const std::vector<FamilySpec>& records_families() {
-  static const std::vector<FamilySpec> families{{"items", FamilyKind::items}, {"states", FamilyKind::states}};
+  static const std::vector<FamilySpec> families{{"items", FamilyKind::items}, {"states", FamilyKind::hot_states}};
   return families;
 }
 
@@ -47,36 +51,16 @@ Bytes RocksLockers::item_key(const LockerId& id, ByteView key) {
   return whole;
 }
 
-std::size_t RocksLockers::stripe(const LockerId& id) const { return std::hash<ByteView>{}(id.view()) % kStripes; }
-
-RocksLockers::Locks RocksLockers::lock(std::vector<std::size_t> stripes) {
-  std::sort(stripes.begin(), stripes.end());  // one order for everybody: no deadlock
-  stripes.erase(std::unique(stripes.begin(), stripes.end()), stripes.end());
-  Locks locks;
-  locks.reserve(stripes.size());
-  for (const std::size_t index : stripes) locks.emplace_back(stripes_[index].mutex);
-  return locks;
-}
-
 Result<std::optional<Bytes>> RocksLockers::get(const LockerId& id, ByteView key) const {
-  return instance_.get(items_, item_key(id, key));
+  return instance_.get(family_of(key), item_key(id, key));
 }
 
 Result<LockerState> RocksLockers::state(const LockerId& id) const {
-  const std::unique_lock lock(stripes_[stripe(id)].mutex, std::try_to_lock);
-  return lock ? locked_state(id) : stored_state(id);
-}
-
-Result<LockerState> RocksLockers::locked_state(const LockerId& id) const {
-  auto& last = stripes_[stripe(id)].last;
-  if (last && last->first == id) return last->second;
-  HF_TRY(const LockerState stored, stored_state(id));
-  last.emplace(id, stored);
+  const StateCache::Lookup cached = cache_.find(id);
+  if (cached.state) return *cached.state;
+  HF_TRY(const LockerState stored, state_from(instance_.get(states_, id.view())));
+  cache_.fill(id, stored, cached.generation);
   return stored;
-}
-
-Result<LockerState> RocksLockers::stored_state(const LockerId& id) const {
-  return state_from(instance_.get(states_, id.view()));
 }
 
 Result<LockerState> RocksLockers::state_from(const Result<std::optional<Bytes>>& read) const {
@@ -85,92 +69,114 @@ Result<LockerState> RocksLockers::state_from(const Result<std::optional<Bytes>>&
   return decode_locker(*stored, instance_.path());
 }
 
+Result<void> RocksLockers::write(rocksdb::WriteBatch& batch, const States& states) {
+  for (const auto& [id, state] : states) {
+    batch.Put(instance_.family(states_), slice(id.view()), encode(state));
+    cache_.begin_write(id);
+  }
+  Result<void> written = batch.Count() == 0 ? Result<void>() : instance_.write(batch);
+  for (const auto& [id, state] : states) cache_.end_write(id, written ? std::optional(state) : std::nullopt);
+  return written;
+}
+
+Result<void> RocksLockers::add_summary(rocksdb::WriteBatch& batch, const Summary& summary,
+                                       std::span<const std::size_t> applied) const {
+  HF_TRY(const LockerState present, state(summary.locker));
+  if (!present.exists)
+    return fail(Code::corrupt, "storage.corrupt", instance_.path(), "a locker's state is missing; restore a backup");
+  LockerChange change;
+  const Item& item = change.puts.emplace_back(summary.describe(applied));
+  HF_CHECK(check_bounds(change));
+  batch.Put(instance_.family(family_of(item.key)), item_key(summary.locker, item.key), slice(item.value));
+  return {};
+}
+
 void RocksLockers::apply(std::span<const LockerChange> changes, std::span<const std::size_t> which,
-                         std::vector<Result<Version>>& results, bool places) {
-  std::vector<std::size_t> stripes;
-  stripes.reserve(which.size());
-  for (const std::size_t i : which) stripes.push_back(stripe(changes[i].locker));
-  const Locks locks = lock(std::move(stripes));
+                         std::vector<Result<Version>>& results, bool places, const Summary* summary) {
+  NamedLocks::Names names;
+  names.reserve(which.size());
+  for (const std::size_t i : which) names.push_back(lock_name(changes[i].locker));
+  const NamedLocks::Guard guard(locks_, std::move(names));
 
   rocksdb::WriteBatch batch;
-  std::map<LockerId, LockerState> states;  // a later change of the same locker sees the earlier one
+  States states;  // a later change of the same locker sees the earlier one
   const auto add = [&](const LockerChange& change) -> Result<Version> {
     HF_CHECK(check_bounds(change));
-    auto known = states.find(change.locker);
-    if (known == states.end()) {
-      HF_TRY(const LockerState stored, locked_state(change.locker));
-      known = states.emplace(change.locker, stored).first;
-    }
-    HF_TRY(const LockerState next, places ? after_placing(change) : after_change(known->second, change));
+    const auto known = states.find(change.locker);
+    HF_TRY(const LockerState present, known == states.end() ? state(change.locker) : known->second);
+    HF_TRY(const LockerState next, places ? after_placing(change) : after_change(present, change));
     if (!next.exists) return Version{0};
-    known->second = next;
-    for (const Bytes& key : change.deletes) batch.Delete(instance_.family(items_), item_key(change.locker, key));
+    states.insert_or_assign(change.locker, next);
+    for (const Bytes& key : change.deletes) batch.Delete(instance_.family(family_of(key)), item_key(change.locker, key));
     for (const Item& item : change.puts) {
-      batch.Put(instance_.family(items_), item_key(change.locker, item.key), slice(item.value));
+      batch.Put(instance_.family(family_of(item.key)), item_key(change.locker, item.key), slice(item.value));
     }
-    batch.Put(instance_.family(states_), slice(change.locker.view()), encode(next));
     return next.version();
   };
   std::vector<std::size_t> batched;
-  const auto write = [&] {
-    const auto written = batch.Count() == 0 ? Result<void>() : instance_.write(batch);
+  const auto write_batched = [&] {
+    Result<void> written = summary && !batched.empty() ? add_summary(batch, *summary, batched) : Result<void>();
+    if (written) written = write(batch, states);
     for (const std::size_t i : batched) {
-      if (!results[i]) continue;
-      auto& last = stripes_[stripe(changes[i].locker)].last;
-      if (written) {
-        last.emplace(*states.find(changes[i].locker));
-      } else {
-        last.reset();  // what the engine made of it is not known
-        results[i] = tl::unexpected<Error>(written.error());
-      }
+      if (!written) results[i] = tl::unexpected<Error>(written.error());
     }
     batch.Clear();
     batched.clear();
+    states.clear();
   };
   for (const std::size_t i : which) {
     results[i] = add(changes[i]);
-    batched.push_back(i);
+    if (results[i]) batched.push_back(i);
     // Each locker is whole; a record of the engine's log is not to be larger than can be read again at a start.
-    if (batch.GetDataSize() >= kBatchBytesMax) write();
+    if (batch.GetDataSize() >= kBatchBytesMax) write_batched();
   }
-  write();
+  write_batched();
 }
 
 Result<void> RocksLockers::scan(const LockerId& id, ByteView prefix, ByteView from,
                                 const std::function<bool(ByteView, ByteView)>& visit) const {
   if (instance_.family(items_) == nullptr) return {};
-  const Bytes start = item_key(id, std::max(prefix, from));
+  const ByteView start = std::max(prefix, from);
   const Bytes end = after_prefix(item_key(id, prefix));
   const rocksdb::Slice end_slice(end);
   rocksdb::ReadOptions options;
   options.prefix_same_as_start = true;  // lets the filters skip files without this locker
   if (!end.empty()) options.iterate_upper_bound = &end_slice;
-  const std::unique_ptr<rocksdb::Iterator> it(instance_.db().NewIterator(options, instance_.family(items_)));
-  for (it->Seek(start); it->Valid(); it->Next()) {
-    if (!visit(view(it->key()).substr(LockerId::kSize), view(it->value()))) break;
-  }
-  if (!it->status().ok()) return tl::unexpected<Error>(instance_.error(it->status()));
+  const auto scan_from = [&](ByteView first) -> Result<bool> {
+    const std::unique_ptr<rocksdb::Iterator> it(instance_.db().NewIterator(options, instance_.family(family_of(first))));
+    for (it->Seek(item_key(id, first)); it->Valid(); it->Next()) {
+      if (!visit(view(it->key()).substr(LockerId::kSize), view(it->value()))) return false;
+    }
+    if (!it->status().ok()) return tl::unexpected<Error>(instance_.error(it->status()));
+    return true;
+  };
+  // Hot items sort last, so only a scan without a prefix reads both families.
+  std::optional<rocksdb::ManagedSnapshot> of_both;
+  if (has_hot_items_ && prefix.empty() && family_of(start) == items_)
+    options.snapshot = of_both.emplace(&instance_.db()).snapshot();
+  HF_TRY(const bool goes_on, scan_from(start));
+  if (goes_on && of_both) HF_CHECK(scan_from({&kHotItem, 1}));
   return {};
 }
 
 Result<void> RocksLockers::remove(std::span<const LockerId> ids, std::vector<Bytes>* removed) {
-  std::vector<std::size_t> stripes;
-  for (const LockerId& id : ids) stripes.push_back(stripe(id));
-  const Locks locks = lock(std::move(stripes));
+  NamedLocks::Names names(ids.size());
+  std::ranges::transform(ids, names.begin(), lock_name);
+  const NamedLocks::Guard guard(locks_, std::move(names));
 
   rocksdb::WriteBatch batch;
+  States states;
   for (const LockerId& id : ids) {
-    HF_TRY(const LockerState present, locked_state(id));
+    HF_TRY(const LockerState present, state(id));
     if (!present.exists) continue;
-    stripes_[stripe(id)].last.reset();
     HF_CHECK(scan(id, {}, {}, [&](ByteView key, ByteView value) {
-      batch.Delete(instance_.family(items_), item_key(id, key));
+      batch.Delete(instance_.family(family_of(key)), item_key(id, key));
       if (removed) removed->emplace_back(value);
       return true;
     }));
-    batch.Put(instance_.family(states_), slice(id.view()), encode(after_removal(present)));
+    states.emplace(id, after_removal(present));
   }
-  return batch.Count() == 0 ? Result<void>() : instance_.write(batch);
+  return write(batch, states);
 }
 
 Result<std::vector<ListedLocker>> RocksLockers::list(std::optional<LockerId> after, std::size_t count) const {
@@ -185,6 +191,7 @@ Result<std::vector<ListedLocker>> RocksLockers::list(std::optional<LockerId> aft
     it->SeekToFirst();
   }
   for (; it->Valid() && out.size() < count; it->Next()) {
+    if (it->key().size() > LockerId::kSize && it->key()[LockerId::kSize] == kHotItem) continue;
     const auto id = LockerId::from(view(it->key()));
     if (!id)
       return fail(Code::corrupt, "storage.corrupt", instance_.path(), "a locker's id is malformed; restore a backup");

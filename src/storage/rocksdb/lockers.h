@@ -1,12 +1,14 @@
 #pragma once
 
-#include <mutex>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "base/named_locks.h"
 #include "storage/movable.h"
 #include "storage/rocksdb/instance.h"
+#include "storage/rocksdb/state_cache.h"
 #include "storage/rules.h"
 
 namespace holdfast::storage {
@@ -15,11 +17,11 @@ namespace holdfast::storage {
 Result<LockerState> decode_locker(ByteView stored, const std::string& path);
 
 /// The lockers of one shelf, in two families of an instance. The first: locker id || item key -> value; the second:
-/// locker id -> its state. A locker's compare-and-set runs under the mutex of its stripe. Thread-safe.
+/// locker id -> its state, followed by its hot items. A change holds its locker's lock until it is synced. Thread-safe.
 class RocksLockers {
  public:
-  explicit RocksLockers(RocksInstance& instance, std::size_t first_family = 0)
-      : instance_(instance), items_(first_family), states_(first_family + 1), stripes_(kStripes) {}
+  RocksLockers(RocksInstance& instance, Shelf shelf)
+      : instance_(instance), items_(shelf == Shelf::key_tree ? 2 : 0), states_(items_ + 1), has_hot_items_(shelf == Shelf::records) {}
 
   Result<std::optional<Bytes>> get(const LockerId& id, ByteView key) const;
   Result<LockerState> state(const LockerId& id) const;  ///< does not wait for a write to this locker
@@ -27,7 +29,7 @@ class RocksLockers {
   std::vector<Result<LockerContent>> fetch(std::span<const LockerRead> reads) const;
   /// The changes at `which`, under one sync; their results go to the same places. `places`: as MovableStore::place.
   void apply(std::span<const LockerChange> changes, std::span<const std::size_t> which,
-             std::vector<Result<Version>>& results, bool places = false);
+             std::vector<Result<Version>>& results, bool places, const Summary* summary);
   Result<void> scan(const LockerId& id, ByteView prefix, ByteView from,
                     const std::function<bool(ByteView, ByteView)>& visit) const;
   /// Removes under one sync. What they held is added to `removed`, unless that is null.
@@ -42,25 +44,15 @@ class RocksLockers {
   Result<std::vector<ListedLocker>> list(std::optional<LockerId> after, std::size_t count) const;
 
  private:
-  static constexpr std::size_t kStripes = 16384;  // so many that batches of a hundred seldom wait for each other
-  using Locks = std::vector<std::unique_lock<std::mutex>>;
+  using States = std::map<LockerId, LockerState>;
 
-  /// What guards the lockers of a stripe while they change, and the state of the one seen last: it is asked for before
-  /// a change and again when that is applied.
-  struct Stripe {
-    std::mutex mutex;
-    std::optional<std::pair<LockerId, LockerState>> last;
-  };
-
-  std::size_t stripe(const LockerId& id) const;
-  /// With the locker's stripe locked.
-  Result<LockerState> locked_state(const LockerId& id) const;
-  Result<LockerState> stored_state(const LockerId& id) const;
+  std::size_t family_of(ByteView key) const { return has_hot_items_ && key.starts_with(kHotItem) ? states_ : items_; }
+  /// Adds `states` to the batch, and writes it. The caller holds their lockers' locks.
+  Result<void> write(rocksdb::WriteBatch& batch, const States& states);
+  Result<void> add_summary(rocksdb::WriteBatch& batch, const Summary& summary, std::span<const std::size_t> applied) const;
   Result<LockerState> state_from(const Result<std::optional<Bytes>>& read) const;
   static Bytes item_key(const LockerId& id, ByteView key);
-  void fetch_versions(std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
-  void fetch_items(std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
-  Locks lock(std::vector<std::size_t> stripes);
+  void fetch_family(std::size_t family, std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
   Result<void> compact(std::span<const LockerId> ids);
   /// An empty bound is open.
   Result<void> compact(ByteView first, ByteView last);
@@ -69,7 +61,9 @@ class RocksLockers {
 
   RocksInstance& instance_;
   const std::size_t items_, states_;
-  mutable std::vector<Stripe> stripes_;
+  const bool has_hot_items_;
+  NamedLocks locks_;
+  mutable StateCache cache_;
   /// What a shred removed, and no search has found to be gone yet: the next one has to.
   struct {
     std::vector<LockerId> ids;

@@ -37,7 +37,7 @@ Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
     HF_CHECK(compact(unproven_.ids));
     HF_CHECK(instance_.purge());
     // The other families never held these values, and their tables grow with the store.
-    HF_TRY(left, search.first_hit(instance_.path(), instance_.tables_outside(items_)));
+    HF_TRY(left, search.first_hit(instance_.path(), has_hot_items_ ? std::set<std::string>() : instance_.tables_outside(items_)));
     if (!left) {
       unproven_ = {};
       return {};
@@ -102,9 +102,11 @@ Result<void> RocksLockers::compact(ByteView first, ByteView last) {
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   options.allow_write_stall = true;
   const rocksdb::Slice from = slice(first), to = slice(last);
-  const rocksdb::Status status = instance_.db().CompactRange(
-      options, instance_.family(items_), first.empty() ? nullptr : &from, last.empty() ? nullptr : &to);
-  if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
+  for (std::size_t family = items_; family <= (has_hot_items_ ? states_ : items_); ++family) {
+    const rocksdb::Status status = instance_.db().CompactRange(
+        options, instance_.family(family), first.empty() ? nullptr : &from, last.empty() ? nullptr : &to);
+    if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
+  }
   return {};
 }
 

@@ -23,13 +23,16 @@ Result<void> RocksSnapshot::walk(Shelf shelf, const Visitor& visit) {
   const std::size_t first = 2 * static_cast<std::size_t>(shelf);
   const auto items = std::move(iterators_[first]), states = std::move(iterators_[first + 1]);
   items->SeekToFirst();
-  for (states->SeekToFirst(); states->Valid() && items->status().ok(); states->Next()) {
+  for (states->SeekToFirst(); states->Valid() && items->status().ok();) {
     HF_TRY(const LockerState state, decode_locker(view(states->value()), instance.path()));
     const auto id = LockerId::from(view(states->key()));
+    states->Next();
     if (!id || !state.exists) continue;
     HF_CHECK(visit.locker({*id, state.version()}));
-    for (; items->Valid() && items->key().starts_with(states->key()); items->Next())
-      HF_CHECK(visit.item(view(items->key()).substr(LockerId::kSize), view(items->value())));
+    for (rocksdb::Iterator* const it : {items.get(), states.get()}) {  // Hot items follow their locker's state.
+      for (; it->Valid() && it->key().starts_with(slice(id->view())); it->Next())
+        HF_CHECK(visit.item(view(it->key()).substr(LockerId::kSize), view(it->value())));
+    }
   }
   for (const rocksdb::Status& status : {items->status(), states->status()}) {
     if (!status.ok()) return tl::unexpected<Error>(instance.error(status));

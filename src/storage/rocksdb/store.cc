@@ -36,9 +36,9 @@ class RocksStore final : public MovableStore {
  public:
   RocksStore(RocksParts parts, const RocksOptions& options)
       : parts_(std::move(parts)),
-        record_lockers_(*parts_.records),
-        key_lockers_(*parts_.keys),
-        tree_lockers_(*parts_.keys, 2),
+        record_lockers_(*parts_.records, Shelf::records),
+        key_lockers_(*parts_.keys, Shelf::keys),
+        tree_lockers_(*parts_.keys, Shelf::key_tree),
         log_shelf_(*parts_.log, options.clock ? *options.clock : system_clock_, std::move(parts_.journals),
                    parts_.journal_options, [this] { return parts_.marks(); }),
         uploads_(std::filesystem::path(parts_.records->path()).parent_path() / kFilesFolder),
@@ -58,6 +58,8 @@ class RocksStore final : public MovableStore {
     return {};
   }
 
+  bool is_embedded() const override { return true; }
+
   Result<std::optional<Bytes>> get(Shelf shelf, const LockerId& id, ByteView key) const override {
     return lockers(shelf).get(id, key);
   }
@@ -74,7 +76,13 @@ class RocksStore final : public MovableStore {
 
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes) override { return apply(changes, false); }
   std::vector<Result<Version>> place(std::span<const LockerChange> changes) override { return apply(changes, true); }
-  std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places) {
+  std::vector<Result<Version>> apply_with_summary(std::span<const LockerChange> changes,
+                                                  const Summary& summary) override {
+    for (const LockerChange& change : changes) HF_ASSERT(change.shelf == Shelf::records);
+    return apply(changes, false, &summary);
+  }
+  std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places,
+                                     const Summary* summary = nullptr) {
     if (const auto begun = begin(); !begun) {
       return std::vector<Result<Version>>(changes.size(), tl::unexpected<Error>(begun.error()));
     }
@@ -85,7 +93,7 @@ class RocksStore final : public MovableStore {
       for (std::size_t i = 0; i < changes.size(); ++i) {
         if (changes[i].shelf == shelf) which.push_back(i);
       }
-      if (!which.empty()) lockers(shelf).apply(changes, which, results, places);
+      if (!which.empty()) lockers(shelf).apply(changes, which, results, places, summary);
     }
     return results;
   }
