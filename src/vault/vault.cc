@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "base/hash.h"
+#include "vault/keys/cipher.h"
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault {
@@ -239,6 +240,7 @@ Result<Subject> Vault::open_or_create(std::string_view subject_id) {
 std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerId> lockers,
                                                          const MayCreate& may_create) {
   const BeforeRead before = before_read();
+  const CipherScope ciphers;
   std::vector<std::optional<std::pair<Subject, Bytes>>> made(lockers.size());
   const auto stored = wrapped_keys.find_or_add(lockers, [&](std::size_t i) -> Result<Bytes> {
     // This runs after the lookup, so a key that is absent because it was just shredded is not replaced.

@@ -27,17 +27,12 @@ const EVP_CIPHER* aes_256_gcm() {
   return cipher;
 }
 
-/// Wipes the key schedule, whichever way the call is left.
-class WipedAfterUse {
- public:
-  explicit WipedAfterUse(EVP_CIPHER_CTX* context) : context_(context) {}
-  WipedAfterUse(const WipedAfterUse&) = delete;
-  WipedAfterUse& operator=(const WipedAfterUse&) = delete;
-  ~WipedAfterUse() { EVP_CIPHER_CTX_reset(context_); }
+/// Naming the cipher again would make OpenSSL free the context's state and allocate another.
+const EVP_CIPHER* cipher_to_set(const EVP_CIPHER_CTX* context) {
+  return EVP_CIPHER_CTX_get0_cipher(context) != nullptr ? nullptr : aes_256_gcm();
+}
 
- private:
-  EVP_CIPHER_CTX* context_;
-};
+thread_local unsigned cipher_scopes = 0;
 
 const unsigned char* in(ByteView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
 unsigned char* at(Bytes& bytes, std::size_t offset) { return reinterpret_cast<unsigned char*>(bytes.data()) + offset; }
@@ -59,11 +54,11 @@ Nonce next_nonce() {
 
 void encrypt(const Key256& key, const Nonce& nonce, ByteView aad, ByteView plaintext, Bytes& out) {
   EVP_CIPHER_CTX* const context = thread_context();
-  const WipedAfterUse wiped(context);
+  const CipherScope scope;
   const std::size_t begin = out.size();
   out.resize(begin + plaintext.size() + kTagBytes);
   int done = 0;
-  bool fine = EVP_EncryptInit_ex2(context, aes_256_gcm(), in(key.view()), nonce.data(), nullptr) == 1;
+  bool fine = EVP_EncryptInit_ex2(context, cipher_to_set(context), in(key.view()), nonce.data(), nullptr) == 1;
   if (!aad.empty()) fine = fine && EVP_EncryptUpdate(context, nullptr, &done, in(aad), length(aad)) == 1;
   if (!plaintext.empty()) {
     fine = fine && EVP_EncryptUpdate(context, at(out, begin), &done, in(plaintext), length(plaintext)) == 1;
@@ -82,10 +77,10 @@ bool decrypt(const Key256& key, const Nonce& nonce, ByteView aad, ByteView seale
   std::memcpy(tag.data(), sealed.data() + ciphertext.size(), kTagBytes);
 
   EVP_CIPHER_CTX* const context = thread_context();
-  const WipedAfterUse wiped(context);
+  const CipherScope scope;
   out.resize(ciphertext.size());
   int done = 0;
-  bool fine = EVP_DecryptInit_ex2(context, aes_256_gcm(), in(key.view()), nonce.data(), nullptr) == 1;
+  bool fine = EVP_DecryptInit_ex2(context, cipher_to_set(context), in(key.view()), nonce.data(), nullptr) == 1;
   if (!aad.empty()) fine = fine && EVP_DecryptUpdate(context, nullptr, &done, in(aad), length(aad)) == 1;
   if (!ciphertext.empty()) {
     fine = fine && EVP_DecryptUpdate(context, at(out, 0), &done, in(ciphertext), length(ciphertext)) == 1;
@@ -95,6 +90,12 @@ bool decrypt(const Key256& key, const Nonce& nonce, ByteView aad, ByteView seale
          EVP_DecryptFinal_ex(context, &none, &done) == 1;
   if (!fine) wipe(out);  // what was decrypted is not authentic
   return fine;
+}
+
+CipherScope::CipherScope() { ++cipher_scopes; }
+
+CipherScope::~CipherScope() {
+  if (--cipher_scopes == 0) EVP_CIPHER_CTX_reset(thread_context());
 }
 
 void seal(const Key256& key, ByteView aad, ByteView plaintext, Bytes& out) {

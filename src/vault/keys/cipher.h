@@ -19,8 +19,18 @@ using Nonce = std::array<unsigned char, kNonceBytes>;
 /// nanoseconds, is mixed in. Under one key the odds of a repeat are below 2^-32 for up to 2^32 seals (8.3).
 Nonce next_nonce();
 
+/// While one exists, the thread reuses its cipher context, which saves a third of a small seal. The last key schedule is
+/// wiped when the outermost one ends.
+class CipherScope {
+ public:
+  CipherScope();
+  CipherScope(const CipherScope&) = delete;
+  CipherScope& operator=(const CipherScope&) = delete;
+  ~CipherScope();
+};
+
 /// AES-256-GCM (NIST SP 800-38D) under a fresh nonce. Appends nonce, ciphertext and tag to `out`. Thread-safe, as
-/// all here; the key schedule is wiped before return.
+/// all here; the key schedule is wiped before return, except within a CipherScope.
 void seal(const Key256& key, ByteView aad, ByteView plaintext, Bytes& out);
 /// Replaces `out` by the plaintext; false, and nothing in `out`, unless key, aad and bytes are those of a seal.
 [[nodiscard]] bool unseal(const Key256& key, ByteView aad, ByteView sealed, Bytes& out);

@@ -25,6 +25,23 @@ Result<std::optional<Bytes>> KeyTree::find(const LockerId& id) {
   return open(id, std::move(*sealed));
 }
 
+std::vector<Result<std::optional<Bytes>>> KeyTree::find_all(std::span<const LockerId> ids) {
+  std::vector<storage::LockerRead> reads;
+  reads.reserve(ids.size());
+  for (const LockerId& id : ids)
+    reads.push_back({.locker = leaf_of(id), .keys = std::vector{Bytes(id.view())}, .needs_version = false});
+  auto contents = store_.fetch(storage::Shelf::key_tree, reads);
+  std::vector<Result<std::optional<Bytes>>> out(ids.size());
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (!contents[i]) {
+      out[i] = tl::unexpected<Error>(contents[i].error());
+    } else if (!contents[i]->items.empty()) {
+      out[i] = open(ids[i], std::move(contents[i]->items.front().value));
+    }
+  }
+  return out;
+}
+
 Result<std::optional<Bytes>> KeyTree::open(const LockerId& id, Bytes sealed) {
   const Bytes context = key_entry_context(id.view());
   for (;;) {

@@ -32,6 +32,7 @@ class KeyTree {
   /// Fails if the tree exists and its root does not open it.
   Result<void> check() { return branches_.check(); }
   Result<std::optional<Bytes>> find(const LockerId& id);
+  std::vector<Result<std::optional<Bytes>>> find_all(std::span<const LockerId> ids);
   /// Reads all leaves at once and writes them with one sync. The ids must be distinct. Returns one result for each.
   std::vector<Result<void>> update(std::span<const LockerId> ids, const Update& update);
   /// Visits at least the secrets that exist throughout the call.

@@ -88,10 +88,15 @@ Result<std::optional<Bytes>> WrappedKeys::find(const LockerId& locker) {
 std::vector<Result<Bytes>> WrappedKeys::find_or_add(std::span<const LockerId> lockers, const Make& make) {
   std::vector<Result<Bytes>> out(lockers.size(), Bytes());
   auto legacy = is_migrated_ ? std::vector<Result<storage::LockerContent>>() : fetch_key_lockers(lockers);
+  // Only a new key needs its leaf's version. A remote store returns that with the key, and saves a round trip.
+  auto known = is_migrated_ && store_.is_embedded() ? tree_.find_all(lockers)
+                                                    : std::vector<Result<std::optional<Bytes>>>(lockers.size());
   std::vector<LockerId> rest;
   std::vector<std::size_t> positions;
   for (std::size_t i = 0; i < lockers.size(); ++i) {
-    if (legacy.empty() || (legacy[i] && legacy[i]->items.empty())) {
+    if (std::optional<Bytes> wrapped = std::move(known[i]).value_or(std::nullopt)) {
+      out[i] = *std::move(wrapped);
+    } else if (legacy.empty() || (legacy[i] && legacy[i]->items.empty())) {
       rest.push_back(lockers[i]);
       positions.push_back(i);
     } else {
