@@ -12,9 +12,9 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/named_locks.h"
 #include "storage/store.h"
 #include "vault/index/index.h"
-#include "base/named_locks.h"
 #include "vault/lifecycle/migration.h"
 #include "vault/schema.h"
 

@@ -191,6 +191,10 @@ struct Vault::Impl {
   Result<std::optional<Bytes>> load(const Draft& draft, ByteView item_key) const;
   /// As the draft found it.
   Result<std::optional<Bytes>> load_stored(const Draft& draft, ByteView item_key) const;
+  /// Reads an item into the draft, so that repeated loads do not read the store.
+  Result<void> prefetch(Draft& draft, Bytes item_key) const;
+  /// As Drafts::commit. The summary's positions are among `drafts`. With one, empty drafts are committed too.
+  std::vector<Result<void>> commit(std::vector<Draft> drafts, const storage::Summary* summary);
   static void put(Draft& draft, Bytes item_key, Bytes value);
   Result<std::optional<Remembered>> recall(const Key256& key, const LockerId& locker, std::string_view name) const;
   Result<std::uint64_t> erasures_so_far() const;
@@ -217,10 +221,27 @@ struct Vault::Impl {
   using TargetsOf = std::function<std::span<const Target>(std::size_t)>;
   std::vector<Result<Draft>> begin_drafts(std::vector<Result<Subject>> subjects, const TargetsOf& targets_of) const;
 
+  // ---- head.cc
+  /// The last chunk, as the draft would leave it, if any. Nothing if the collection has no chunk.
+  Result<std::optional<StoredTail>> load_tail(const LockerId& locker, const Draft* draft, CollectionId collection) const;
+  Result<Head> open_head(const Subject& subject, CollectionId collection, ByteView value) const;
+  /// As open_chunk, followed by the rows of `head`.
+  Result<Chunk> open_with_head(const Subject& subject, ByteView item_key, ByteView value,
+                               const std::optional<Bytes>& head) const;
+  /// The last chunk must include the rows of its head, which is emptied. invalid "vault.record.large".
+  static Result<void> put_chunk(Draft& draft, Bytes item_key, const Chunk& chunk, bool has_name = false);
+
+  // ---- fingerprints.cc
+  Result<bool> may_be_in_full_chunks(const Draft& draft, CollectionId collection, std::uint32_t tail_number,
+                                     ByteView key) const;
+  Result<void> refresh_fingerprints(Draft& draft, CollectionId collection, std::uint32_t tail_number) const;
+  static void drop_fingerprints(Draft& draft, CollectionId collection);
+
   // ---- appending.cc
   class Appender;
-  /// Marks the rows whose key the subject has. A row that an erasure has removed gives up its key.
-  Result<void> find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
+  /// Marks the rows whose key the subject has. A row that an erasure has removed gives up its key. Returns
+  /// true if one did.
+  Result<bool> find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
                           std::uint32_t chunk_count, std::vector<AppendOutcome>& outcomes) const;
 
   // ---- row_lookup.cc

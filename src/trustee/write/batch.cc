@@ -10,6 +10,7 @@
 #include "trustee/write/batch_state.h"
 #include "trustee/write/record_write.h"
 #include "vault/lifecycle/lifecycle.h"
+#include "vault/records/answers.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -133,21 +134,28 @@ class BatchSegment {
     HF_TRY(running_, self_.responses->claim(slot_));
     Sha256 digest;
     for (const std::string& text : std::span(batch_.lines).subspan(first_, lines_.size())) digest.add(text).add("\n");
-    digest_ = digest.finish();
+    context_.digest = digest.finish();
     HF_TRY(const auto stored, self_.responses->find(slot_, nullptr));
     if (!stored) return store({});
     ByteReader in(*stored);
-    if (in.take(Hash::kSize) != digest_.view()) return key_reused();
+    if (in.take(Hash::kSize) != context_.digest.view()) return key_reused();
     context_.is_retry = true;
     erasures_ = in.u64();
     HF_TRY(const std::size_t known, decode_outcomes(in.take(in.left()), all_lines()));
     is_replayed_ = known > 0;
     if (is_replayed_) subjects_.clear();
+    return is_replayed_ ? Result<void>() : recall_parts();
+  }
+
+  /// One read is enough: only an embedded store writes these, and the claim excludes other attempts there.
+  Result<void> recall_parts() {
+    HF_TRY(auto parts, self_.vault->answers().recall_parts(context_.key, context_.digest));
+    for (auto& [first_line, outcomes] : parts) context_.applied.emplace(first_line, std::move(outcomes));
     return {};
   }
 
   Result<void> store(ByteView outcomes) const {
-    Bytes state(digest_.view());
+    Bytes state(context_.digest.view());
     put_u64(state, erasures_);
     StoredResponses::Pending pending;
     StoredResponses::add(pending, slot_, nullptr, state.append(outcomes));
@@ -208,7 +216,6 @@ class BatchSegment {
   std::optional<RequestKey> request_;
   StoredResponses::Slot slot_;
   std::shared_ptr<void> running_;
-  Hash digest_;
   std::uint64_t erasures_ = 0;  ///< Lifecycle::erasures() at this segment's first attempt
   bool is_replayed_ = false;    ///< an earlier attempt has stored the outcomes of all writes
 };

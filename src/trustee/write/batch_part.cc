@@ -159,12 +159,21 @@ class BatchPart {
     return {};
   }
 
+  std::uint64_t first_line(const SubjectStep& step) const {
+    return static_cast<std::uint64_t>(step.subject->lines.front() - batch_.lines.data());
+  }
+
   /// Empties the step if an earlier attempt has applied pending lines. The draft is begun first, so a write of that
   /// attempt that arrives even later makes it stale.
   Result<void> skip_applied(SubjectStep& step, const Result<vault::Draft>& draft) const {
-    if (!batch_.is_retry || !draft) return {};
+    if (!batch_.is_retry || !draft || !draft->has_records()) return {};
+    // Ceph and earlier releases store the outcomes with the subject.
     HF_TRY(const auto stored, self_.vault->answers().recall(draft->subject(), batch_.key));
-    HF_TRY(const std::size_t applied, decode_outcomes(stored ? ByteView(stored->answer) : "", step.subject->lines));
+    HF_TRY(std::size_t applied, decode_outcomes(stored ? ByteView(stored->answer) : "", step.subject->lines));
+    for (auto [part, end] = batch_.applied.equal_range(first_line(step)); part != end; ++part) {
+      HF_TRY(const std::size_t count, decode_outcomes(part->second, step.subject->lines));
+      applied = std::max(applied, count);
+    }
     if (applied <= step.subject->done) return {};
     step.subject->done = applied;
     step.writes.clear();
@@ -294,15 +303,18 @@ class BatchPart {
   }
 
   Result<void> commit_drafts() {
+    std::vector<vault::SubjectOutcomes> outcomes;
     for (std::size_t n = 0; n < drafted_.size(); ++n) {
       const SubjectStep& step = *drafted_[n];
       complete_outcomes(step);
       if (batch_.key.empty()) continue;
       // The outcomes are stored atomically with the records, so a retry knows exactly which lines were applied.
       const auto lines = std::span(step.subject->lines).first(step.subject->done + step.writes.size());
-      HF_CHECK(self_.vault->answers().remember(drafts_[n], batch_.key, {{}, encode_outcomes(lines)}));
+      outcomes.push_back({first_line(step), encode_outcomes(lines)});
     }
-    const auto committed = self_.vault->drafts().commit(std::move(drafts_));
+    const auto committed = batch_.key.empty() ? self_.vault->drafts().commit(std::move(drafts_))
+                                              : self_.vault->answers().commit_part(std::move(drafts_), batch_.key,
+                                                                                   batch_.digest, outcomes);
     for (std::size_t n = 0; n < committed.size(); ++n) {
       if (committed[n]) settle(*drafted_[n]);
     }

@@ -44,7 +44,10 @@ struct BatchContext {
   const Caller& caller;
   ErasureCounts& erasures;
   std::string key{};  ///< under which outcomes are stored; empty without an idempotency key
+  Hash digest{};      ///< of the lines
   bool is_retry = false;
+  /// The outcomes that earlier attempts stored for whole parts, by the position of each subject's first line.
+  std::unordered_multimap<std::uint64_t, Bytes> applied{};
   std::span<const BatchLine> lines{};
 };
 

@@ -89,14 +89,15 @@ Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& ru
   const UnixMillis cutoff = expired_until(rule.keep);
   Result<std::uint64_t> count = 0;
   if (locker == kBatchLocker) return count;
-  const std::size_t before = draft.change_.deletes.size();
   HF_TRY(const bool in_directory, has_directory_items(locker, rule.collection));
   HF_TRY(const bool in_index, may_have_entries(draft, rule.collection));
-  const auto visit = [&](ByteView key, ByteView value) -> Result<bool> {
-    HF_TRY(const ChunkHeader header, read_chunk_header(locker, key, value));
+  bool has_changed = false;
+  const auto expire = [&](const ChunkHeader& header, ByteView key, ByteView value,
+                          const std::optional<Bytes>& head) -> Result<bool> {
     if (header.first > cutoff) return false;
+    has_changed = true;
     if (in_directory || in_index) {
-      HF_TRY(const Chunk chunk, open_chunk(subject, key, value));
+      HF_TRY(const Chunk chunk, open_with_head(subject, key, value, head));
       HF_CHECK(forget_rows(draft, rule.collection, chunk, cutoff, in_directory, in_index));
     }
     if (header.last <= cutoff) {
@@ -104,19 +105,28 @@ Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& ru
       *count += header.count;
       return true;
     }
-    HF_TRY(const Chunk chunk, open_chunk(subject, key, value));
+    HF_TRY(const Chunk chunk, open_with_head(subject, key, value, head));
     HF_TRY(const Chunk rest, chunk.after(cutoff));
-    draft.change_.puts.push_back({Bytes(key), seal_chunk(subject.key_, locker, rule.collection, rest)});
+    HF_CHECK(put_chunk(draft, Bytes(key), rest));
     *count += header.count - rest.header().count;
     return false;
   };
-  bool all = true;
+  const Bytes tail_key = chunk_item(rule.collection, kTail);
+  bool all = true, reaches_tail = false;
   HF_CHECK(store.scan(Shelf::records, locker, chunks_prefix(rule.collection), {}, [&](ByteView key, ByteView value) {
-    auto more = visit(key, value);
+    if (key == tail_key) return reaches_tail = true, false;
+    const auto header = read_chunk_header(locker, key, value);
+    auto more = header ? expire(*header, key, value, std::nullopt) : tl::unexpected(header.error());
     if (!more) count = tl::unexpected(std::move(more).error());
     return all = more && *more;
   }));
-  if (all && draft.change_.deletes.size() > before) {
+  HF_TRY(const auto last, reaches_tail ? load_tail(locker, nullptr, rule.collection) : std::optional<StoredTail>());
+  if (last) {
+    HF_TRY(all, expire(last->header, tail_key, last->tail, last->head));
+  }
+  if (has_changed) drop_fingerprints(draft, rule.collection);
+  if (all && has_changed) {
+    draft.change_.deletes.push_back(head_item(rule.collection));
     draft.change_.deletes.push_back(name_item(rule.collection));
     drop_directory(draft, rule.collection);
   }

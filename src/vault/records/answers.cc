@@ -24,6 +24,11 @@ Bytes erased_item(const Key256& key, const LockerId& erased, ByteView item_key =
 /// Where it keeps how many erasures there were when a key first came.
 Bytes begun_item(std::string_view key) { return answer_item("begun\n" + Bytes(key)); }
 
+/// The digest keeps the parts of an expired batch apart from those of a later batch that reuses its key.
+Bytes parts_prefix(std::string_view key, const Hash& request) {
+  return answer_item("parts\n" + Bytes(request.view()).append(key));
+}
+
 Bytes encode_count(std::uint64_t count) {
   Bytes out;
   put_u64(out, count);
@@ -96,6 +101,46 @@ Result<void> Answers::remember_batches(std::span<const std::pair<std::string, Re
   }
   HF_CHECK(impl_->store.apply({&change, 1}).front());
   return {};
+}
+
+std::vector<Result<void>> Answers::commit_part(std::vector<Draft> drafts, std::string_view key, const Hash& request,
+                                               std::span<const SubjectOutcomes> outcomes) {
+  HF_ASSERT(outcomes.size() == drafts.size());
+  if (!impl_->store.is_embedded()) {
+    for (std::size_t i = 0; i < drafts.size(); ++i) {
+      const Result<void> added = remember(drafts[i], key, {{}, outcomes[i].outcomes});
+      if (!added) return std::vector(drafts.size(), added);
+    }
+    return impl_->commit(std::move(drafts), nullptr);
+  }
+  const auto describe = [&](std::span<const std::size_t> applied) {
+    Bytes plaintext;
+    for (const std::size_t i : applied) {
+      put_varint(plaintext, outcomes[i].first_line);
+      put_sized(plaintext, outcomes[i].outcomes);
+    }
+    const Bytes item_key = parts_prefix(key, request) + random_bytes(8);
+    return storage::Item{item_key, seal_answer(impl_->batch_key, kBatchLocker, item_key, impl_->clock.now(), plaintext)};
+  };
+  const storage::Summary summary{kBatchLocker, describe};
+  return impl_->commit(std::move(drafts), &summary);
+}
+
+Result<std::vector<SubjectOutcomes>> Answers::recall_parts(std::string_view key, const Hash& request) const {
+  // These items never change, so the read has a limit and need not wait for a snapshot of the busy locker.
+  storage::LockerRead read{kBatchLocker, std::nullopt, parts_prefix(key, request), 256};
+  for (std::vector<SubjectOutcomes> out;;) {
+    HF_TRY(const storage::LockerContent parts, std::move(impl_->store.fetch(Shelf::records, {&read, 1}).front()));
+    for (const auto& [item_key, value] : parts.items) {
+      HF_TRY(const Bytes plaintext, unseal_answer(impl_->batch_key, kBatchLocker, item_key, value));
+      ByteReader in(plaintext);
+      while (in.ok() && in.left() > 0) out.push_back({in.varint(), Bytes(in.sized())});
+      if (!in.ok())
+        return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key), "a stored response is truncated");
+    }
+    if (parts.items.size() < read.limit) return out;
+    read.after = parts.items.back().key;
+  }
 }
 
 Result<std::uint64_t> Vault::Impl::erasures_so_far() const {

@@ -52,10 +52,10 @@ class Answers {
   /// As Drafts::commit, and stores each draft's outcomes atomically with it. An embedded store gets one item for all of
   /// them, which `recall_parts` reads. Any other gets one for each subject, which `recall` reads. `remember_batch` must
   /// have been called for `key`.
-  std::vector<Result<void>> commit_part(std::vector<Draft> drafts, std::string_view key,
-                                        std::span<const SubjectOutcomes> outcomes);
+  std::vector<Result<void>> commit_part(std::vector<Draft> drafts, std::string_view key, const Hash& request,
+ std::span<const SubjectOutcomes> outcomes);
   /// In no particular order. A subject occurs once for each part that wrote lines of it.
-  Result<std::vector<SubjectOutcomes>> recall_parts(std::string_view key) const;
+  Result<std::vector<SubjectOutcomes>> recall_parts(std::string_view key, const Hash& request) const;
 
  private:
   Vault::Impl* impl_;

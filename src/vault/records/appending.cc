@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "vault/keys/cipher.h"
 #include "vault/records/appender.h"
 #include "vault/records/chunks_back.h"
 
@@ -33,13 +34,26 @@ bool ascend_from(ByteView running_max, std::span<const EncodedRow> rows) {
 
 }  // namespace
 
+Result<void> Vault::Impl::Appender::load() {
+  HF_TRY(const auto stored, vault_.load(draft_, head_item(collection_)));
+  if (!stored) return load_tail();
+  was_stored_ = true;
+  HF_TRY(Head head, vault_.open_head(draft_.subject(), collection_, *stored));
+  has_name_ = head_.emplace(std::move(head)).has_name;
+  return {};
+}
+
 Result<void> Vault::Impl::Appender::load_tail() {
-  const Bytes tail_key = chunk_item(collection_, kTail);
-  HF_TRY(const auto stored, vault_.load(draft_, tail_key));
+  head_.reset();
+  HF_TRY(const auto stored, vault_.load_tail(draft_.subject().locker(), &draft_, collection_));
   was_stored_ = stored.has_value();
   if (!stored) return {};
-  HF_TRY(tail_, vault_.open_chunk(draft_.subject(), tail_key, *stored));
+  HF_TRY(tail_, vault_.open_with_head(draft_.subject(), chunk_item(collection_, kTail), stored->tail, stored->head));
   return {};
+}
+
+void Vault::Impl::Appender::put_head(const Head& head) {
+  put(draft_, head_item(collection_), seal_head(draft_.subject().key_, draft_.subject().locker(), collection_, head));
 }
 
 Result<void> Vault::Impl::Appender::close_tail() {
@@ -70,17 +84,27 @@ Result<void> Vault::Impl::Appender::close_tail() {
 }
 
 Result<void> Vault::Impl::Appender::add(ByteView key, UnixMillis deposited, ByteView stored) {
-  if (tail_.full()) HF_CHECK(close_tail());
-  tail_.add(key, deposited, stored);
+  if (head_ && head_->rows.row_bytes() + key.size() + stored.size() > kHeadBytes) {
+    if (has_added_) put_head(*head_);
+    HF_CHECK(load_tail());
+  }
+  if (!head_ && tail_.full()) HF_CHECK(close_tail());
+  // Only an overtaken draft can find later rows in the tail. It cannot commit, but its chunk must stay readable.
+  (head_ ? head_->rows : tail_).add(key, std::max(deposited, newest().header().last), stored);
   has_added_ = true;
   return {};
 }
 
 Result<void> Vault::Impl::Appender::finish() {
-  const Subject& subject = draft_.subject();
-  if (has_added_)
-    put(draft_, chunk_item(collection_, kTail), seal_chunk(subject.key_, subject.locker(), collection_, tail_));
-  return has_added_ || was_stored_ ? vault_.keep_name(draft_, collection_) : Result<void>();
+  if (!has_name_ && (has_added_ || was_stored_)) {
+    HF_CHECK(vault_.keep_name(draft_, collection_));
+    has_name_ = !draft_.subject().id_.empty();
+  }
+  if (!has_added_) return {};
+  if (!head_) return put_chunk(draft_, chunk_item(collection_, kTail), tail_, has_name_);
+  head_->has_name = has_name_;
+  put_head(*head_);
+  return {};
 }
 
 Result<std::vector<AppendOutcome>> Drafts::append(Draft& draft, const Retention& retention,
@@ -102,17 +126,19 @@ Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Re
   HF_CHECK(check_rows(rows));
   if (draft.subject().is_hold()) return hold_closed();
   const CollectionId collection = retention.collection;
+  const CipherScope ciphers;
   Vault::Impl::Appender appender(*impl_, draft, collection);
-  HF_CHECK(appender.load_tail());
+  HF_CHECK(appender.load());
   std::vector<AppendOutcome> outcomes(rows.size(), AppendOutcome::appended);
-  const bool may_repeat = !ascend_from(appender.tail().running_max(), rows);
+  const bool may_repeat = !ascend_from(appender.newest().running_max(), rows);
   if (may_repeat) {
-    HF_CHECK(impl_->find_known(draft, retention, rows, appender.tail().header().number, outcomes));
-    HF_CHECK(appender.load_tail());
+    HF_TRY(const bool has_changed,
+           impl_->find_known(draft, retention, rows, appender.newest().header().number, outcomes));
+    if (has_changed) HF_CHECK(appender.load());
   }
   const bool has_schema = draft.schema_ && draft.schema_->find(collection);
   // A clock that went back must not make rows look older than those before them: retention drops the oldest chunks.
-  UnixMillis now = std::max(impl_->clock.now(), appender.tail().header().last);
+  UnixMillis now = std::max(impl_->clock.now(), appender.newest().header().last);
   if (has_schema && draft.schema_->has_children(collection))
     now = std::max(now, impl_->entry_state.last_removed_parent + 1);
   std::unordered_map<ByteView, ByteView> added;
@@ -138,13 +164,13 @@ Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Re
       continue;
     }
     HF_CHECK(appender.add(key, now, has_schema ? ByteView(*stored) : record));
-    if (may_repeat) added.emplace(key, record);
+    if (may_repeat && rows.size() > 1) added.emplace(key, record);
   }
   HF_CHECK(appender.finish());
   return outcomes;
 }
 
-Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
+Result<bool> Vault::Impl::find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
                                      std::uint32_t chunk_count, std::vector<AppendOutcome>& outcomes) const {
   const CollectionId collection = retention.collection;
   const DepositSpan kept{expired_until(retention.keep) + 1};
@@ -168,11 +194,12 @@ Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, s
     }
     return {};
   };
-  // The draft has the last chunk, so one lookup in it needs no read.
-  if (chunk_count > kChunksPerLookup * rows.size() || (chunk_count == 0 && rows.size() == 1)) {
+  HF_CHECK(prefetch(draft, chunk_item(collection, kTail)));
+  if (chunk_count > kChunksPerLookup * rows.size() || rows.size() == 1) {
+    if (chunk_count > 0) HF_CHECK(prefetch(draft, fingerprints_item(collection)));
     for (const EncodedRow& each : rows) {
       HF_TRY(auto row, locate_row(draft.subject(), &draft, collection, each.key, kept));
-      if (row) HF_CHECK(compare(each.key, std::move(row->stored)));
+      HF_CHECK(row ? compare(each.key, std::move(row->stored)) : refresh_fingerprints(draft, collection, chunk_count));
     }
   } else {
     HF_CHECK(chunks(draft.subject(), &draft, collection, [&](const Chunk& chunk) -> Result<bool> {
@@ -192,7 +219,7 @@ Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, s
     HF_TRY(const auto row, locate_row(draft.subject(), &draft, collection, key, kept));
     if (row) HF_CHECK(replace_row(draft, collection, *row, key, std::nullopt));
   }
-  return {};
+  return !removed.empty();
 }
 
 }  // namespace holdfast::vault

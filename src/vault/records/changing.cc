@@ -6,14 +6,6 @@
 namespace holdfast::vault {
 namespace {
 
-Result<Bytes> seal_changed_chunk(const Key256& key, const LockerId& locker, CollectionId collection,
-                                 const Chunk& chunk) {
-  Bytes sealed = seal_chunk(key, locker, collection, chunk);
-  if (sealed.size() <= storage::kItemBytesMax) return sealed;
-  return fail(Code::invalid, "vault.record.large", "",
-              "this record would make the chunk that stores it and its neighbouring records too large");
-}
-
 /// True if the stored form agrees with what `schema` says of the references.
 bool has_current_policies(const OpenedRecord& opened, const Schema* schema, CollectionId collection) {
   const CollectionSchema* const declared = schema ? schema->find(collection) : nullptr;
@@ -28,11 +20,12 @@ bool has_current_policies(const OpenedRecord& opened, const Schema* schema, Coll
 Result<void> Vault::Impl::replace_row(Draft& draft, CollectionId collection, const LocatedRow& row, ByteView key,
                                       std::optional<ByteView> stored) const {
   HF_TRY(const Chunk rewritten, row.chunk.with(row.number, stored));
-  HF_TRY(Bytes sealed, seal_changed_chunk(draft.subject().key_, draft.subject().locker(), collection, rewritten));
-  put(draft, row.item_key, std::move(sealed));
+  HF_CHECK(put_chunk(draft, row.item_key, rewritten));
   if (stored) return {};
-  if (row.item_key != chunk_item(collection, kTail))
+  if (row.item_key != chunk_item(collection, kTail)) {
     remove_from_directory(draft, collection, key, row.chunk.header().number);
+    drop_fingerprints(draft, collection);
+  }
   HF_TRY(const bool is_indexed, may_have_entries(draft, collection));
   if (is_indexed) note_removal(draft, {collection, key, row.deposited});
   return {};
@@ -107,8 +100,7 @@ Result<void> Drafts::rewrite(Draft& draft, CollectionId collection,
       const std::optional<Bytes>& replacement = *next++;
       return replacement ? ByteView(*replacement) : record;
     }));
-    HF_TRY(Bytes sealed, seal_changed_chunk(subject.key_, subject.locker(), collection, changed));
-    Vault::Impl::put(draft, chunks.item_key(), std::move(sealed));
+    HF_CHECK(Vault::Impl::put_chunk(draft, chunks.item_key(), changed));
   }
 }
 

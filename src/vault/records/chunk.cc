@@ -6,8 +6,8 @@
 namespace holdfast::vault {
 namespace {
 
-/// A full chunk, with the last row that still went into it.
-constexpr std::size_t kRowsReserved = kChunkBytes + kChunkBytes / 8;
+/// Room for the rows of a head.
+constexpr std::size_t kRowsReserved = 512;
 
 tl::unexpected<Error> malformed() {
   return fail(Code::corrupt, "vault.chunk.malformed", "", "stored rows are malformed");
@@ -38,7 +38,7 @@ Result<Chunk> Chunk::decode(const ChunkHeader& header, ByteView plaintext) {
     }
     out.shapes_.push_back(std::move(shape));
   }
-  out.rows_.reserve(std::max(reader.left(), kRowsReserved));
+  out.rows_.reserve(reader.left() + kRowsReserved);
   out.rows_ = reader.take(reader.left());
   return out;
 }
@@ -94,7 +94,7 @@ std::size_t Chunk::shape_of(ByteView record) {
   return shapes_.size() - 1;
 }
 
-void Chunk::add(ByteView key, UnixMillis deposited, ByteView record) {
+void Chunk::begin_row(ByteView key, UnixMillis deposited) {
   if (header_.count == 0) {
     header_.first = deposited;
     rows_.reserve(kRowsReserved);
@@ -106,6 +106,22 @@ void Chunk::add(ByteView key, UnixMillis deposited, ByteView record) {
   ++header_.count;
   put_sized(rows_, key);
   put_varint(rows_, static_cast<std::uint64_t>(deposited - header_.first));
+}
+
+bool Chunk::extend(const Chunk& later) {
+  RowReader row(later);
+  while (row.next()) {
+    begin_row(row.key(), std::max(row.deposited(), header_.last));
+    const auto shape = static_cast<std::size_t>(std::ranges::find(shapes_, *row.shape_) - shapes_.begin());
+    if (shape == shapes_.size()) shapes_.push_back(*row.shape_);
+    put_varint(rows_, shape);
+    for (const ByteView value : row.values_) put_sized(rows_, value);
+  }
+  return row.ok();
+}
+
+void Chunk::add(ByteView key, UnixMillis deposited, ByteView record) {
+  begin_row(key, deposited);
   // Rows come in runs of one shape, so it is most likely the newest.
   const std::size_t start = rows_.size();
   if (!shapes_.empty()) {
@@ -129,7 +145,13 @@ bool Chunk::has_field(FieldTag tag) const {
 }
 
 Chunk Chunk::successor() const {
-  Chunk out(header_.number + 1);
+  Chunk out = continuation();
+  ++out.header_.number;
+  return out;
+}
+
+Chunk Chunk::continuation() const {
+  Chunk out(header_.number);
   out.header_.first = out.header_.last = header_.last;
   out.running_max_ = running_max_;
   return out;

@@ -46,6 +46,10 @@ class Chunk {
   /// `record` is encoded and has passed check_encoded, `deposited` is not before header().last. No row of
   /// the collection has that key and is within its keep.
   void add(ByteView key, UnixMillis deposited, ByteView record);
+  /// Adds the rows of a chunk without gaps. False if they are malformed.
+  [[nodiscard]] bool extend(const Chunk& later);
+  /// An empty chunk with the same number, for rows that `extend` adds later.
+  Chunk continuation() const;
   /// An empty chunk that goes on where this one ends.
   Chunk successor() const;
   /// The same without the rows deposited at `cutoff` or before. Errors: as decode.
@@ -59,6 +63,7 @@ class Chunk {
   Result<Chunk> changed(const std::function<ByteView(ByteView record)>& change) const;
 
   const ChunkHeader& header() const { return header_; }
+  std::size_t row_bytes() const { return rows_.size(); }
   bool full() const { return rows_.size() >= kChunkBytes; }
   /// The largest key that the collection ever had, up to this chunk.
   ByteView running_max() const { return running_max_; }
@@ -75,6 +80,7 @@ class Chunk {
   /// Of each row what `choose(number, deposited, record)` answers: a record, or nothing.
   template <class Choose>
   Result<Chunk> rewritten(const Choose& choose) const;
+  void begin_row(ByteView key, UnixMillis deposited);
   void add_gap(std::uint64_t rows);
   std::size_t shape_of(ByteView record);
   bool add_values(ByteView record, const Shape& shape);
@@ -104,6 +110,7 @@ class RowReader {
   void copy_to(Record& out) const;
 
  private:
+  friend class Chunk;
   const Chunk& chunk_;
   ByteReader rest_;
   std::uint32_t seen_ = 0;

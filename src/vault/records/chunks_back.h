@@ -15,7 +15,7 @@ class Vault::Impl::ChunksBack {
 
   /// Goes to the newest chunk, then to the one before. False: there is none.
   Result<bool> next() {
-    if (!begun_) return go_to(kTail);
+    if (!begun_) return go_to_tail();
     if (header_.number == 0) return false;
     const std::uint32_t older = header_.number - 1;
     HF_TRY(const bool there, go_to(older));
@@ -53,7 +53,7 @@ class Vault::Impl::ChunksBack {
 
   const ChunkHeader& header() const { return header_; }
   const Bytes& item_key() const { return item_key_; }
-  Result<Chunk> open() const { return vault_.open_chunk(subject_, item_key_, value_); }
+  Result<Chunk> open() const { return vault_.open_with_head(subject_, item_key_, value_, head_); }
 
   Result<bool> go_to(std::uint32_t number) {
     begun_ = true;
@@ -64,6 +64,7 @@ class Vault::Impl::ChunksBack {
     HF_TRY(header_, read_chunk_header(subject_.locker(), key, *value));
     item_key_ = std::move(key);
     value_ = std::move(*value);
+    head_.reset();
     return true;
   }
 
@@ -80,6 +81,17 @@ class Vault::Impl::ChunksBack {
   }
 
  private:
+  Result<bool> go_to_tail() {
+    begun_ = true;
+    HF_TRY(auto stored, vault_.load_tail(subject_.locker(), draft_, collection_));
+    if (!stored) return false;
+    header_ = stored->header;
+    item_key_ = chunk_item(collection_, kTail);
+    value_ = std::move(stored->tail);
+    head_ = std::move(stored->head);
+    return true;
+  }
+
   const Vault::Impl& vault_;
   const Subject& subject_;
   const Draft* draft_;
@@ -87,6 +99,7 @@ class Vault::Impl::ChunksBack {
   bool begun_ = false;
   ChunkHeader header_;
   Bytes item_key_, value_;
+  std::optional<Bytes> head_;
 };
 
 }  // namespace holdfast::vault

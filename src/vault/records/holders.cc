@@ -20,15 +20,15 @@ Result<void> Vault::Impl::keep_name(Draft& draft, CollectionId collection) const
 
 Result<bool> Vault::Impl::holds_any(const LockerId& locker, const Retention& retention) const {
   const UnixMillis expired = expired_until(retention.keep);
-  const Bytes record = record_item(retention.collection), tail = chunk_item(retention.collection, kTail);
+  const Bytes record = record_item(retention.collection);
   HF_TRY(const auto single, store.get(Shelf::records, locker, record));
   if (single) {
     HF_TRY(const RecordHeader header, read_record_header(locker, record, *single));
     return header.deposited > expired;
   }
-  HF_TRY(const auto rows, store.get(Shelf::records, locker, tail));
+  HF_TRY(const auto rows, load_tail(locker, nullptr, retention.collection));
   if (!rows) return false;
-  HF_TRY(const ChunkHeader header, read_chunk_header(locker, tail, *rows));
+  const ChunkHeader& header = rows->header;
   // Those of the last chunk may all have been removed, and others be there before them.
   return header.last > expired && (header.count > 0 || header.number > 0);
 }

@@ -1,6 +1,7 @@
 #include "vault/records/items.h"
 
 #include "base/hash.h"
+#include "storage/store.h"
 #include "vault/keys/cipher.h"
 
 namespace holdfast::vault {
@@ -9,6 +10,7 @@ namespace {
 constexpr char kFormat = 1;
 constexpr std::size_t kRecordHeaderBytes = 1 + 8 + 8;
 constexpr std::size_t kChunkHeaderBytes = 1 + 4 + 4 + 8 + 8;
+constexpr std::size_t kHeadHeaderBytes = kChunkHeaderBytes + 8 + 1;
 constexpr std::size_t kAnswerHeaderBytes = 1 + 8;
 
 Bytes associated(const LockerId& locker, ByteView item_key, ByteView header) {
@@ -44,7 +46,7 @@ tl::unexpected<Error> no_header(const LockerId& locker, ByteView item_key) {
 
 Bytes chunk_header(const ChunkHeader& header) {
   Bytes out;
-  out.reserve(kChunkHeaderBytes);
+  out.reserve(kHeadHeaderBytes);
   out.push_back(kFormat);
   put_u32(out, header.number);
   put_u32(out, header.count);
@@ -53,33 +55,32 @@ Bytes chunk_header(const ChunkHeader& header) {
   return out;
 }
 
+ChunkHeader take_chunk_header(ByteReader& reader) {
+  if (reader.u8() != kFormat) reader.fail();
+  return {reader.u32(), reader.u32(), static_cast<UnixMillis>(reader.u64()), static_cast<UnixMillis>(reader.u64())};
+}
+
 }  // namespace
 
 std::string place(const LockerId& locker, ByteView item_key) {
   return "locker " + to_hex(locker.view()) + ", item " + to_hex(item_key);
 }
 
-Bytes record_item(CollectionId collection) {
-  Bytes out("r");
+Bytes item_of(char letter, CollectionId collection) {
+  Bytes out(1, letter);
   put_u32(out, collection);
   return out;
 }
 
-Bytes chunks_prefix(CollectionId collection) {
-  Bytes out("c");
-  put_u32(out, collection);
-  return out;
-}
+Bytes record_item(CollectionId collection) { return item_of('r', collection); }
+Bytes chunks_prefix(CollectionId collection) { return item_of('c', collection); }
+Bytes head_item(CollectionId collection) { return item_of(storage::kHotItem, collection); }
+Bytes fingerprints_item(CollectionId collection) { return item_of('f', collection); }
+Bytes name_item(CollectionId collection) { return item_of('n', collection); }
 
 Bytes chunk_item(CollectionId collection, std::uint32_t number) {
   Bytes out = chunks_prefix(collection);
   put_u32(out, number);
-  return out;
-}
-
-Bytes name_item(CollectionId collection) {
-  Bytes out("n");
-  put_u32(out, collection);
   return out;
 }
 
@@ -114,15 +115,10 @@ Bytes seal_chunk(const Key256& key, const LockerId& locker, CollectionId collect
 
 Result<ChunkHeader> read_chunk_header(const LockerId& locker, ByteView item_key, ByteView value) {
   ByteReader reader(value);
-  const bool known = reader.u8() == kFormat;
-  ChunkHeader out;
-  out.number = reader.u32();
-  out.count = reader.u32();
-  out.first = static_cast<UnixMillis>(reader.u64());
-  out.last = static_cast<UnixMillis>(reader.u64());
+  const ChunkHeader out = take_chunk_header(reader);
   ByteReader slot(item_key.substr(item_key.size() < 5 ? item_key.size() : 5));
   const std::uint32_t number = slot.u32();
-  if (!known || !reader.ok() || !slot.done()) return no_header(locker, item_key);
+  if (!reader.ok() || !slot.done()) return no_header(locker, item_key);
   if (number != kTail && number != out.number) {
     return fail(Code::corrupt, "vault.chunk.misplaced", place(locker, item_key),
                 "stored rows are misplaced; restore them from a backup");
@@ -137,6 +133,49 @@ Result<Chunk> unseal_chunk(const Key256& key, const LockerId& locker, ByteView i
   auto chunk = plaintext ? Chunk::decode(header, *plaintext) : tl::unexpected(plaintext.error());
   if (!chunk) chunk.error().where = place(locker, item_key);  // where it lies, not what it was sealed as
   return chunk;
+}
+
+std::uint64_t tail_id(ByteView sealed_chunk) {
+  ByteReader reader(sealed_chunk);
+  reader.take(kChunkHeaderBytes);
+  return reader.u64();
+}
+
+Bytes seal_head(const Key256& key, const LockerId& locker, CollectionId collection, const Head& head) {
+  Bytes clear = chunk_header(head.rows.header());
+  put_u64(clear, head.tail_id);
+  clear.push_back(head.has_name ? 1 : 0);
+  return seal_item(key, locker, head_item(collection), clear, head.rows.encode());
+}
+
+Result<HeadHeader> read_head_header(const LockerId& locker, CollectionId collection, ByteView value) {
+  ByteReader reader(value);
+  const HeadHeader out{take_chunk_header(reader), reader.u64(), reader.u8() == 1};
+  if (!reader.ok()) return no_header(locker, head_item(collection));
+  return out;
+}
+
+Result<Head> unseal_head(const Key256& key, const LockerId& locker, CollectionId collection, ByteView value) {
+  const Bytes item_key = head_item(collection);
+  HF_TRY(const HeadHeader header, read_head_header(locker, collection, value));
+  HF_TRY(const Bytes plaintext, unseal_item(key, locker, item_key, kHeadHeaderBytes, value));
+  auto rows = Chunk::decode(header.rows, plaintext);
+  if (rows) return Head{*std::move(rows), header.tail_id, header.has_name};
+  rows.error().where = place(locker, item_key);
+  return tl::unexpected(std::move(rows).error());
+}
+
+Bytes seal_fingerprints(const Key256& key, const LockerId& locker, CollectionId collection, std::uint32_t chunks,
+                        ByteView plaintext) {
+  Bytes clear;
+  put_u32(clear, chunks);
+  return seal_item(key, locker, fingerprints_item(collection), clear, plaintext);
+}
+
+std::uint32_t fingerprinted_chunks(ByteView value) { return ByteReader(value).u32(); }
+
+Result<Bytes> unseal_fingerprints(const Key256& key, const LockerId& locker, CollectionId collection, ByteView value) {
+  return unseal_item(key, locker, fingerprints_item(collection), sizeof(std::uint32_t), value);
 }
 
 Bytes seal_answer(const Key256& key, const LockerId& locker, ByteView item_key, UnixMillis created,

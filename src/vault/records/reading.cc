@@ -12,8 +12,7 @@ using storage::Shelf;
 constexpr std::size_t kDeferredChunksMax = 64;
 
 /// A scan of a very large locker is no snapshot on every engine, so a gap counts as damage only if it is seen again.
-tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
-                                  ByteView gap_at) {
+Result<void> check_numbers(const storage::Store& store, const LockerId& locker, ByteView prefix, ByteView gap_at) {
   std::optional<std::uint32_t> before;
   bool is_whole = true;
   const auto scanned = store.scan(Shelf::records, locker, prefix, {}, [&](ByteView item_key, ByteView value) {
@@ -24,6 +23,10 @@ tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& l
   });
   if (!scanned) return tl::unexpected<Error>(scanned.error());
   if (!is_whole) return chunks_missing(locker, gap_at);
+  return {};
+}
+
+tl::unexpected<Error> rows_changed() {
   return fail(Code::unavailable, "vault.rows.changed", "",
               "this subject's rows changed while they were read; try again", 1);
 }
@@ -85,8 +88,8 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
   std::optional<std::uint32_t> before;
   Bytes gap_at;
   std::vector<Chunk> deferred;
-  const auto take = [&](ByteView item_key, ByteView value) {
-    auto chunk = open_chunk(subject, item_key, value);
+  const auto take = [&](ByteView item_key, ByteView value, const std::optional<Bytes>& head = {}) {
+    auto chunk = open_with_head(subject, item_key, value, head);
     if (!chunk) {
       more = tl::unexpected(std::move(chunk).error());
     } else if (before && chunk->header().number != *before + 1) {
@@ -108,27 +111,34 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
     }
   };
   const Bytes prefix = chunks_prefix(collection), tail = chunk_item(collection, kTail);
-  std::map<ByteView, ByteView> drafted;  // in the order of their numbers, the tail last
+  // The last chunk is read first. Chunks that are closed afterwards would repeat its rows, so the scan ends before them.
+  HF_TRY(const auto last, load_tail(subject.locker(), draft, collection));
+  const Bytes end = last ? chunk_item(collection, last->header.number) : tail;
+  std::map<ByteView, ByteView> drafted;  // the full chunks, in the order of their numbers
   for (std::size_t i = 0; draft != nullptr && i < draft->change_.puts.size(); ++i) {
     const storage::Item& item = draft->change_.puts[i];
-    if (item.key.starts_with(prefix)) drafted[item.key] = item.value;
+    if (item.key.starts_with(prefix) && item.key != tail) drafted[item.key] = item.value;
   }
-  for (std::optional<Bytes> next = Bytes(); next && more && *more;) {
+  bool has_later = false;
+  std::optional<Bytes> next;
+  if (!last || !last->head || last->header.number > 0) next.emplace();
+  while (next && more && *more) {
     const Bytes from = *std::exchange(next, std::nullopt);
     HF_CHECK(store.scan(Shelf::records, subject.locker(), prefix, from, [&](ByteView item_key, ByteView value) {
-      if (deferred.size() >= kDeferredChunksMax && item_key != tail) return next = Bytes(item_key), false;
-      if (item_key == tail && drafted.contains(tail)) return true;
+      if (item_key >= end) return has_later = item_key != tail, false;
+      if (deferred.size() >= kDeferredChunksMax) return next = Bytes(item_key), false;
       const auto changed = drafted.extract(item_key);
       return take(item_key, changed ? changed.mapped() : value);
     }));
     visit_deferred();
   }
-  if (!gap_at.empty()) return confirm_gap(store, subject.locker(), prefix, gap_at);
   for (const auto& [item_key, value] : drafted) {
     if (more && *more) take(item_key, value);
   }
+  if (last && more && *more) take(tail, last->tail, last->head);
   visit_deferred();
-  if (!gap_at.empty()) return chunks_missing(subject.locker(), gap_at);
+  if (has_later || !gap_at.empty()) HF_CHECK(check_numbers(store, subject.locker(), prefix, gap_at.empty() ? tail : gap_at));
+  if (!gap_at.empty()) return rows_changed();
   if (!more) return tl::unexpected(std::move(more).error());
   return {};
 }

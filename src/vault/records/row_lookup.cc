@@ -16,12 +16,6 @@ constexpr std::uint32_t kChunksPerExtension = 4096;
 /// Opening this many full chunks costs less than a seek in the directory.
 constexpr std::uint32_t kChunksWithoutDirectory = 2;
 
-Bytes item_of(char letter, CollectionId collection) {
-  Bytes out(1, letter);
-  put_u32(out, collection);
-  return out;
-}
-
 Bytes directory_prefix(const Key256& subject_key, CollectionId collection, ByteView key) {
   const Bytes prefix = item_of('k', collection);
   return prefix +
@@ -58,16 +52,22 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
                                                           DepositSpan span) const {
   ChunksBack chunks(*this, subject, draft, collection);
   std::optional<LocatedRow> found;
-  bool is_above = false;  // the key is above all keys up to the chunk that was searched last
+  bool is_above = false;    // the key is above all keys up to the chunk that was searched last
+  bool is_covered = false;  // the key is between the smallest and the largest key of that chunk
   const auto search = [&]() -> Result<void> {
     HF_TRY(Chunk chunk, chunks.open());
     is_above = key_less(chunk.running_max(), key);
+    is_covered = chunk.covers(key, key);
     HF_TRY(found, row_in(subject.locker(), chunks.item_key(), std::move(chunk), key, span));
     return {};
   };
   HF_TRY(const bool any, chunks.next());
   if (any) HF_CHECK(search());
   if (!any || found || is_above || chunks.header().number == 0) return found;
+  HF_TRY(const bool may_exist, draft ? may_be_in_full_chunks(*draft, collection, chunks.header().number, key) : true);
+  if (!may_exist) return found;
+  // A random key is nearly always below the oldest chunk's largest key, which ends the binary search at once.
+  bool tries_oldest = is_covered;
 
   // Chunks that a draft has filled count as not covered, because the directory is read from the store.
   HF_TRY(const std::uint32_t covered,
@@ -92,7 +92,7 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
     if (found) return found;
   }
   for (std::uint32_t begin = 0; begin < end && !found;) {
-    const std::uint32_t middle = begin + (end - begin) / 2;
+    const std::uint32_t middle = tries_oldest ? begin : begin + (end - begin) / 2;
     HF_TRY(const bool there, chunks.go_to(middle));
     if (!there) {
       HF_TRY(const auto oldest, chunks.oldest_number());
@@ -101,6 +101,7 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
       continue;
     }
     HF_CHECK(search());
+    tries_oldest = false;
     (is_above ? begin : end) = is_above ? middle + 1 : middle;
   }
   return found;

@@ -86,8 +86,11 @@ std::vector<Result<Draft>> Vault::Impl::begin_drafts(std::vector<Result<Subject>
   for (std::size_t i = 0; i < subjects.size(); ++i) {
     if (!subjects[i]) continue;
     std::vector<Bytes> item_keys;
-    item_keys.reserve(2);
+    item_keys.reserve(3);
     for (const Target& target : targets_of(i)) {
+      if (target.has_rows) item_keys.push_back(head_item(target.collection));
+      // Most appends need only the head. On a remote store, a later read of the others would cost a round trip.
+      if (target.has_rows && store.is_embedded()) continue;
       item_keys.push_back(target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection));
       item_keys.push_back(name_item(target.collection));
     }
@@ -135,7 +138,15 @@ Result<std::optional<Bytes>> Vault::Impl::load_stored(const Draft& draft, ByteVi
   for (const auto& [key, value] : draft.fetched_) {
     if (key == item_key) return value;
   }
+  if (draft.change_.expected == 0) return std::optional<Bytes>();
   return store.get(Shelf::records, draft.subject().locker(), item_key);
+}
+
+Result<void> Vault::Impl::prefetch(Draft& draft, Bytes item_key) const {
+  if (std::ranges::any_of(draft.fetched_, [&](const auto& item) { return item.first == item_key; })) return {};
+  HF_TRY(auto value, load_stored(draft, item_key));
+  draft.fetched_.emplace_back(std::move(item_key), std::move(value));
+  return {};
 }
 
 void Vault::Impl::put(Draft& draft, Bytes item_key, Bytes value) {
@@ -213,25 +224,25 @@ Result<PutOutcome> Drafts::put_encoded(Draft& draft, const Retention& retention,
   return outcome;
 }
 
-std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
+std::vector<Result<void>> Vault::Impl::commit(std::vector<Draft> drafts, const storage::Summary* summary) {
   std::vector<Result<void>> out(drafts.size());
   std::vector<storage::LockerChange> changes;
   std::vector<std::size_t> of;  // of each change, its draft
   changes.reserve(drafts.size());
   of.reserve(drafts.size());
-  const Gate::Pass pass(impl_->gate);
-  const auto lookups = impl_->lookup_state.current.load();
-  const auto schema = impl_->schema_state.current.load();
+  const Gate::Pass pass(gate);
+  const auto lookups = lookup_state.current.load();
+  const auto schema = schema_state.current.load();
   for (std::size_t i = 0; i < drafts.size(); ++i) {
-    if (drafts[i].empty()) continue;
+    if (drafts[i].empty() && !summary) continue;
     const Subject& subject = drafts[i].subject();
-    if (impl_->is_erasing(subject.locker())) {
+    if (is_erasing(subject.locker())) {
       out[i] = still_erasing();
       continue;
     }
     // Drawn up when people were found by other fields: the index would lack it.
-    if (!impl_->still_stands(subject) || drafts[i].lookups_ != lookups || drafts[i].schema_ != schema ||
-        !impl_->are_targets_alive(drafts[i]) || !impl_->are_parents_alive(drafts[i])) {
+    if (!still_stands(subject) || drafts[i].lookups_ != lookups || drafts[i].schema_ != schema ||
+        !are_targets_alive(drafts[i]) || !are_parents_alive(drafts[i])) {
       out[i] = stale_draft();
       continue;
     }
@@ -239,19 +250,24 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
   }
   std::optional<NamedLocks::Guard> unique, entries;
   if (lookups) {
-    impl_->index_before(drafts, of, out, unique);
+    index_before(drafts, of, out, unique);
     std::erase_if(of, [&out](std::size_t i) { return !out[i]; });
   }
   std::vector<std::size_t> indexed;
   std::ranges::copy_if(of, std::back_inserter(indexed), [&](std::size_t i) { return !drafts[i].indexed_.empty(); });
   if (!indexed.empty()) {
-    entries.emplace(impl_->entry_state.locks, Vault::Impl::entry_lock_names(drafts, indexed));
-    impl_->write_new_entries(drafts, indexed, entries->slot(), out);
+    entries.emplace(entry_state.locks, entry_lock_names(drafts, indexed));
+    write_new_entries(drafts, indexed, entries->slot(), out);
     for (auto* list : {&of, &indexed}) std::erase_if(*list, [&out](std::size_t i) { return !out[i]; });
   }
   for (const std::size_t i : of) changes.push_back(std::move(drafts[i].change_));
   if (changes.empty()) return out;
-  auto applied = impl_->store.apply(changes);
+  const auto describe = [&](std::span<const std::size_t> among_changes) {
+    std::vector<std::size_t> among_drafts(among_changes.size());
+    std::ranges::transform(among_changes, among_drafts.begin(), [&](std::size_t n) { return of[n]; });
+    return summary->describe(among_drafts);
+  };
+  auto applied = summary ? store.apply_with_summary(changes, {summary->locker, describe}) : store.apply(changes);
   std::vector<CommittedLookups> committed;
   for (std::size_t i = 0; i < applied.size(); ++i) {
     if (applied[i]) {
@@ -266,10 +282,12 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
     }
   }
   unique.reset();
-  if (entries) impl_->delete_old_entries(drafts, indexed, out);
-  if (!committed.empty()) impl_->index_after(committed);
+  if (entries) delete_old_entries(drafts, indexed, out);
+  if (!committed.empty()) index_after(committed);
   return out;
 }
+
+std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) { return impl_->commit(std::move(drafts), nullptr); }
 
 Result<void> Drafts::commit(Draft draft) {
   std::vector<Draft> one;

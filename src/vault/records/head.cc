@@ -1,0 +1,104 @@
+// Reads and writes a collection's last chunk, which consists of the tail and the head.
+#include "vault/records/head.h"
+
+#include <algorithm>
+
+#include "vault/keys/cipher.h"
+#include "vault/vault_impl.h"
+
+namespace holdfast::vault {
+namespace {
+
+struct TailItems {
+  std::optional<Bytes> tail, head;
+  bool operator==(const TailItems&) const = default;
+};
+
+Result<TailItems> fetch_tail_items(const storage::Store& store, const LockerId& locker, CollectionId collection) {
+  const storage::LockerRead read{.locker = locker,
+                                 .keys = std::vector{chunk_item(collection, kTail), head_item(collection)},
+                                 .needs_version = false};
+  HF_TRY(storage::LockerContent content, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
+  TailItems out;
+  for (storage::Item& item : content.items)
+    (item.key.starts_with(storage::kHotItem) ? out.head : out.tail) = std::move(item.value);
+  return out;
+}
+
+/// False if the items were read on different sides of a spill, or if one is damaged.
+Result<bool> belong_together(const LockerId& locker, CollectionId collection, const TailItems& items) {
+  if (!items.head) return true;
+  HF_TRY(const HeadHeader header, read_head_header(locker, collection, *items.head));
+  return items.tail && header.tail_id == tail_id(*items.tail);
+}
+
+Result<std::optional<StoredTail>> join_headers(const LockerId& locker, CollectionId collection, TailItems items) {
+  if (!items.tail) return std::optional<StoredTail>();
+  HF_TRY(ChunkHeader header, read_chunk_header(locker, chunk_item(collection, kTail), *items.tail));
+  if (items.head) {
+    HF_TRY(const HeadHeader head, read_head_header(locker, collection, *items.head));
+    if (header.count == 0) header.first = head.rows.first;
+    header.count += head.rows.count;
+    header.last = std::max(header.last, head.rows.last);
+  }
+  return std::optional(StoredTail{header, *std::move(items.tail), std::move(items.head)});
+}
+
+}  // namespace
+
+Result<std::optional<StoredTail>> Vault::Impl::load_tail(const LockerId& locker, const Draft* draft,
+                                                         CollectionId collection) const {
+  if (draft != nullptr) {
+    const Bytes head_key = head_item(collection);
+    TailItems items;
+    HF_TRY(items.head, load(*draft, head_key));
+    HF_TRY(items.tail, load(*draft, chunk_item(collection, kTail)));
+    HF_TRY(bool is_usable, belong_together(locker, collection, items));
+    // A draft that another writer's spill has overtaken fails at its commit. Until then, it must see its own rows.
+    if (!is_usable && std::ranges::count(draft->change_.puts, head_key, &storage::Item::key) > 0) {
+      HF_TRY(const storage::Version version, store.version(storage::Shelf::records, locker));
+      is_usable = version != draft->change_.expected;
+    }
+    if (is_usable) return join_headers(locker, collection, std::move(items));
+  }
+  for (TailItems before;;) {
+    HF_TRY(TailItems items, fetch_tail_items(store, locker, collection));
+    HF_TRY(const bool is_usable, belong_together(locker, collection, items));
+    if (is_usable) return join_headers(locker, collection, std::move(items));
+    if (items == before) return chunks_missing(locker, chunk_item(collection, kTail));
+    before = std::move(items);
+  }
+}
+
+Result<Head> Vault::Impl::open_head(const Subject& subject, CollectionId collection, ByteView value) const {
+  return judged(subject, unseal_head(subject.key_, subject.locker(), collection, value));
+}
+
+Result<Chunk> Vault::Impl::open_with_head(const Subject& subject, ByteView item_key, ByteView value,
+                                          const std::optional<Bytes>& head) const {
+  const CipherScope ciphers;
+  HF_TRY(Chunk chunk, open_chunk(subject, item_key, value));
+  if (!head) return chunk;
+  HF_TRY(const Head opened, open_head(subject, collection_of(item_key), *head));
+  if (!chunk.extend(opened.rows)) return rows_malformed(subject.locker(), chunk);
+  return chunk;
+}
+
+Result<void> Vault::Impl::put_chunk(Draft& draft, Bytes item_key, const Chunk& chunk, bool has_name) {
+  const Subject& subject = draft.subject();
+  const CollectionId collection = collection_of(item_key);
+  Bytes sealed = seal_chunk(subject.key_, subject.locker(), collection, chunk);
+  if (sealed.size() > storage::kItemBytesMax) {
+    return fail(Code::invalid, "vault.record.large", "",
+                "this record would make the chunk that stores it and its neighbouring records too large");
+  }
+  // The head is emptied rather than deleted. A reader could not tell a deleted head from one that never existed.
+  if (item_key == chunk_item(collection, kTail)) {
+    put(draft, head_item(collection),
+        seal_head(subject.key_, subject.locker(), collection, {chunk.continuation(), tail_id(sealed), has_name}));
+  }
+  put(draft, std::move(item_key), std::move(sealed));
+  return {};
+}
+
+}  // namespace holdfast::vault
