@@ -11,15 +11,16 @@ import shutil
 import socket
 import subprocess
 import sys
+from collections.abc import Callable
 from typing import Any
 
-import machine
 from table import Table
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 # Earlier commits lack some of these.
 TARGETS = ("holdfast", "holdfast-sealed-worker", "holdfast_rados")
 TURNS_VARIABLE = "BENCH_TURNS_DESCRIPTOR"
+EARLIER_VARIABLE = "BENCH_IS_EARLIER"
 
 
 def git(*arguments: str) -> str | None:
@@ -86,14 +87,14 @@ class Turns:
 class Contender:
     """The bench.py process of one program."""
 
-    def __init__(self, name: str, build: pathlib.Path) -> None:
+    def __init__(self, name: str, build: pathlib.Path, settings: dict[str, str]) -> None:
         self.name = name
         self.rows: dict[str, Any] = {}
         self.failures: list[str] = []
         ours, theirs = socket.socketpair()
         with ours, theirs:
             self.channel = ours.makefile("rw")
-            variables = {"HOLDFAST_BINARY": str(build / "bin/holdfast"), "BENCH_LABEL": name, TURNS_VARIABLE: str(theirs.fileno())}
+            variables = settings | {"HOLDFAST_BINARY": str(build / "bin/holdfast"), "BENCH_LABEL": name, TURNS_VARIABLE: str(theirs.fileno())}
             self.process = subprocess.Popen([sys.executable, ROOT / "bench/bench.py", build], env=os.environ | variables, pass_fds=[theirs.fileno()])
         self.receive()
 
@@ -126,33 +127,37 @@ def ratio_table(current: Contender, earlier: Contender) -> Table:
     return table
 
 
-def compare(name: str, build: pathlib.Path, groups: list[str]) -> int:
-    """Prints the table, and returns the exit code. That is 1 if this program failed in a row, or if no row could be compared."""
+def compare(name: str, build: pathlib.Path, groups: list[str], compared: list[str], report: Callable[[Table], None]) -> int:
+    """Reports this build's rows, and prints the comparison. Returns the exit code: 1 if this build failed in a row, or no row was compared."""
+    compared = [group for group in groups if group in compared]
+    if not compared:
+        raise SystemExit("bench: COMPARE must name at least one of the groups in ONLY")
     commit = resolve_commit(name)
     earlier_build = build_commit(commit)
     load = earlier_build / "bin/holdfast_load"
     load.unlink(missing_ok=True)
     load.symlink_to(build / "bin/holdfast_load")
     with contextlib.ExitStack() as cleanup:
-        current = Contender("this build", build)
+        current = Contender("this build", build, {})
         cleanup.callback(current.stop)
-        earlier = Contender(commit[:7], earlier_build)
+        earlier = Contender(commit[:7], earlier_build, {EARLIER_VARIABLE: "1", "ONLY": ",".join(compared)})
         cleanup.callback(earlier.stop)
         try:
-            for _ in groups:
-                running = [current, earlier]
+            for group in groups:
+                running = [current, earlier] if group in compared else [current]
                 while running:
                     running = [each for each in running if each.take_turn()]
         except KeyboardInterrupt:
             current.failures.append("interrupted; the remaining groups are NOT measured")
+    report(Table(current.rows.values()))
     table, out = ratio_table(current, earlier), ROOT / "build/bench-against.json"
-    print(f"{machine.name()}\nvalue: this build; peer: {earlier.name}; ratio: the median of value / peer over adjacent rounds\n")
+    print(f"\nvalue: this build; peer: {earlier.name}; ratio: the median of value / peer over adjacent rounds\n")
     table.print(with_peers=False)
     table.write(out)
     print(f"written: {out}")
     for row in table.rows:
         if row["peer"] is None:
-            print(f"bench: {row['id']} is not compared, because {earlier.name} cannot run it")
+            print(f"bench: {row['id']} is not compared, because {earlier.name} did not run it")
         elif row["noisy"]:
             print(f"bench: {row['id']} is noisy")
     for each in (current, earlier):

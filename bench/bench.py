@@ -22,8 +22,9 @@ GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "impor
           "decision", "bulk", "upheaval", "witnessed", "erasures", "erasure_scale", "export", "upkeep", "suspension", "batch", "memory", "start",
           "consents", "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_scale", "postgres_import", "mirror", "writes",
           "mirror_erasure", "ceph_writes", "workload", "workload_site", "workload_https", "kubernetes", "succession", "snapshots", "screens",
-          "watch")
+          "watch", "write_keys", "write_syncs")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
+ROUNDS, SECONDS = int(os.environ.get("ROUNDS", "5")), float(os.environ.get("SECONDS_EACH", "4"))
 
 
 class Bench:
@@ -36,8 +37,8 @@ class Bench:
     def __init__(self, build, next_round=lambda: None):
         self.next_round = next_round
         self.build, self.folder, self.table = build, build / "bench" / "run", Table()
-        self.round_count = int(os.environ.get("ROUNDS", "5"))
-        self.seconds = float(os.environ.get("SECONDS_EACH", "4"))
+        self.round_count, self.seconds = ROUNDS, SECONDS
+        self.has_postgres = against.EARLIER_VARIABLE not in os.environ
         shutil.rmtree(self.folder, ignore_errors=True)
         self.folder.mkdir(parents=True)
         self.running, self.mirrored = {}, None
@@ -46,7 +47,7 @@ class Bench:
     @staticmethod
     def say(what):
         label = os.environ.get("BENCH_LABEL")
-        print(f"bench: {label}: {what}" if label else f"bench: {what}", file=sys.stderr, flush=True)
+        print(f"bench: {time.strftime('%T')}", f"{label}: {what}" if label else what, file=sys.stderr, flush=True)
 
     def rounds(self, what, most=100):
         count = min(self.round_count, most)
@@ -108,6 +109,8 @@ class Bench:
         return self.mirrored, int((self.mirrored / "checkpoint").read_bytes().splitlines()[1])
 
     def postgres(self):
+        if not self.has_postgres:
+            return postgres.Skipped()
         tls = self.small().holdfast.dir / "tls"
         return self.once("postgres", lambda: postgres.Postgres(self.folder / "postgres", tls / "server.crt",
                                                                tls / "server.key", self.small().subjects))
@@ -122,8 +125,8 @@ def missing_packages():
     return set(postgres.missing()) | ({"nginx-light"} if machine.program("nginx") is None else set())
 
 
-def chosen():
-    names = os.environ.get("ONLY", "").replace(",", " ").split()
+def chosen(variable="ONLY"):
+    names = os.environ.get(variable, "").replace(",", " ").split()
     unknown = [name for name in names if name not in GROUPS]
     if unknown:
         raise SystemExit(f"bench: no group of rows is called {', '.join(unknown)}; there are {', '.join(GROUPS)}")
@@ -161,14 +164,27 @@ def measure_in_turns(build, groups, turns):
         shutil.rmtree(bench.folder)
 
 
+def report(table: Table, load: float) -> None:
+    conditions = f"{machine.name()}; load average {load:.1f} before the run; up to {ROUNDS} rounds, `SECONDS_EACH={SECONDS:g}`"
+    print(f"{conditions}\n")
+    table.print()
+    out = ROOT / "build/bench.json"
+    table.write(out)
+    table.write_markdown(out.with_suffix(".md"))
+    print(f"written: {out} and {out.with_suffix('.md').name}")
+    if os.environ.get("PUBLISH"):
+        print(manual.publish(ROOT / "docs", table.rows, conditions))
+
+
 def main():
     groups, build, not_measured = chosen(), pathlib.Path(sys.argv[1]), []
     if against.TURNS_VARIABLE in os.environ:
         return measure_in_turns(build, groups, against.Turns(int(os.environ[against.TURNS_VARIABLE])))
     if len(os.sched_getaffinity(0)) < 2:
         Bench.say("only one core: server and load share it, so the figures are not comparable")
+    load = os.getloadavg()[0]
     if os.environ.get("AGAINST"):
-        raise SystemExit(against.compare(os.environ["AGAINST"], build, groups))
+        raise SystemExit(against.compare(os.environ["AGAINST"], build, groups, chosen("COMPARE"), lambda table: report(table, load)))
     bench = Bench(build)
     try:
         for name in groups:
@@ -179,18 +195,7 @@ def main():
                 break
     finally:
         bench.stop()
-    conditions = f"{machine.name()}; {bench.round_count} rounds of {bench.seconds:g} s"
-    print(f"{conditions}\n")
-    bench.table.print()
-    out = ROOT / "build/bench.json"
-    bench.table.write(out)
-    bench.table.write_markdown(out.with_suffix(".md"))
-    print(f"written: {out} and {out.with_suffix('.md').name}")
-    if os.environ.get("PUBLISH"):
-        page = ROOT / "docs/performance.md"
-        text, lacking = manual.with_figures(page.read_text(), bench.table.rows, conditions)
-        page.write_text(text)
-        print(f"written: {page}" + (f", except the tables that also need {', '.join(lacking)}" if lacking else ""))
+    report(bench.table, load)
     for each in not_measured:
         print(f"bench: {each}")
     if not_measured:

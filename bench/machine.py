@@ -6,6 +6,7 @@ import re
 import shutil
 import socket
 import time
+from collections.abc import Iterator
 
 SERVER_CORE, LOAD_CORE = 0, 1
 SYNC_BYTES = 512
@@ -20,6 +21,20 @@ def on_core(core):
         yield
     finally:
         os.sched_setaffinity(0, before)
+
+
+@contextlib.contextmanager
+def on_all_cores(pid: int) -> Iterator[None]:
+    """Lets a running server use our cores too, for work that is not measured."""
+    def move(cores: set[int]) -> None:
+        for thread in os.listdir(f"/proc/{pid}/task"):
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setaffinity(int(thread), cores)
+
+    before = os.sched_getaffinity(pid)
+    move(os.sched_getaffinity(0))
+    yield
+    move(before)
 
 
 def free_port():
@@ -63,6 +78,31 @@ def cpu_seconds(*pids):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
+def written_bytes(pid: int) -> int:
+    """What the process has caused to be written to disk so far: write_bytes in proc(5)."""
+    return int(re.findall(r"^write_bytes: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
+
+
+def is_waiting_for_disk(pid: int) -> bool:
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if ") D " in pathlib.Path(f"/proc/{pid}/task/{thread}/stat").read_text():
+                return True
+    return False
+
+
+def wait_until_idle(pid: int) -> float:
+    """Waits for a server's flushes and compactions to end. Returns the seconds for which it was still busy."""
+    begun = busy = time.perf_counter()
+    cpu = cpu_seconds(pid)
+    while time.perf_counter() < busy + 0.4:
+        assert busy < begun + 900, "the server is still busy after 15 minutes without load"
+        time.sleep(0.05)
+        if cpu_seconds(pid) > cpu + 0.025 or is_waiting_for_disk(pid):
+            busy, cpu = time.perf_counter(), cpu_seconds(pid)
+    return busy - begun
+
+
 def memory_mb(pid):
     """Resident memory now and at its peak, in MB of 10^6 bytes."""
     lines = pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
@@ -81,6 +121,5 @@ def name():
     cpus, memory = (pathlib.Path("/proc", name).read_text() for name in ("cpuinfo", "meminfo"))
     model = re.search(r"^model name\s*: (.*)$", cpus, re.MULTILINE)
     kib = int(re.search(r"^MemTotal:\s*(\d+)", memory)[1])
-    load = os.getloadavg()
     return (f"{os.cpu_count()} cores of {model[1] if model else os.uname().machine}, "
-            f"{kib / 2**20:.0f} GiB, Linux {os.uname().release}; load average {load[0]:.1f} {load[1]:.1f}")
+            f"{kib / 2**20:.0f} GiB, Linux {os.uname().release}")

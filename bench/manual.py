@@ -1,14 +1,16 @@
 """`make bench PUBLISH=1`: writes a run's figures into the tables of docs/performance.md.
 
-A table row names its bench row in a comment after its label. The line "Conditions: ..." before the table describes the run. A table changes only
-if the run measured all of its rows, so that no table mixes two runs.
+A table row names its bench row in a comment after its label. The page and its chart change only if the run measured all of those rows, so they
+never mix two runs.
 """
+import pathlib
 import re
 from typing import Any
 
+import chart
 from table import with_spread
 
-TABLE = re.compile(r"^Conditions: .*\n\n(?P<header>\|.*\n\| ---.*\n)(?P<body>(?:\|.*\n)+)", re.MULTILINE)
+CONDITIONS = re.compile(r"^Conditions: .*$", re.MULTILINE)
 ROW = re.compile(r"^\| (?P<label>.*<!-- (?P<id>[\w-]+) -->) \|.*$", re.MULTILINE)
 
 
@@ -18,20 +20,14 @@ def format_row(label: str, row: dict[str, Any]) -> str:
     return f"| {label} | {value} | {baseline} | {with_spread(row, 'ratio')} |"
 
 
-def with_figures(page: str, rows: list[dict[str, Any]], conditions: str) -> tuple[str, list[str]]:
-    """Returns the new page, and the rows that were missing for the tables of which the run measured only a part."""
-    measured = {row["id"]: row for row in rows}
-    lacking: list[str] = []
-
-    def refresh(table: re.Match[str]) -> str:
-        names = [row["id"] for row in ROW.finditer(table["body"])]
-        missing = [name for name in names if name not in measured]
-        if len(names) != table["body"].count("\n"):
-            raise SystemExit(f"bench: a row of this table has no <!-- id --> after its label:\n{table['body']}")
-        if missing:
-            lacking.extend(missing if missing != names else [])
-            return table[0]
-        body = ROW.sub(lambda row: format_row(row["label"], measured[row["id"]]), table["body"])
-        return f"Conditions: {conditions}.\n\n{table['header']}{body}"
-
-    return TABLE.sub(refresh, page), lacking
+def publish(docs: pathlib.Path, rows: list[dict[str, Any]], conditions: str) -> str:
+    """Returns a line that says what was written, or which rows are missing."""
+    path, image = docs / "performance.md", docs / "images/performance.svg"
+    page, measured = path.read_text(), {row["id"]: row for row in rows}
+    missing = [row["id"] for row in ROW.finditer(page) if row["id"] not in measured]
+    if missing:
+        return f"NOT written: {path} also needs the rows {', '.join(missing)}; it states the command that measures them"
+    image.write_text(chart.draw(measured))
+    page = ROW.sub(lambda row: format_row(row["label"], measured[row["id"]]), page)
+    path.write_text(CONDITIONS.sub(lambda _: f"Conditions: {conditions}.", page))
+    return f"written: {path} and {image}"

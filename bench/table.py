@@ -6,8 +6,8 @@ NOISE = 2  # rounds that differ by more than this factor say more about the mach
 
 
 class Table:
-    def __init__(self):
-        self.rows = []
+    def __init__(self, rows=()):
+        self.rows = list(rows)
 
     def row(self, name, work, unit, values, peer=None, peers=None, reach=None, stretch=None, of="ratio", less=False,
             noisy=False, **more):

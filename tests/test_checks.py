@@ -3,6 +3,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from xml.etree import ElementTree
 
 import pytest
 
@@ -91,20 +92,23 @@ def test_a_file_with_an_unused_alias_is_linted_alone(text, is_suspect):
     assert may_have_unused_alias(text) == is_suspect
 
 
-def test_a_table_of_the_manual_takes_its_figures_from_one_run(monkeypatch):
+def test_the_manual_takes_its_figures_and_its_chart_from_one_run(monkeypatch, tmp_path):
     monkeypatch.syspath_prepend(SKIPS.parents[1] / "bench")
-    from manual import ROW, with_figures
+    from manual import ROW, publish
     from table import Table
 
     page, run = (SKIPS.parents[1] / "docs/performance.md").read_text(), Table()
-    for name in ("p99_swap", "p99_rotate", "p99_backup", "read_rps"):
-        run.row(name, "work", "ms", [2, 3, 4], "alone", [1, 1, 2])
-    written, lacking = with_figures(page, run.rows, "a test")
-    changed = [line for line in written.splitlines() if line not in page.splitlines()]
-    assert changed[0] == "Conditions: a test." and len(changed) == 4
-    assert all(line.endswith(" --> | 3 [2 – 4] ms | 1 [1 – 2] (alone) | 2 [2 – 3] |") for line in changed[1:])
-    assert "deposit" in lacking and "file_seek" not in lacking
-
+    path, image = tmp_path / "performance.md", tmp_path / "images/performance.svg"
+    path.write_text(page)
+    image.parent.mkdir()
     for row in ROW.finditer(page):
-        run.row(row["id"], "work", "ms", [1])
-    assert with_figures(page, run.rows, "a test")[0].count("Conditions: a test.") == page.count("| ratio |")
+        run.row(row["id"], "work", "ms", [2, 3, 4], "alone", [1, 1, 2])
+    assert f"also needs the rows {run.rows[0]['id']};" in publish(tmp_path, run.rows[1:], "a test")
+    assert path.read_text() == page and not image.exists()
+
+    publish(tmp_path, run.rows, "a test")
+    lines = path.read_text().splitlines()
+    assert [line for line in lines if line.startswith("Conditions")] == ["Conditions: a test."]
+    figures = [line for line in lines if line.startswith("|") and not line.startswith(("| workload", "| ---"))]
+    assert {line.partition("-->")[2] for line in figures} == {" | 3 [2 – 4] ms | 1 [1 – 2] (alone) | 2 [2 – 3] |"}
+    assert "2× (3 ms)" in ElementTree.parse(image).getroot().itertext()

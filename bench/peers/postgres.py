@@ -291,3 +291,15 @@ class Postgres:
         self.process.send_signal(signal.SIGINT)  # the fast shutdown
         self.process.wait(timeout=60)
         shutil.rmtree(self.folder, ignore_errors=True)
+
+
+class Skipped(Postgres):
+    """Starts no server and measures nothing. An earlier program is compared only with this build, so it needs no baseline."""
+
+    def __init__(self) -> None:
+        self.last = 0
+
+    def skip(self, *arguments: object, **options: object) -> float:
+        return 0
+
+    psql = run = copy = skip

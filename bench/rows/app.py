@@ -14,16 +14,17 @@ FIND_FLOW = """flows:
     finds: profile.email
 """
 MANY, FEW, NEWEST = 50_000, 100, 20
+IN_HEAD = 7  # A large import leaves the head empty, so these rows follow in a second one.
 
 
 def with_lookup(agreement: str) -> str:
     return agreement.replace(LAST_FIELD, LAST_FIELD + "    find-by: {email: email}\n").replace("flows:\n", FIND_FLOW)
 
 
-def write_views(path: Any, subject: str, count: int) -> None:
+def write_views(path: Any, subject: str, keys: range) -> None:
     with open(path, "w") as out:
         out.write("subject,event,video,watched,at\n")
-        for i in range(count):
+        for i in keys:
             out.write(f"{subject},{i},v{i * 31 % 5000},{i % 300},2026-{1 + i % 9:02}-{1 + i % 28:02}T{i % 24:02}:00:00Z\n")
 
 
@@ -33,8 +34,9 @@ def measure(bench: Any) -> None:
     ours = bench.another("app", bench.small().subjects, with_lookup)
     for subject, count in (("many", MANY), ("few", FEW)):
         path = ours.folder / "views.csv"
-        write_views(path, subject, count)
-        ours.take("views", path)
+        for keys in (range(count - IN_HEAD), range(count - IN_HEAD, count)):
+            write_views(path, subject, keys)
+            ours.take("views", path)
     people = ("--range", "0", str(ours.subjects - 1))
 
     def asked(method: str, path: str, media: str, body: str, seconds: float) -> Any:

@@ -10,8 +10,9 @@ import zipfile
 from collections.abc import Iterator
 from typing import Any
 
+from machine import wait_until_idle
 from ours import WRITER
-from rows.social import TEXT, social, take, wait_until_idle
+from rows.social import TEXT, social, take
 
 NEEDS = ()
 CAPTIONS = int(os.environ.get("CAPTIONS", "1000000"))
@@ -124,7 +125,7 @@ def measure_searches(bench: Any) -> None:
         servers.append(start(bench, f"captions-{count}"))
         bench.say(f"importing {count:,} captions")
         rates.append(count / take(servers[-1], "captions", captions(count)))
-        wait_until_idle(bench, servers[-1])
+        wait_until_idle(servers[-1].pid)
     fewer = f"among {CAPTIONS // 10:,}"
     bench.table.row("search_import", f"import of {CAPTIONS:,} captions of four to six words", "rows/s", rates[:1], "a tenth as many", rates[1:])
     for name, work, request, values in SEARCHES:
@@ -153,7 +154,7 @@ def measure_removal(bench: Any, ours: Any) -> None:
         post, *others = (f"post-{each}-{n}" for n in range(10))
         take(ours, "posts", ({"subject": "p0", "id": name, "title": "A post"} for name in (post, *others)))
         take(ours, "likes", ({"subject": f"p{i}", "post": post, "stars": 1} for i in range(LIKES)))
-        wait_until_idle(bench, ours)
+        wait_until_idle(ours.pid)
         app = social.App(ours.holdfast)
         app.get("likes", "p1", post)
         plain.append(statistics.median(removal_time(app, name) for name in others))

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from machine import cpu_seconds
+from machine import wait_until_idle
 from ours import WRITER
 from peers import postgres_comments
 
@@ -48,15 +48,6 @@ def with_comments(bench: Any, count: int) -> tuple[Any, float]:
     return ours, count / took
 
 
-def wait_until_idle(bench: Any, ours: Any) -> None:
-    """An import's flushes and compactions would delay one side of a comparison."""
-    for _ in range(300):
-        before = cpu_seconds(ours.pid)
-        bench.sleep(1)
-        if cpu_seconds(ours.pid) - before < 0.05:
-            return
-
-
 def pages(ours: Any, connections: int, seconds: float) -> Any:
     return ours.load(ours.holdfast.url, "/v1/flows/social/query", connections, "--method", "POST", "--body", PAGE, "--range", "0",
                      str(ASKED_VIDEOS - 1), "--seconds", str(seconds), profile=WRITER)
@@ -67,7 +58,7 @@ def measure_pages(bench: Any, large: Any, small: Any) -> None:
     postgres_comments.fill(postgres, COMMENTS, COMMENTS // COMMENTS_PER_VIDEO, PEOPLE, TEXT)
     of_large, of_small, rates, peer_rates = [], [], [], []
     for ours in (large, small):
-        wait_until_idle(bench, ours)
+        wait_until_idle(ours.pid)
         pages(ours, bench.connections, WARM_UP_SECONDS)
     postgres_comments.pages_per_second(postgres, ASKED_VIDEOS, bench.connections, WARM_UP_SECONDS)
     for _ in bench.rounds("pages of 20 comments"):

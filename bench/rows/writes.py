@@ -1,104 +1,100 @@
-"""Batches of writes for random people, each with an idempotency key, as the clients' writers send them."""
+"""Batches of events for random people with a history. README.md describes the method."""
 import itertools
 import os
-import random
-import time
+import statistics
 import uuid
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from machine import LOAD_CORE, cpu_seconds, on_core
-from ours import WRITER
+from events import BATCH, Events, add_history, view_line
+from machine import on_all_cores, wait_until_idle
+from peers.postgres_events import PostgresEvents
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
 PEOPLE = int(os.environ.get("WRITE_PEOPLE", "1000000"))
-BATCH, CONNECTIONS = 2000, 2
-POSTGRES_TABLES = """
-CREATE TABLE viewer_key (subject text PRIMARY KEY, key bytea NOT NULL);
-INSERT INTO viewer_key SELECT 'p' || i, gen_random_bytes(32) FROM generate_series(0, {last}) i;
-CREATE TABLE event (subject text, event bigint GENERATED ALWAYS AS IDENTITY, iv bytea NOT NULL, data bytea NOT NULL, PRIMARY KEY (subject, event));
-ALTER TABLE event ENABLE ROW LEVEL SECURITY;
-CREATE POLICY adding ON event FOR INSERT WITH CHECK (current_user = 'app-us');
-GRANT SELECT ON viewer_key TO "app-us";
-GRANT INSERT ON event TO "app-us";
-VACUUM ANALYZE;
-CHECKPOINT;
-"""
-# The statement generates its rows, so PostgreSQL receives, parses and audits none of them.
-POSTGRES_BATCH = rf"""
-INSERT INTO event (subject, iv, data)
-  SELECT subject, iv, encrypt_iv(convert_to(concat_ws(E'\t', 'v' || i, i % 300, '2026-03-01T12:00:00Z'), 'utf8'),
-                                 (SELECT key FROM viewer_key WHERE viewer_key.subject = batch.subject), iv, 'aes')
-  FROM (SELECT i, 'p' || floor(random() * {PEOPLE})::int AS subject, gen_random_bytes(16) AS iv FROM generate_series(1, {BATCH}) i) batch;
-"""
+PROFILES = PEOPLE // 100
+# A person's first UUID would be above all decimal keys, and so need no lookup. These further people already have the largest UUID.
+UUID_PEOPLE = [f"u{i}" for i in range(PEOPLE // 20)]
+UUID_BOUNDS = (str(uuid.UUID(int=2**128 - 1)), str(uuid.UUID(int=0)))
+# Compactions come only every few hundred thousand events, so these rounds are longer than others.
+ROUND_FACTOR = 6
 
 
-class Events:
-    """Adds views for random people, and changes random ones of those."""
+def fill(events: Events) -> None:
+    with on_all_cores(events.ours.pid):
+        add_history(events.ours, UUID_PEOPLE, UUID_BOUNDS)
+        add_history(events.ours, events.subjects)
+        wait_until_idle(events.ours.pid)
 
-    def __init__(self, ours: Any) -> None:
-        self.ours, self.chance, self.serials = ours, random.Random(1), itertools.count()
-        self.added: list[tuple[int, int]] = []
 
-    def addition(self) -> str:
-        person, key = self.chance.randrange(self.ours.subjects), next(self.serials)
-        self.added.append((person, key))
-        return (f'{{"subject":"p{person}","op":"create","collection":"views","key":"{key}",'
-                f'"fields":{{"video":"v{key % 5000}","watched":{key % 300},"at":"2026-03-01T12:00:00Z"}}}}\n')
+def measure_additions(bench: Any, events: Events, postgres: Any) -> list[float]:
+    rounds, comparable, plain = [], [], []
+    for _ in bench.rounds("batches of events, PostgreSQL"):
+        os.sync()  # Otherwise this round's syncs would wait for the pages that others left dirty.
+        rounds.append(events.send(events.addition, ROUND_FACTOR * bench.seconds))
+        if postgres:
+            comparable.append(postgres.comparable_rate(bench.seconds))
+            plain.append(postgres.plain_rate(bench.seconds))
+    rates, counts, row = [each.rate for each in rounds], [each.count for each in rounds], bench.table.row
+    row("writes", f"events for random people among {PEOPLE:,} with history, {BATCH:,} in a batch", "events/s", rates,
+        "PostgreSQL 15 doing comparable work", comparable, reach=0.5, stretch=1, generator_us=max(each.generator_us for each in rounds))
+    row("writes_plain", "the same events", "events/s", rates, "PostgreSQL 15, only encrypting rows that it generates", plain)
+    # A median would leave out the rounds with large compactions.
+    for name, work, unit, values in (("writes_cpu", "server CPU time for each", "µs", [each.cpu_us for each in rounds]),
+                                     ("writes_bytes", "bytes written for each", "bytes", [each.written_bytes for each in rounds])):
+        row(name, f"{work}, mean of all rounds", unit, [statistics.fmean(values, counts)], each_round=values, events=sum(counts))
+    return rates
 
-    def change(self) -> str:
-        person, key = self.chance.choice(self.added)
-        return f'{{"subject":"p{person}","op":"merge","collection":"views","key":"{key}","fields":{{"video":"w{next(self.serials)}"}}}}\n'
 
-    def send(self, line: Callable[[], str], seconds: float) -> dict[str, float]:
-        """Returns the writes per second, and the server's CPU time for each."""
-        def send_batches(client: Any) -> int:
-            count = 0
-            while time.perf_counter() < begun + seconds:
-                headers = {"Content-Type": "application/x-ndjson", "Idempotency-Key": str(uuid.uuid4())}
-                answer = client.call("POST", "/v1/writes", "".join(line() for _ in range(BATCH)), headers)
-                assert answer.body.count(b'"outcome"') == BATCH, answer.body[:500]
-                count += BATCH
-            client.close()
-            return count
+def measure_lookups(bench: Any, events: Events) -> None:
+    subjects = itertools.cycle(UUID_PEOPLE)  # Random ones of so few people would often be cached.
 
-        clients = [self.ours.client(WRITER) for _ in range(CONNECTIONS)]
-        begun, cpu = time.perf_counter(), cpu_seconds(self.ours.pid)
-        with on_core(LOAD_CORE), ThreadPoolExecutor(CONNECTIONS) as pool:
-            count = sum(pool.map(send_batches, clients))
-        return {"count": count, "rps": count / (time.perf_counter() - begun), "cpu_us": (cpu_seconds(self.ours.pid) - cpu) * 1e6 / count}
+    def with_uuid() -> str:
+        return view_line(next(subjects), uuid.uuid4(), next(events.serials))
+
+    uuids, added, changed = zip(*([events.send(line, bench.seconds) for line in (with_uuid, events.addition, events.change)]
+                                  for _ in bench.rounds("UUID keys, changes", most=3)))
+    bench.table.row("writes_uuid", "server CPU time for an event with a UUID key", "µs", [each.cpu_us for each in uuids],
+                    "ascending keys", [each.cpu_us for each in added], reach=2, less=True)
+    bench.table.row("writes_changes", "changes to random keyed records", "writes/s", [each.rate for each in changed],
+                    "adding them", [each.rate for each in added], reach=0.5)
 
 
 def measure_reads(bench: Any, events: Events) -> None:
     ours, alone, rates = events.ours, [], []
     during: list[dict[str, float]] = []
-    for _ in bench.rounds("reads during batches"):
+    for _ in bench.rounds("reads during batches", most=3):
         alone.append(ours.reads(bench.connections, bench.seconds)["p99_us"] / 1e3)
         with ours.under_reads(bench.connections, during):
-            rates.append(events.send(events.addition, bench.seconds)["rps"])
+            rates.append(events.send(events.addition, bench.seconds, settles=False).rate)
+        wait_until_idle(ours.pid)
     bench.table.row("p99_writes", "p99 of reads during batches at full speed", "ms", [each["p99_us"] / 1e3 for each in during],
                     "the reads alone", alone, reach=3, less=True)
-    bench.table.row("writes_under_reads", "events meanwhile", "writes/s", rates)
+    bench.table.row("writes_under_reads", "events meanwhile", "events/s", rates)
+
+
+def measure_growth(bench: Any, rates: list[float]) -> None:
+    events = Events(bench.another("writes-small", 0), PEOPLE // 10)
+    add_history(events.ours, events.subjects)
+    wait_until_idle(events.ours.pid)
+    fewer = [events.send(events.addition, ROUND_FACTOR * bench.seconds).rate for _ in bench.rounds("events in a smaller store")]
+    events.ours.stop()
+    bench.table.row("writes_growth", f"events among {PEOPLE:,} people", "events/s", rates, f"among {PEOPLE // 10:,}", fewer)
 
 
 def measure(bench: Any) -> None:
-    bench.say(f"importing {PEOPLE:,} people")
-    large, small = Events(bench.another("writes", PEOPLE)), Events(bench.another("writes-small", PEOPLE // 10))
-    postgres = bench.postgres()
-    postgres.psql(POSTGRES_TABLES.format(last=PEOPLE - 1), database="bench")
-    added, changed, fewer, peer = [], [], [], []
-    for _ in bench.rounds("batches of writes, PostgreSQL"):
-        added.append(large.send(large.addition, bench.seconds))
-        changed.append(large.send(large.change, bench.seconds)["rps"])
-        fewer.append(small.send(small.addition, bench.seconds)["rps"])
-        peer.append(BATCH * postgres.run(POSTGRES_BATCH, WRITER, CONNECTIONS, bench.seconds))
-    small.ours.stop()
-    rates, row = [each["rps"] for each in added], bench.table.row
-    row("writes", f"events for random people among {PEOPLE:,}, {BATCH:,} in a batch", "writes/s", rates,
-        "PostgreSQL 15, encrypted, in batches of that size", peer, reach=2)
-    row("writes_cpu", "server CPU time for each", "µs", [each["cpu_us"] for each in added])
-    row("writes_growth", "the same events", "writes/s", rates, f"among {PEOPLE // 10:,} people", fewer)
-    row("writes_changes", "changes to random keyed records", "writes/s", changed, "adding them", rates, reach=0.5)
-    measure_reads(bench, large)
-    large.ours.stop()
+    bench.say(f"creating {PEOPLE:,} people with history")
+    events = Events(bench.another("writes", PROFILES), PEOPLE)
+    with ThreadPoolExecutor(1) as pool:
+        try:
+            filled = pool.submit(fill, events)
+            bench.next_round()  # With AGAINST, the other program now starts to fill its store too.
+            postgres = PostgresEvents(bench.postgres(), PEOPLE) if bench.has_postgres else None
+            filled.result()
+            rates = measure_additions(bench, events, postgres)
+            measure_lookups(bench, events)
+            measure_reads(bench, events)
+        finally:
+            events.ours.stop()
+    if os.environ.get("FULL"):
+        measure_growth(bench, rates)

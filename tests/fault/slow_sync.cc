@@ -7,7 +7,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 
@@ -20,6 +22,17 @@ void wait() {
   const timespec time{ms / 1000, ms % 1000 * 1'000'000};
   nanosleep(&time, nullptr);
   errno = before;
+}
+
+/// Appends the file's path to the file HOLDFAST_SYNC_TRACE, so that a benchmark can count its syncs.
+void trace(int file) {
+  static const char* const output = std::getenv("HOLDFAST_SYNC_TRACE");
+  if (output == nullptr) return;
+  static const int lines = open(output, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  std::array<char, 32> link{};
+  std::array<char, 4096> path{};
+  std::snprintf(link.data(), link.size(), "/proc/self/fd/%d", file);
+  if (readlink(link.data(), path.data(), path.size() - 1) > 0) dprintf(lines, "%s\n", path.data());
 }
 
 /// Answers what was done of a write, which was a sync too if the file or the call says so.
@@ -38,12 +51,14 @@ extern "C" {
 
 int fsync(int file) {
   REAL(fsync);
+  trace(file);
   wait();
   return real(file);
 }
 
 int fdatasync(int file) {
   REAL(fdatasync);
+  trace(file);
   wait();
   return real(file);
 }
