@@ -15,6 +15,9 @@ tls: {certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}
 # enrolment: {ca-key: tls/ca.key, trustee-key: parties/oracle.vkey}   # lets the server issue certificates for invitations and renewals
 data: data
 # store: rocksdb                     # or rados for a Ceph cluster; data then holds only this server's keys
+rocksdb:                            # memory of the single-machine store; no effect on Ceph
+  cache: 88MiB                      # recently read data, and the indexes and filters of the store's files
+  memtables: 48MiB                  # recent writes
 # rados: {pool: holdfast, user: holdfast, conf: /etc/ceph/ceph.conf, keyring: /etc/ceph/ceph.client.holdfast.keyring, namespace: holdfast, takeover: 1500ms}
 root-keys: keys/root.keys           # required to decrypt data/; keep a copy separate from your backups
 log-key: keys/log.key

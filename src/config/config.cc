@@ -85,6 +85,13 @@ class Reader {
     wrong(node.at, fmt::format("expected a size from {} KiB to {} MiB, such as 64MiB", low >> 10, high >> 20));
     return low;
   }
+  /// "512MiB" or "8GiB", in bytes.
+  std::size_t memory(const Node& node, std::size_t low_mib, std::size_t high_gib) {
+    const auto value = node.kind == Node::Kind::scalar ? agreement::parse_bytes(node.text) : std::nullopt;
+    if (value && *value >= low_mib << 20 && *value <= high_gib << 30) return *value;
+    wrong(node.at, fmt::format("expected a size from {} MiB to {} GiB, such as 256MiB or 1GiB", low_mib, high_gib));
+    return 0;
+  }
   /// "1024MiB", in MiB.
   std::uint32_t mebibytes(const Node& node, std::uint32_t low, std::uint32_t high) {
     const std::size_t digits = node.text.ends_with("MiB") ? node.text.size() - 3 : 0;
@@ -356,6 +363,13 @@ void read_console(Reader& reader, const Node& node, ConsoleConfig& console) {
               "behind a local proxy that terminates TLS, or give a certificate and its key");
 }
 
+void read_rocksdb(Reader& reader, const Node& node, Config& config) {
+  // A write-ahead log grows to two thirds of the memtables' size, and a start reads none above 1 GiB.
+  reader.map(node, "rocksdb",
+             {{"cache", false, [&](const Node& n) { config.cache_bytes = reader.memory(n, 8, 1024); }},
+              {"memtables", false, [&](const Node& n) { config.write_buffer_bytes = reader.memory(n, 16, 1); }}});
+}
+
 void read_rados(Reader& reader, const Node& node, RadosConfig& rados) {
   reader.map(node, "rados",
              {{"pool", true, [&](const Node& n) { reader.text(n, rados.pool); }},
@@ -393,6 +407,7 @@ void read_all(Reader& reader, const Node& root, Config& config) {
               {"enrolment", false, [&](const Node& n) { read_enrolment(reader, n, config.enrolment.emplace()); }},
               {"data", true, [&](const Node& n) { reader.path(n, config.data); }},
               {"store", false, [&](const Node& n) { reader.text(n, store); }},
+              {"rocksdb", false, [&](const Node& n) { read_rocksdb(reader, n, config); }},
               {"rados", false, [&](const Node& n) { read_rados(reader, n, config.rados.emplace()); }},
               {"root-keys", true, [&](const Node& n) { reader.path(n, config.root_keys); }},
               {"log-key", true, [&](const Node& n) { reader.path(n, config.log_key); }},

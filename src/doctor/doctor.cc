@@ -74,6 +74,7 @@ class Doctor {
       examine_rules();
       examine_console();
       examine_disk();
+      examine_store_memory();
       examine_limits();
       if (!examine_server()) examine_store();
     }
@@ -112,6 +113,7 @@ class Doctor {
                            const std::string& renewal = {});
   void examine_certificates();
   void examine_disk();
+  void examine_store_memory();
   void examine_limits();
   void examine_clock();
   void examine_jail();
@@ -361,6 +363,19 @@ void Doctor::examine_disk() {
     return bad("disk", found, "free up space: a full disk stops every deposit and release");
   if (space.available < kDiskLowBytes) return warn("disk", found, "free up space soon");
   good("disk", found);
+}
+
+/// The cache fills slowly, so a size that does not fit would end the server long after its start.
+void Doctor::examine_store_memory() {
+  const std::uint64_t wanted = config_.cache_bytes + config_.write_buffer_bytes;
+  struct sysinfo machine {};
+  if (wanted == 0 || ::sysinfo(&machine) != 0) return;
+  if (config_.rados)
+    return warn("store memory", "the section 'rocksdb' has no effect on Ceph", "remove it from holdfast.yaml");
+  const std::uint64_t total = std::uint64_t{machine.totalram} * machine.mem_unit;
+  const std::string found = fmt::format("'rocksdb' sets {} of this machine's {}", size_text(wanted), size_text(total));
+  if (wanted <= total / 2) return good("store memory", found);
+  warn("store memory", found, "lower 'cache' and 'memtables' to half of the memory together, or it may run out");
 }
 
 void Doctor::examine_limits() {

@@ -37,6 +37,8 @@ Bytes encryption_key_of(const VerifierKey& key) {
   return crypto_sign_ed25519_pk_to_curve25519(writable(out), raw_of(typed) + 1) == 0 ? out : Bytes();
 }
 
+Bytes bound_to_format(ByteView context) { return Bytes("escrow copy 2 ").append(context); }
+
 }  // namespace
 
 Digest digest_of(ByteView data, ByteView key) {
@@ -67,7 +69,17 @@ Result<Bytes> decrypt(const Key256& key, ByteView context, ByteView sealed) {
     }
   }
   return fail(Code::corrupt, "escrow.undecryptable", "",
-              "a part of the copy was altered, or belongs to another store; use another keyholder's copy");
+              "a part of the copy was altered, belongs to another store, or has a newer format; use the "
+              "trustee's version of holdfast, or another keyholder's copy");
+}
+
+Bytes encrypt_keys(const Key256& secret, ByteView context, ByteView plain) {
+  return encrypt(secret, bound_to_format(context), plain);
+}
+
+Result<Bytes> decrypt_keys(const Key256& secret, ByteView context, ByteView sealed) {
+  if (auto plain = decrypt(secret, bound_to_format(context), sealed)) return plain;
+  return decrypt(secret, context, sealed);
 }
 
 Result<Bytes> seal_to(const VerifierKey& recipient, ByteView plain) {

@@ -16,6 +16,12 @@ Bytes encrypt(const Key256& key, ByteView context, ByteView plain);
 /// corrupt "escrow.undecryptable".
 Result<Bytes> decrypt(const Key256& key, ByteView context, ByteView sealed);
 
+/// For keys, under the secret of a transfer. The result is bound to the copy's format, so a release that would
+/// misread the records cannot open it.
+Bytes encrypt_keys(const Key256& secret, ByteView context, ByteView plain);
+/// Opens keys of this format or an earlier one. corrupt "escrow.undecryptable".
+Result<Bytes> decrypt_keys(const Key256& secret, ByteView context, ByteView sealed);
+
 /// Encrypts to the holder of a signing key. invalid "escrow.key.unusable".
 Result<Bytes> seal_to(const VerifierKey& recipient, ByteView plain);
 /// Nothing if it is damaged or for another key. The caller wipes the result.

@@ -22,13 +22,13 @@ Bytes Secrets::seal(const Key256& secret) const {
   plain.reserve((1 + root_keys.size()) * Key256::kSize);
   plain += transfer_key.view();
   for (const Key256& key : root_keys) plain += key.view();
-  Bytes out = encrypt(secret, kSecretsContext, plain);
+  Bytes out = encrypt_keys(secret, kSecretsContext, plain);
   wipe(plain);
   return out;
 }
 
 Result<Secrets> Secrets::open(const Key256& secret, ByteView sealed) {
-  HF_TRY(Bytes plain, decrypt(secret, kSecretsContext, sealed));
+  HF_TRY(Bytes plain, decrypt_keys(secret, kSecretsContext, sealed));
   Secrets out;
   for (std::size_t at = 0; at + Key256::kSize <= plain.size(); at += Key256::kSize)
     std::copy_n(plain.data() + at, Key256::kSize, (at == 0 ? out.transfer_key : out.root_keys.emplace_back()).data());

@@ -102,8 +102,8 @@ Result<void> Receiver::take(const Frame& frame) {
     HF_CHECK(drop_while([&](const Unit& unit) { return unit.id != frame.id; }));
     return next_++ < local_.size() ? Result<void>() : damaged();
   }
-  const Key256& key = frame.kind == Frame::Kind::keys ? secret_ : transfer_key_;
-  HF_TRY(const Bytes encoded, decrypt(key, frame.id.view(), frame.payload));
+  HF_TRY(const Bytes encoded, frame.kind == Frame::Kind::keys ? decrypt_keys(secret_, frame.id.view(), frame.payload)
+                                                              : decrypt(transfer_key_, frame.id.view(), frame.payload));
   HF_TRY(const std::vector<Row> rows, decode_rows(encoded));
   // A local unit that the sender also has begins after these rows.
   HF_CHECK(drop_while([&](const Unit& unit) { return unit.first <= rows.back().name; }));

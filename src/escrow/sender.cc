@@ -45,7 +45,8 @@ Result<void> send_store(storage::Store& store, const vault::RootKeys& roots, con
       put_frame(out, {Frame::Kind::reference, unit.id});
     } else {
       HF_TRY(const ByteView rows, read());
-      const Bytes sealed = encrypt(has_keys ? transfer.secret : transfer.transfer_key, unit.id.view(), rows);
+      const Bytes sealed = has_keys ? encrypt_keys(transfer.secret, unit.id.view(), rows)
+                                    : encrypt(transfer.transfer_key, unit.id.view(), rows);
       put_frame(out, {has_keys ? Frame::Kind::keys : Frame::Kind::unit, unit.id, sealed});
     }
     // Erasures may wait while the keys shelf is read, so that part must not wait for the receiver.

@@ -4,6 +4,7 @@
 #include <random>
 
 #include "escrow/receiver.h"
+#include "escrow/sender.h"
 #include "storage/file_store.h"
 #include "storage/memory.h"
 #include "storage/rocksdb/store.h"
@@ -143,6 +144,28 @@ TEST(Transfer, SendsTheLockersAsTheyWereAtItsStart) {
     return from->remove(Shelf::records, storage::locker(next++));
   }));
   EXPECT_EQ(contents_of(*to), before);
+}
+
+TEST(Transfer, AReaderOfFormat1OpensNeitherTheFirstUnitNorTheRootKeys) {
+  const Key256 key = Key256::random();
+  const storage::Scratch scratch;
+  const auto from = storage::open_memory();
+  for (const Shelf shelf : {Shelf::keys, Shelf::records}) ASSERT_TRUE(storage::put(*from, shelf, 7, "item", "value"));
+  std::vector<std::pair<Bytes, Bytes>> sent;
+  FrameParser parser([&](const Frame& frame) {
+    sent.emplace_back(frame.id.view(), frame.payload);
+    return Result<void>();
+  });
+  const auto roots = vault::FileRootKeys::create(scratch / "root.keys").value();
+  const Signer log_key(SigningKey::generate("log").value());
+  ASSERT_TRUE(send_store(*from, *roots, log_key, {{}, key.copy(), key.copy(), {}},
+                         [&](const Bytes& piece) { return parser.take(piece); }));
+  const std::pair<Bytes, Bytes> secrets{"secrets", Secrets{key.copy(), {}}.seal(key)};
+  for (const auto& [context, sealed] : {sent.at(0), secrets}) {
+    EXPECT_FALSE(decrypt(key, context, sealed));
+    const Bytes plain = decrypt_keys(key, context, sealed).value();
+    EXPECT_EQ(decrypt_keys(key, context, encrypt(key, context, plain)).value(), plain) << "format 1 still opens";
+  }
 }
 
 TEST(Transfer, LeavesNoEarlierKeyOnTheReceiversDisk) {

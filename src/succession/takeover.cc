@@ -126,7 +126,9 @@ Result<json::object> take_from_server(const TakeoverOptions& options, const Succ
   if (!transfer_key) return tl::unexpected(transfer_key.error());
   auto result = PlannedTakeover(options, own, client, *std::move(transfer_key)).run();
   if (!result && result.error().slug == "escrow.undecryptable")
-    result.error().what = "the transfer key has changed, and the service may be stopped; run this command again";
+    result.error().what =
+        "the transfer key has changed, and the service may be stopped; run this command again. "
+        "If this repeats, install the trustee's version of holdfast";
   return result;
 }
 

@@ -14,6 +14,7 @@
 
 #include "server/http/listen.h"
 #include "server/lasting.h"
+#include "storage/rados/library/format.h"
 
 namespace holdfast::server {
 
@@ -30,6 +31,10 @@ constexpr std::chrono::milliseconds kRelayRetry{25};
 constexpr std::chrono::seconds kRelayPatience{30};
 
 using RelayTargets = std::array<std::optional<Tcp::endpoint>, kRelayDoors>;
+
+/// Builds of one version can differ in the store's format. A follower of an earlier format would misread records
+/// until it notices the upgrade.
+std::string version_suffix() { return fmt::format(" {}+store.{}", HOLDFAST_VERSION, storage::kRadosFormat); }
 
 /// "HOST", "IP PORT" for each door, "VERSION"; port 0 for a door that there is not. Another machine's loopback is out
 /// of reach.
@@ -214,11 +219,11 @@ std::string Relay::addresses(const std::string& host) const {
   for (const Tcp::endpoint& at : impl_->bound) {
     out += fmt::format(" {} {}", at.address().is_unspecified() ? host : at.address().to_string(), at.port());
   }
-  return out + " " HOLDFAST_VERSION;
+  return out + version_suffix();
 }
 
 Result<Tcp::endpoint> peers_door_of(const storage::Leader& leader, const std::string& host) {
-  if (!leader.addresses.empty() && !leader.addresses.ends_with(" " HOLDFAST_VERSION)) {
+  if (!leader.addresses.empty() && !leader.addresses.ends_with(version_suffix())) {
     return fail(Code::unavailable, "cluster.version", leader.name,
                 "the leader runs a different version of Holdfast, and only servers of the same version share work; "
                 "finish the upgrade");

@@ -1,4 +1,4 @@
-// What keeps a large store working: maps with parts, paged re-encryption of drawers, and the upgrade to format 3.
+// What keeps a large store working: maps with parts, paged re-encryption of drawers, and upgrades of the format.
 #include <algorithm>
 #include <map>
 #include <random>
@@ -211,7 +211,7 @@ TEST_F(RadosGrowth, the_first_new_leader_upgrades_the_store_and_splits_its_objec
   store_.reset();
   const Key256& cluster_key = *options_.cluster_key;
   const auto legacy_ring = [&] { return unseal(cluster_key, "keyring", raw_items("keyring").at(0).value); };
-  const Bytes ring = unseal(cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value_or("");
+  const Bytes ring = unseal(cluster_key, "keyring of format 4", raw_items("keyring").at(0).value).value_or("");
   raw_write(Write().put("ring", seal(cluster_key, "keyring", ring)), "keyring");
   raw_write(Write().set("format", "1"), kHead);
 
@@ -221,11 +221,36 @@ TEST_F(RadosGrowth, the_first_new_leader_upgrades_the_store_and_splits_its_objec
   EXPECT_EQ(raw_attribute(kHead, "format"), "1") << "a follower leaves the store to a leader of the earlier release";
   EXPECT_TRUE(legacy_ring());
   ASSERT_TRUE(shared(*store_)->contend("").value().is_self);
-  EXPECT_EQ(raw_attribute(kHead, "format"), "3");
+  EXPECT_EQ(raw_attribute(kHead, "format"), "4");
   EXPECT_FALSE(legacy_ring());
   settle();
   expect_split("lockers/r/07");
   EXPECT_EQ(store_->list(Shelf::records, std::nullopt, 1000)->size(), 200u);
+}
+
+TEST_F(RadosGrowth, an_upgrade_from_format_3_excludes_its_servers_and_splits_only_if_that_was_unfinished) {
+  options_.object_weight_max = 1'000'000;
+  reopen();
+  fill(Shelf::records, 200);
+  options_.object_weight_max = kWeightMax;
+  options_.role = RadosOptions::Role::follower;
+  const auto ring_as = [this](const char* place) {
+    return unseal(*options_.cluster_key, place, raw_items("keyring").at(0).value);
+  };
+  for (const char* unsplit : {"", "1"}) {
+    store_.reset();
+    EXPECT_EQ(raw_items("lockers/r/07").size(), 200u);
+    const Bytes ring = ring_as("keyring of format 4").value_or("");
+    raw_write(Write().put("ring", seal(*options_.cluster_key, "keyring of format 3", ring)), "keyring");
+    raw_write(Write().set("format", "3").set("unsplit", unsplit), kHead);
+    reopen();
+    EXPECT_TRUE(ring_as("keyring of format 3")) << "a follower does not exclude its leader";
+    ASSERT_TRUE(shared(*store_)->contend("").value().is_self);
+    EXPECT_EQ(raw_attribute(kHead, "format"), "4");
+    EXPECT_FALSE(ring_as("keyring of format 3"));
+    settle();
+  }
+  expect_split("lockers/r/07");
 }
 
 TEST_F(RadosGrowth, a_large_drawer_is_re_encrypted_in_steps_that_the_next_leader_continues) {
@@ -259,7 +284,7 @@ TEST_F(RadosGrowth, a_large_drawer_is_re_encrypted_in_steps_that_the_next_leader
   lose_every_ = 0;
   EXPECT_NE(raw_attribute(drawer, "key"), third_key);
   const Bytes ring =
-      unseal(*options_.cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value_or("");
+      unseal(*options_.cluster_key, "keyring of format 4", raw_items("keyring").at(0).value).value_or("");
   ByteReader in(ring);
   in.u64();
   EXPECT_EQ(in.sized().size(), seal(Key256::random(), "", Bytes(LockerId::kSize + Key256::kSize, 'k')).size())

@@ -3,16 +3,17 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "storage/rados/library/format.h"
 
 namespace holdfast::storage {
 namespace {
 
 // Attributes of the head. `proof` shows whether a cluster key is this store's.
-constexpr char kFormat[] = "format", kFormatNow[] = "3", kId[] = "id", kProof[] = "proof";
-// Format 3 adds the key tree, maps with parts and paged re-encryption of drawers. It reads the earlier ones as they
-// are.
-constexpr std::string_view kFormatsRead[] = {"1", "2", kFormatNow};
-// Set until the large objects of an earlier format have been split.
+constexpr char kFormat[] = "format", kId[] = "id", kProof[] = "proof";
+// Format 3 adds the key tree, maps with parts and paged re-encryption of drawers. Format 4 adds the heads of
+// collections. Each reads the earlier ones as they are.
+constexpr std::string_view kFormatsRead[] = {"1", "2", "3", kRadosFormat};
+// Set until the large objects of format 1 or 2 have been split.
 constexpr char kUnsplit[] = "unsplit";
 constexpr std::size_t kIdBytes = 16;
 // In the store on this machine, beside the id. `made`: the head was seen in the cluster.
@@ -72,10 +73,12 @@ Result<bool> upgrade_head(Cluster& cluster) {
     read.attributes().start(cluster, kHead);
     if (const int result = read.wait(); result < 0) return cluster.error(result, kHead);
     const std::string format = read.attribute(kFormat);
-    if (format == kFormatNow) return !read.attribute(kUnsplit).empty();
+    if (format == kRadosFormat) return !read.attribute(kUnsplit).empty();
     HF_CHECK(require_known_format(read, kHead));
     Write write;
-    write.require(kFormat, format).set(kFormat, kFormatNow).set(kUnsplit, "1").start(cluster, kHead);
+    write.require(kFormat, format).set(kFormat, kRadosFormat);
+    if (format == "1" || format == "2") write.set(kUnsplit, "1");
+    write.start(cluster, kHead);
     const int result = write.wait();
     if (result < 0 && (result != -ETIMEDOUT || patience.is_over())) return cluster.error(result, kHead, true);
   }
@@ -118,7 +121,7 @@ Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& opt
       HF_CHECK(save_known(local, known));
     }
     Write write;
-    write.create().set(kFormat, kFormatNow).set(kId, known.id).set(kProof, known.proof()).start(cluster, kHead);
+    write.create().set(kFormat, kRadosFormat).set(kId, known.id).set(kProof, known.proof()).start(cluster, kHead);
     const int made = write.wait();
     if (made < 0 && !is_lost_race(made) && made != -ETIMEDOUT) return cluster.error(made, kHead, true);
   }

@@ -12,7 +12,7 @@ inline constexpr char kHead[] = "holdfast";
 Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& options);
 
 /// For a new leader, before it writes anything else: makes earlier releases refuse the store. Returns true until
-/// `note_objects_split` has followed the upgrade. Errors: "storage.format".
+/// `note_objects_split` has followed an upgrade from format 1 or 2. Errors: "storage.format".
 Result<bool> upgrade_head(Cluster& cluster);
 Result<void> note_objects_split(Cluster& cluster);
 

@@ -1,13 +1,14 @@
 #include "storage/rados/keyring.h"
 
 #include <algorithm>
+#include <array>
 
 namespace holdfast::storage {
 namespace {
 
 constexpr char kRing[] = "keyring", kRingItem[] = "ring", kPrivateKey[] = "server key";
-/// The associated data of the stored ring. Formats 1 and 2 use kRing.
-constexpr char kRingPlace[] = "keyring of format 3";
+/// The associated data of the stored ring, by Ring::format_age. Formats 1 and 2 use kRing.
+constexpr std::array<std::string_view, 3> kRingPlaces{"keyring of format 4", "keyring of format 3", kRing};
 constexpr std::size_t kSlotsMax = 4096;
 
 /// Private keys lie in the last lockers of the local shelf. A free one is used again, as a removed locker leaves a
@@ -105,9 +106,9 @@ Result<void> Keyring::read() {
     if (ring->version == current()->version) return {};
     const std::vector<Item> items = read.take_items();
     if (items.empty()) return damaged_ring();
-    auto plain = unseal(cluster_key_, kRingPlace, items.front().value);
-    ring->is_legacy = !plain;
-    if (!plain) plain = unseal(cluster_key_, kRing, items.front().value);
+    auto plain = unseal(cluster_key_, kRingPlaces.front(), items.front().value);
+    while (!plain && ++ring->format_age < kRingPlaces.size())
+      plain = unseal(cluster_key_, kRingPlaces.at(ring->format_age), items.front().value);
     if (!plain || !decode_ring(*plain, *ring)) return damaged_ring();
     HF_CHECK(open(*ring));
   }
@@ -138,7 +139,7 @@ Result<void> Keyring::update(const std::function<bool(Ring&)>& change) {
     if (ring.is_open) HF_CHECK(seal_keys(ring));
     Write write;
     ring.version == 0 ? write.create() : write.require_version(ring.version);
-    write.put(kRingItem, seal(cluster_key_, ring.is_legacy ? kRing : kRingPlace, encode_ring(ring)))
+    write.put(kRingItem, seal(cluster_key_, kRingPlaces.at(ring.format_age), encode_ring(ring)))
         .start(cluster_, kRing);
     const int result = write.wait();
     if (result < 0 && !is_lost_race(result) && result != -ETIMEDOUT) return cluster_.error(result, kRing, true);
@@ -174,7 +175,7 @@ Result<void> Keyring::drop(std::span<const LockerId> names) {
 
 Result<void> Keyring::exclude_legacy_servers() {
   const std::lock_guard lock(mutex_);
-  return update([](Ring& ring) { return std::exchange(ring.is_legacy, false); });
+  return update([](Ring& ring) { return std::exchange(ring.format_age, 0) > 0; });
 }
 
 Result<void> Keyring::make_next() {

@@ -30,7 +30,7 @@ class Keyring {
     std::uint64_t generation = 0;  ///< how often keys were dropped
     std::map<std::string, Member, std::less<>> members;
     Bytes sealed;
-    bool is_legacy = false;  ///< servers of formats 1 and 2 can read it
+    std::size_t format_age = 0;  ///< above 0, servers of an earlier format can read it
     bool is_open = false;    ///< this server could open `sealed`, which has the keys
     std::map<LockerId, Secret> keys;
   };
@@ -51,7 +51,7 @@ class Keyring {
   Result<void> add(std::span<const LockerId> names);
   Result<void> drop(std::span<const LockerId> names);
 
-  /// Makes the ring unreadable to servers of formats 1 and 2. They check the head's format only when they open the
+  /// Makes the ring unreadable to servers of earlier formats. They check the head's format only when they open the
   /// store, but read the ring four times a second and before they lead.
   Result<void> exclude_legacy_servers();
 

@@ -78,12 +78,14 @@ TEST(Rocks, a_store_of_the_older_format_is_marked_at_its_first_write) {
   const Scratch scratch;
   must_open(scratch / "store").reset();
   const std::string format = scratch / "store/records/FORMAT";
-  std::ofstream(format) << "holdfast store 6\n";
-  const auto store = must_open(scratch / "store");
-  EXPECT_EQ(slurp(format), "holdfast store 6\n");
-  const Blob blob{"name", "bytes"};
-  ASSERT_TRUE(store->put_blobs({&blob, 1}));
-  EXPECT_EQ(slurp(format), "holdfast store " + std::to_string(kStoreFormat) + "\n");
+  for (const char* older : {"holdfast store 6\n", "holdfast store 7\n"}) {
+    std::ofstream(format) << older;
+    const auto store = must_open(scratch / "store");
+    EXPECT_EQ(slurp(format), older);
+    const Blob blob{"name", "bytes"};
+    ASSERT_TRUE(store->put_blobs({&blob, 1}));
+    EXPECT_EQ(slurp(format), "holdfast store 8\n");
+  }
 }
 
 TEST(Rocks, a_store_says_its_format_and_one_of_another_is_refused_untouched) {

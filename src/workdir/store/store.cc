@@ -86,6 +86,8 @@ Result<std::unique_ptr<storage::Store>> open_store(const server::Config& config,
 
 Result<std::unique_ptr<storage::Store>> open_unfinished_store(const server::Config& config, storage::RocksOptions how) {
   const bool read_only = how.read_only;
+  if (!config.rados && config.cache_bytes != 0) how.cache_bytes = config.cache_bytes;
+  if (!config.rados && config.write_buffer_bytes != 0) how.write_buffer_bytes = config.write_buffer_bytes;
   HF_TRY(auto here, storage::open_rocksdb(config.data, std::move(how)));
   if (!config.rados) return here;
   // On Ceph, what lies here is this server's own key.

@@ -1,4 +1,5 @@
 """docs/configuration.md names each key that the server knows, with its default and its range."""
+import os
 import re
 
 import yaml
@@ -6,8 +7,9 @@ import yaml
 from holdfast import ROOT, run
 from witnesses import Witness
 
-SECTIONS = ("", "rados", "enrolment", "console", "console tls", "console mail", "console sign-in", "witnesses", "tls", "bounds", "sealed")
-UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), "KiB": ("B", 1024), "MiB": ("KiB", 1024), "": ("", 1)}
+SECTIONS = ("", "rocksdb", "rados", "enrolment", "console", "console tls", "console mail", "console sign-in", "witnesses", "tls", "bounds", "sealed")
+UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), "KiB": ("B", 1024), "MiB": ("KiB", 1024),
+         "GiB": ("MiB", 1024), "": ("", 1)}
 
 
 def on_the_page():
@@ -91,3 +93,13 @@ def test_the_ranges_are_those_that_the_server_keeps(tmp_path):
             write({key: listed(key, value)})
             said = run("serve", "--dir", tmp_path / "hf", check=False)
             assert said.returncode == 2 and "[config.value]" in said.stderr, (key, value, said.stderr)
+
+
+def test_the_doctor_warns_of_a_cache_that_may_not_fit(tmp_path):
+    run("init", tmp_path / "hf", "--party", "app")
+    config = tmp_path / "hf/holdfast.yaml"
+    good, half = config.read_text(), os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // 2
+    for cache, is_too_large in (("8MiB", False), (f"{half}B", True)):
+        config.write_text(f"{good}rocksdb: {{cache: {cache}, memtables: 16MiB}}\n")
+        said = run("doctor", "--dir", tmp_path / "hf", check=False).stdout
+        assert "store memory" in said and ("lower 'cache'" in said) == is_too_large, said

@@ -7,7 +7,7 @@ import signal
 import threading
 import time
 
-from holdfast import disclose, run
+from holdfast import bring_in, disclose, run
 
 
 def events(holdfast, name):
@@ -17,6 +17,29 @@ def events(holdfast, name):
 
 def status(holdfast):
     return holdfast.client("oracle").call("GET", "/v1/status").json()
+
+
+def test_the_cache_and_the_memtables_follow_their_settings(holdfast):
+    config, people, name = holdfast.dir / "holdfast.yaml", [f"p{number}" for number in range(400)], "n" * 60_000
+    plain = config.read_text()
+
+    def restart(settings):
+        holdfast.kill()
+        config.write_text(f"{plain}rocksdb: {{{settings}}}\n")
+        return holdfast.start().client("app-us")
+
+    def mebibytes(statistic):
+        return status(holdfast)["storage"][statistic] / 2**20
+
+    # With the default sizes, these 23 MiB would be flushed, and would all stay in the cache.
+    app = restart("memtables: 256MiB")
+    bring_in(app, "profile", [{"subject": each, "name": name} for each in people])
+    assert mebibytes("memtable_bytes") > 22
+    assert sum(file.stat().st_size for file in (holdfast.dir / "data/records").glob("*.sst")) < 2**20
+    for cache, low, high in (("8MiB", 1, 8), ("1GiB", 22, 64)):
+        app = restart(f"cache: {cache}, memtables: 16MiB")
+        assert all(name.encode() in disclose(app, "account", each).body for each in people)
+        assert low < mebibytes("cache_bytes") <= high
 
 
 def test_files_that_are_removed_under_the_server_are_put_back_and_a_restart_finds_all(holdfast):

@@ -1,0 +1,8 @@
+#pragma once
+
+namespace holdfast::storage {
+
+/// The format of a store on Ceph. When it grows, add it to kFormatsRead in head.cc and to kRingPlaces in keyring.cc.
+inline constexpr const char* kRadosFormat = "4";
+
+}  // namespace holdfast::storage
