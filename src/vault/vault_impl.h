@@ -191,6 +191,7 @@ struct Vault::Impl {
   Result<std::optional<Bytes>> load(const Draft& draft, ByteView item_key) const;
   /// As the draft found it.
   Result<std::optional<Bytes>> load_stored(const Draft& draft, ByteView item_key) const;
+  static bool has_fetched(const Draft& draft, ByteView item_key);
   /// Reads an item into the draft, so that repeated loads do not read the store.
   Result<void> prefetch(Draft& draft, Bytes item_key) const;
   /// As Drafts::commit. The summary's positions are among `drafts`. With one, empty drafts are committed too.
@@ -213,8 +214,7 @@ struct Vault::Impl {
   Result<bool> visit_opened(CollectionId collection, const StoredRow& stored, const RowVisitor& visit) const;
   Result<bool> visit_rows(const LockerId& locker, CollectionId collection, const Chunk& chunk, UnixMillis expired,
                           Record& record, const RowVisitor& visit) const;
-  /// Every record of the subject in its stored form, also those past their keep. The visitor may call the store only
-  /// for a record that has an envelope.
+  /// Every record of the subject in its stored form, also those past their keep.
   using StoredVisitor = std::function<Result<bool>(const RecordName&, std::uint64_t version, const Record& stored)>;
   Result<void> visit_stored(const Subject& subject, const StoredVisitor& visit) const;
   Draft new_draft(Subject subject, storage::Version version) const;
@@ -223,7 +223,8 @@ struct Vault::Impl {
 
   // ---- head.cc
   /// The last chunk, as the draft would leave it, if any. Nothing if the collection has no chunk.
-  Result<std::optional<StoredTail>> load_tail(const LockerId& locker, const Draft* draft, CollectionId collection) const;
+  Result<std::optional<StoredTail>> load_tail(const LockerId& locker, const Draft* draft,
+                                              CollectionId collection) const;
   Result<Head> open_head(const Subject& subject, CollectionId collection, ByteView value) const;
   /// As open_chunk, followed by the rows of `head`.
   Result<Chunk> open_with_head(const Subject& subject, ByteView item_key, ByteView value,
@@ -235,6 +236,7 @@ struct Vault::Impl {
   Result<bool> may_be_in_full_chunks(const Draft& draft, CollectionId collection, std::uint32_t tail_number,
                                      ByteView key) const;
   Result<void> refresh_fingerprints(Draft& draft, CollectionId collection, std::uint32_t tail_number) const;
+  Result<void> remove_fingerprint(Draft& draft, CollectionId collection, ByteView key, std::uint32_t chunk) const;
   static void drop_fingerprints(Draft& draft, CollectionId collection);
 
   // ---- appending.cc

@@ -29,13 +29,13 @@ struct RocksShared {
 
 /// How a column family is read.
 enum class FamilyKind {
-  items,     ///< many small values; points, and prefixes that begin with a locker id
-  keys,      ///< as items, few and hot: small files, indexes always in memory
-  key_tree,  ///< as keys, but many, and flushed by every shred
-  states,    ///< as plain, tiny, and written with every change of a locker
+  items,       ///< many small values; points, and prefixes that begin with a locker id
+  keys,        ///< as items, few and hot: small files, indexes always in memory
+  key_tree,    ///< as keys, but many, and flushed by every shred
+  states,      ///< as plain, tiny, and written with every change of a locker
   hot_states,  ///< as states, with the hot items of their lockers
-  plain,     ///< points and ranges
-  blobs,     ///< as plain, large, and written while requests wait for the same disk
+  plain,       ///< points and ranges
+  blobs,       ///< as plain, large, and written while requests wait for the same disk
 };
 
 struct FamilySpec {

@@ -107,7 +107,8 @@ void RocksLockers::apply(std::span<const LockerChange> changes, std::span<const 
     HF_TRY(const LockerState next, places ? after_placing(change) : after_change(present, change));
     if (!next.exists) return Version{0};
     states.insert_or_assign(change.locker, next);
-    for (const Bytes& key : change.deletes) batch.Delete(instance_.family(family_of(key)), item_key(change.locker, key));
+    for (const Bytes& key : change.deletes)
+      batch.Delete(instance_.family(family_of(key)), item_key(change.locker, key));
     for (const Item& item : change.puts) {
       batch.Put(instance_.family(family_of(item.key)), item_key(change.locker, item.key), slice(item.value));
     }
@@ -143,7 +144,8 @@ Result<void> RocksLockers::scan(const LockerId& id, ByteView prefix, ByteView fr
   options.prefix_same_as_start = true;  // lets the filters skip files without this locker
   if (!end.empty()) options.iterate_upper_bound = &end_slice;
   const auto scan_from = [&](ByteView first) -> Result<bool> {
-    const std::unique_ptr<rocksdb::Iterator> it(instance_.db().NewIterator(options, instance_.family(family_of(first))));
+    const std::unique_ptr<rocksdb::Iterator> it(
+        instance_.db().NewIterator(options, instance_.family(family_of(first))));
     for (it->Seek(item_key(id, first)); it->Valid(); it->Next()) {
       if (!visit(view(it->key()).substr(LockerId::kSize), view(it->value()))) return false;
     }

@@ -21,7 +21,10 @@ Result<LockerState> decode_locker(ByteView stored, const std::string& path);
 class RocksLockers {
  public:
   RocksLockers(RocksInstance& instance, Shelf shelf)
-      : instance_(instance), items_(shelf == Shelf::key_tree ? 2 : 0), states_(items_ + 1), has_hot_items_(shelf == Shelf::records) {}
+      : instance_(instance),
+        items_(shelf == Shelf::key_tree ? 2 : 0),
+        states_(items_ + 1),
+        has_hot_items_(shelf == Shelf::records) {}
 
   Result<std::optional<Bytes>> get(const LockerId& id, ByteView key) const;
   Result<LockerState> state(const LockerId& id) const;  ///< does not wait for a write to this locker
@@ -49,7 +52,8 @@ class RocksLockers {
   std::size_t family_of(ByteView key) const { return has_hot_items_ && key.starts_with(kHotItem) ? states_ : items_; }
   /// Adds `states` to the batch, and writes it. The caller holds their lockers' locks.
   Result<void> write(rocksdb::WriteBatch& batch, const States& states);
-  Result<void> add_summary(rocksdb::WriteBatch& batch, const Summary& summary, std::span<const std::size_t> applied) const;
+  Result<void> add_summary(rocksdb::WriteBatch& batch, const Summary& summary,
+                           std::span<const std::size_t> applied) const;
   Result<LockerState> state_from(const Result<std::optional<Bytes>>& read) const;
   static Bytes item_key(const LockerId& id, ByteView key);
   void fetch_family(std::size_t family, std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;

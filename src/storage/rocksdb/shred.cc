@@ -37,7 +37,8 @@ Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
     HF_CHECK(compact(unproven_.ids));
     HF_CHECK(instance_.purge());
     // The other families never held these values, and their tables grow with the store.
-    HF_TRY(left, search.first_hit(instance_.path(), has_hot_items_ ? std::set<std::string>() : instance_.tables_outside(items_)));
+    HF_TRY(left, search.first_hit(instance_.path(),
+                                  has_hot_items_ ? std::set<std::string>() : instance_.tables_outside(items_)));
     if (!left) {
       unproven_ = {};
       return {};

@@ -167,7 +167,6 @@ class BatchPart {
   /// attempt that arrives even later makes it stale.
   Result<void> skip_applied(SubjectStep& step, const Result<vault::Draft>& draft) const {
     if (!batch_.is_retry || !draft || !draft->has_records()) return {};
-    // Ceph and earlier releases store the outcomes with the subject.
     HF_TRY(const auto stored, self_.vault->answers().recall(draft->subject(), batch_.key));
     HF_TRY(std::size_t applied, decode_outcomes(stored ? ByteView(stored->answer) : "", step.subject->lines));
     for (auto [part, end] = batch_.applied.equal_range(first_line(step)); part != end; ++part) {
@@ -310,7 +309,11 @@ class BatchPart {
       if (batch_.key.empty()) continue;
       // The outcomes are stored atomically with the records, so a retry knows exactly which lines were applied.
       const auto lines = std::span(step.subject->lines).first(step.subject->done + step.writes.size());
-      outcomes.push_back({first_line(step), encode_outcomes(lines)});
+      Bytes encoded = encode_outcomes(lines);
+      // An error may quote the request, so it is stored under its subject's key.
+      if (std::ranges::any_of(lines, [](const BatchLine* line) { return !line->outcome; }))
+        HF_CHECK(self_.vault->answers().remember(drafts_[n], batch_.key, {{}, std::exchange(encoded, {})}));
+      outcomes.push_back({first_line(step), std::move(encoded)});
     }
     const auto committed = batch_.key.empty() ? self_.vault->drafts().commit(std::move(drafts_))
                                               : self_.vault->answers().commit_part(std::move(drafts_), batch_.key,

@@ -19,8 +19,8 @@ using Nonce = std::array<unsigned char, kNonceBytes>;
 /// nanoseconds, is mixed in. Under one key the odds of a repeat are below 2^-32 for up to 2^32 seals (8.3).
 Nonce next_nonce();
 
-/// While one exists, the thread reuses its cipher context, which saves a third of a small seal. The last key schedule is
-/// wiped when the outermost one ends.
+/// While one exists, the thread reuses its cipher context, which saves a third of a small seal. The last key schedule
+/// is wiped when the outermost one ends.
 class CipherScope {
  public:
   CipherScope();

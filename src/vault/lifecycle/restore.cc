@@ -22,7 +22,8 @@ constexpr std::uint64_t kRestoreStepMin = std::uint64_t{1} << 32;
 bool opens_with(const Key256& key, const LockerId& locker, ByteView item_key, ByteView value) {
   if (item_key.starts_with('r')) return unseal_record(key, locker, item_key, value).has_value();
   if (item_key.starts_with('c')) return unseal_chunk(key, locker, item_key, value).has_value();
-  if (item_key.starts_with(storage::kHotItem)) return unseal_head(key, locker, collection_of(item_key), value).has_value();
+  if (item_key.starts_with(storage::kHotItem))
+    return unseal_head(key, locker, collection_of(item_key), value).has_value();
   if (item_key.starts_with('i') || item_key == kHoldItem)
     return unseal_answer(key, locker, item_key, value).has_value();
   return item_key.starts_with('n') && unseal_name(key, locker, collection_of(item_key), value).has_value();

@@ -108,6 +108,7 @@ std::vector<Result<void>> Answers::commit_part(std::vector<Draft> drafts, std::s
   HF_ASSERT(outcomes.size() == drafts.size());
   if (!impl_->store.is_embedded()) {
     for (std::size_t i = 0; i < drafts.size(); ++i) {
+      if (outcomes[i].outcomes.empty()) continue;
       const Result<void> added = remember(drafts[i], key, {{}, outcomes[i].outcomes});
       if (!added) return std::vector(drafts.size(), added);
     }
@@ -120,7 +121,8 @@ std::vector<Result<void>> Answers::commit_part(std::vector<Draft> drafts, std::s
       put_sized(plaintext, outcomes[i].outcomes);
     }
     const Bytes item_key = parts_prefix(key, request) + random_bytes(8);
-    return storage::Item{item_key, seal_answer(impl_->batch_key, kBatchLocker, item_key, impl_->clock.now(), plaintext)};
+    return storage::Item{item_key,
+                         seal_answer(impl_->batch_key, kBatchLocker, item_key, impl_->clock.now(), plaintext)};
   };
   const storage::Summary summary{kBatchLocker, describe};
   return impl_->commit(std::move(drafts), &summary);
@@ -136,7 +138,8 @@ Result<std::vector<SubjectOutcomes>> Answers::recall_parts(std::string_view key,
       ByteReader in(plaintext);
       while (in.ok() && in.left() > 0) out.push_back({in.varint(), Bytes(in.sized())});
       if (!in.ok())
-        return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key), "a stored response is truncated");
+        return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key),
+                    "a stored response is truncated");
     }
     if (parts.items.size() < read.limit) return out;
     read.after = parts.items.back().key;

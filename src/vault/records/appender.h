@@ -12,7 +12,8 @@ class Vault::Impl::Appender {
       : vault_(vault), draft_(draft), collection_(collection) {}
 
   /// Reads the newest rows as the draft has them. Call it first, and again after any other change to the collection.
-  Result<void> load();
+  /// With more than a head of `incoming_bytes`, it reads the whole last chunk at once.
+  Result<void> load(std::size_t incoming_bytes);
   /// The head or the whole last chunk. Both have its number, its largest key and its latest deposit time.
   const Chunk& newest() const { return head_ ? head_->rows : tail_; }
   /// `stored` is an encoded record in its stored form. `deposited` must not be before that of the newest row.

@@ -34,12 +34,13 @@ bool ascend_from(ByteView running_max, std::span<const EncodedRow> rows) {
 
 }  // namespace
 
-Result<void> Vault::Impl::Appender::load() {
+Result<void> Vault::Impl::Appender::load(std::size_t incoming_bytes) {
+  if (incoming_bytes > kHeadBytes) return load_tail();
   HF_TRY(const auto stored, vault_.load(draft_, head_item(collection_)));
   if (!stored) return load_tail();
   was_stored_ = true;
   HF_TRY(Head head, vault_.open_head(draft_.subject(), collection_, *stored));
-  has_name_ = head_.emplace(std::move(head)).has_name;
+  has_name_ = head_.emplace(std::move(head)).tail.has_name;
   return {};
 }
 
@@ -84,7 +85,7 @@ Result<void> Vault::Impl::Appender::close_tail() {
 }
 
 Result<void> Vault::Impl::Appender::add(ByteView key, UnixMillis deposited, ByteView stored) {
-  if (head_ && head_->rows.row_bytes() + key.size() + stored.size() > kHeadBytes) {
+  if (head_ && (head_->tail.is_full || head_->rows.row_bytes() + key.size() + stored.size() > kHeadBytes)) {
     if (has_added_) put_head(*head_);
     HF_CHECK(load_tail());
   }
@@ -102,7 +103,7 @@ Result<void> Vault::Impl::Appender::finish() {
   }
   if (!has_added_) return {};
   if (!head_) return put_chunk(draft_, chunk_item(collection_, kTail), tail_, has_name_);
-  head_->has_name = has_name_;
+  head_->tail.has_name = has_name_;
   put_head(*head_);
   return {};
 }
@@ -128,13 +129,15 @@ Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Re
   const CollectionId collection = retention.collection;
   const CipherScope ciphers;
   Vault::Impl::Appender appender(*impl_, draft, collection);
-  HF_CHECK(appender.load());
+  std::size_t incoming_bytes = 0;
+  for (const EncodedRow& row : rows) incoming_bytes += row.key.size() + row.record.size();
+  HF_CHECK(appender.load(incoming_bytes));
   std::vector<AppendOutcome> outcomes(rows.size(), AppendOutcome::appended);
   const bool may_repeat = !ascend_from(appender.newest().running_max(), rows);
   if (may_repeat) {
     HF_TRY(const bool has_changed,
            impl_->find_known(draft, retention, rows, appender.newest().header().number, outcomes));
-    if (has_changed) HF_CHECK(appender.load());
+    if (has_changed) HF_CHECK(appender.load(incoming_bytes));
   }
   const bool has_schema = draft.schema_ && draft.schema_->find(collection);
   // A clock that went back must not make rows look older than those before them: retention drops the oldest chunks.
@@ -199,8 +202,10 @@ Result<bool> Vault::Impl::find_known(Draft& draft, const Retention& retention, s
     if (chunk_count > 0) HF_CHECK(prefetch(draft, fingerprints_item(collection)));
     for (const EncodedRow& each : rows) {
       HF_TRY(auto row, locate_row(draft.subject(), &draft, collection, each.key, kept));
-      HF_CHECK(row ? compare(each.key, std::move(row->stored)) : refresh_fingerprints(draft, collection, chunk_count));
+      if (row) HF_CHECK(compare(each.key, std::move(row->stored)));
     }
+    if (std::ranges::count(outcomes, AppendOutcome::appended) > 0)
+      HF_CHECK(refresh_fingerprints(draft, collection, chunk_count));
   } else {
     HF_CHECK(chunks(draft.subject(), &draft, collection, [&](const Chunk& chunk) -> Result<bool> {
       if (chunk.header().last < kept.first || !chunk.covers(low, high)) return true;

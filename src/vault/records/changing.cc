@@ -24,7 +24,7 @@ Result<void> Vault::Impl::replace_row(Draft& draft, CollectionId collection, con
   if (stored) return {};
   if (row.item_key != chunk_item(collection, kTail)) {
     remove_from_directory(draft, collection, key, row.chunk.header().number);
-    drop_fingerprints(draft, collection);
+    HF_CHECK(remove_fingerprint(draft, collection, key, row.chunk.header().number));
   }
   HF_TRY(const bool is_indexed, may_have_entries(draft, collection));
   if (is_indexed) note_removal(draft, {collection, key, row.deposited});

@@ -140,10 +140,6 @@ void Chunk::add_gap(std::uint64_t rows) {
   put_varint(rows_, rows);
 }
 
-bool Chunk::has_field(FieldTag tag) const {
-  return std::ranges::any_of(shapes_, [tag](const Shape& shape) { return std::ranges::binary_search(shape, tag); });
-}
-
 Chunk Chunk::successor() const {
   Chunk out = continuation();
   ++out.header_.number;

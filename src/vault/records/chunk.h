@@ -67,8 +67,6 @@ class Chunk {
   bool full() const { return rows_.size() >= kChunkBytes; }
   /// The largest key that the collection ever had, up to this chunk.
   ByteView running_max() const { return running_max_; }
-  /// True if any row may have a field with this tag.
-  bool has_field(FieldTag tag) const;
   /// Could one of the rows have a key from `low` to `high`?
   bool covers(ByteView low, ByteView high) const {
     return header_.count > 0 && !key_less(high, min_key_) && !key_less(max_key_, low);

@@ -1,10 +1,9 @@
 // Shows with one read that a random key, such as a UUID, is in none of a collection's full chunks.
 //
 // One encrypted item has two bytes for each of their keys. It is only a cache: an append builds it after a search that
-// found nothing, and any removal from those chunks deletes it, so that it keeps no trace of a removed key.
+// found nothing, and a sweep deletes it when rows expire. It keeps no trace of a removed key.
 #include <sodium.h>
 
-#include <algorithm>
 #include <array>
 
 #include "vault/vault_impl.h"
@@ -25,6 +24,14 @@ Fingerprint fingerprint_of(ByteView key) {
   return {static_cast<char>(hash[0]), static_cast<char>(hash[1])};
 }
 
+std::size_t find_fingerprint(ByteView all, ByteView key) {
+  const Fingerprint wanted = fingerprint_of(key);
+  for (std::size_t at = 0;; ++at) {
+    at = all.find(wanted.data(), at, wanted.size());
+    if (at == ByteView::npos || at % wanted.size() == 0) return at;
+  }
+}
+
 }  // namespace
 
 Result<bool> Vault::Impl::may_be_in_full_chunks(const Draft& draft, CollectionId collection, std::uint32_t tail_number,
@@ -33,11 +40,7 @@ Result<bool> Vault::Impl::may_be_in_full_chunks(const Draft& draft, CollectionId
   if (!item || fingerprinted_chunks(*item) != tail_number) return true;
   const Subject& subject = draft.subject();
   HF_TRY(const Bytes all, judged(subject, unseal_fingerprints(subject.key_, subject.locker(), collection, *item)));
-  const Fingerprint wanted = fingerprint_of(key);
-  for (std::size_t at = 0; (at = all.find(wanted.data(), at, wanted.size())) != Bytes::npos; ++at) {
-    if (at % wanted.size() == 0) return true;
-  }
-  return false;
+  return find_fingerprint(all, key) != Bytes::npos;
 }
 
 Result<void> Vault::Impl::refresh_fingerprints(Draft& draft, CollectionId collection, std::uint32_t tail_number) const {
@@ -63,10 +66,21 @@ Result<void> Vault::Impl::refresh_fingerprints(Draft& draft, CollectionId collec
   return {};
 }
 
+Result<void> Vault::Impl::remove_fingerprint(Draft& draft, CollectionId collection, ByteView key,
+                                             std::uint32_t chunk) const {
+  HF_TRY(const auto item, load(draft, fingerprints_item(collection)));
+  if (!item || fingerprinted_chunks(*item) <= chunk) return {};
+  const Subject& subject = draft.subject();
+  HF_TRY(Bytes all, judged(subject, unseal_fingerprints(subject.key_, subject.locker(), collection, *item)));
+  // Another key with the same fingerprint has an entry of its own.
+  if (const std::size_t at = find_fingerprint(all, key); at != Bytes::npos) all.erase(at, sizeof(Fingerprint));
+  put(draft, fingerprints_item(collection),
+      seal_fingerprints(subject.key_, subject.locker(), collection, fingerprinted_chunks(*item), all));
+  return {};
+}
+
 void Vault::Impl::drop_fingerprints(Draft& draft, CollectionId collection) {
-  Bytes item_key = fingerprints_item(collection);
-  std::erase_if(draft.change_.puts, [&](const storage::Item& item) { return item.key == item_key; });
-  draft.change_.deletes.push_back(std::move(item_key));
+  draft.change_.deletes.push_back(fingerprints_item(collection));
 }
 
 }  // namespace holdfast::vault

@@ -2,6 +2,7 @@
 #include "vault/records/head.h"
 
 #include <algorithm>
+#include <array>
 
 #include "vault/keys/cipher.h"
 #include "vault/vault_impl.h"
@@ -9,17 +10,26 @@
 namespace holdfast::vault {
 namespace {
 
+constexpr std::size_t kChunksPerPage = 64;
+constexpr int kSnapshotTriesMax = 4;
+
 struct TailItems {
   std::optional<Bytes> tail, head;
   bool operator==(const TailItems&) const = default;
 };
 
 Result<TailItems> fetch_tail_items(const storage::Store& store, const LockerId& locker, CollectionId collection) {
+  TailItems out;
+  if (store.is_embedded()) {
+    // In the other order, an erasure between the reads would look like a tail that never had a head.
+    HF_TRY(out.head, store.get(storage::Shelf::records, locker, head_item(collection)));
+    HF_TRY(out.tail, store.get(storage::Shelf::records, locker, chunk_item(collection, kTail)));
+    return out;
+  }
   const storage::LockerRead read{.locker = locker,
                                  .keys = std::vector{chunk_item(collection, kTail), head_item(collection)},
                                  .needs_version = false};
   HF_TRY(storage::LockerContent content, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
-  TailItems out;
   for (storage::Item& item : content.items)
     (item.key.starts_with(storage::kHotItem) ? out.head : out.tail) = std::move(item.value);
   return out;
@@ -29,7 +39,7 @@ Result<TailItems> fetch_tail_items(const storage::Store& store, const LockerId& 
 Result<bool> belong_together(const LockerId& locker, CollectionId collection, const TailItems& items) {
   if (!items.head) return true;
   HF_TRY(const HeadHeader header, read_head_header(locker, collection, *items.head));
-  return items.tail && header.tail_id == tail_id(*items.tail);
+  return items.tail && header.tail.id == tail_id(*items.tail);
 }
 
 Result<std::optional<StoredTail>> join_headers(const LockerId& locker, CollectionId collection, TailItems items) {
@@ -46,16 +56,48 @@ Result<std::optional<StoredTail>> join_headers(const LockerId& locker, Collectio
 
 }  // namespace
 
+Result<ChunkPage> fetch_chunk_page(const storage::Store& store, const LockerId& locker, CollectionId collection,
+                                   ByteView after) {
+  const std::array<storage::LockerRead, 2> reads{
+      {{locker, std::vector{head_item(collection)}},
+       {locker, std::nullopt, chunks_prefix(collection), kChunksPerPage, Bytes(after)}}};
+  const Bytes tail_key = chunk_item(collection, kTail);
+  TailItems before;
+  for (int tries = 1;; ++tries) {
+    auto fetched = store.fetch(storage::Shelf::records, reads);
+    HF_TRY(storage::LockerContent head, std::move(fetched[0]));
+    HF_TRY(storage::LockerContent chunks, std::move(fetched[1]));
+    TailItems items;
+    if (!head.items.empty()) items.head = std::move(head.items.front().value);
+    if (!chunks.items.empty() && chunks.items.back().key == tail_key) {
+      items.tail = std::move(chunks.items.back().value);
+      chunks.items.pop_back();
+    }
+    if (chunks.items.size() == kChunksPerPage) return ChunkPage{std::move(chunks.items), std::nullopt, true};
+    HF_TRY(const bool is_usable, belong_together(locker, collection, items));
+    if (!is_usable && items == before) return chunks_missing(locker, tail_key);
+    // An embedded store reads a version before the items, and a remote one with them.
+    HF_TRY(const storage::Version version,
+           store.is_embedded() ? store.version(storage::Shelf::records, locker) : chunks.version);
+    if (is_usable && (version == head.version || tries >= kSnapshotTriesMax)) {
+      HF_TRY(auto last, join_headers(locker, collection, std::move(items)));
+      return ChunkPage{std::move(chunks.items), std::move(last)};
+    }
+    before = std::move(items);
+  }
+}
+
 Result<std::optional<StoredTail>> Vault::Impl::load_tail(const LockerId& locker, const Draft* draft,
                                                          CollectionId collection) const {
-  if (draft != nullptr) {
-    const Bytes head_key = head_item(collection);
+  const Bytes head_key = head_item(collection);
+  const bool is_drafted = draft && std::ranges::count(draft->change_.puts, head_key, &storage::Item::key) > 0;
+  if (is_drafted || (draft && has_fetched(*draft, head_key))) {
     TailItems items;
     HF_TRY(items.head, load(*draft, head_key));
     HF_TRY(items.tail, load(*draft, chunk_item(collection, kTail)));
     HF_TRY(bool is_usable, belong_together(locker, collection, items));
     // A draft that another writer's spill has overtaken fails at its commit. Until then, it must see its own rows.
-    if (!is_usable && std::ranges::count(draft->change_.puts, head_key, &storage::Item::key) > 0) {
+    if (!is_usable && is_drafted) {
       HF_TRY(const storage::Version version, store.version(storage::Shelf::records, locker));
       is_usable = version != draft->change_.expected;
     }
@@ -95,7 +137,8 @@ Result<void> Vault::Impl::put_chunk(Draft& draft, Bytes item_key, const Chunk& c
   // The head is emptied rather than deleted. A reader could not tell a deleted head from one that never existed.
   if (item_key == chunk_item(collection, kTail)) {
     put(draft, head_item(collection),
-        seal_head(subject.key_, subject.locker(), collection, {chunk.continuation(), tail_id(sealed), has_name}));
+        seal_head(subject.key_, subject.locker(), collection,
+                  {chunk.continuation(), {tail_id(sealed), chunk.full(), has_name}}));
   }
   put(draft, std::move(item_key), std::move(sealed));
   return {};

@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
+#include "storage/store.h"
 #include "vault/records/chunk.h"
 
 namespace holdfast::vault {
@@ -16,17 +18,22 @@ namespace holdfast::vault {
 /// rows.
 inline constexpr std::size_t kHeadBytes = 448;
 
+/// What a head knows of the other items, so that an append need not read them.
+struct TailSummary {
+  std::uint64_t id = 0;
+  bool is_full = false;   ///< the next append must spill, and close the chunk
+  bool has_name = false;  ///< the collection's name item is known to exist
+};
+
 /// The part of a head that is authenticated but not encrypted.
 struct HeadHeader {
   ChunkHeader rows;
-  std::uint64_t tail_id = 0;  ///< of the tail that the head continues
-  bool has_name = false;      ///< the collection's name item is known to exist
+  TailSummary tail;
 };
 
 struct Head {
   Chunk rows;
-  std::uint64_t tail_id = 0;
-  bool has_name = false;
+  TailSummary tail;
 };
 
 /// The encrypted items of a collection's last chunk. A store of an earlier release has no head.
@@ -35,5 +42,16 @@ struct StoredTail {
   Bytes tail;
   std::optional<Bytes> head;
 };
+
+/// Consecutive encrypted chunks of a collection.
+struct ChunkPage {
+  std::vector<storage::Item> full;
+  std::optional<StoredTail> last;
+  bool has_more = false;
+};
+
+/// Reads the chunks whose item keys follow `after`. The page is a snapshot, unless writers keep overtaking the read.
+Result<ChunkPage> fetch_chunk_page(const storage::Store& store, const LockerId& locker, CollectionId collection,
+                                   ByteView after);
 
 }  // namespace holdfast::vault

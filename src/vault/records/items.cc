@@ -10,7 +10,7 @@ namespace {
 constexpr char kFormat = 1;
 constexpr std::size_t kRecordHeaderBytes = 1 + 8 + 8;
 constexpr std::size_t kChunkHeaderBytes = 1 + 4 + 4 + 8 + 8;
-constexpr std::size_t kHeadHeaderBytes = kChunkHeaderBytes + 8 + 1;
+constexpr std::size_t kHeadHeaderBytes = kChunkHeaderBytes + 8 + 1 + 1;
 constexpr std::size_t kAnswerHeaderBytes = 1 + 8;
 
 Bytes associated(const LockerId& locker, ByteView item_key, ByteView header) {
@@ -143,14 +143,15 @@ std::uint64_t tail_id(ByteView sealed_chunk) {
 
 Bytes seal_head(const Key256& key, const LockerId& locker, CollectionId collection, const Head& head) {
   Bytes clear = chunk_header(head.rows.header());
-  put_u64(clear, head.tail_id);
-  clear.push_back(head.has_name ? 1 : 0);
+  put_u64(clear, head.tail.id);
+  clear.push_back(head.tail.is_full ? 1 : 0);
+  clear.push_back(head.tail.has_name ? 1 : 0);
   return seal_item(key, locker, head_item(collection), clear, head.rows.encode());
 }
 
 Result<HeadHeader> read_head_header(const LockerId& locker, CollectionId collection, ByteView value) {
   ByteReader reader(value);
-  const HeadHeader out{take_chunk_header(reader), reader.u64(), reader.u8() == 1};
+  const HeadHeader out{take_chunk_header(reader), {reader.u64(), reader.u8() == 1, reader.u8() == 1}};
   if (!reader.ok()) return no_header(locker, head_item(collection));
   return out;
 }
@@ -160,7 +161,7 @@ Result<Head> unseal_head(const Key256& key, const LockerId& locker, CollectionId
   HF_TRY(const HeadHeader header, read_head_header(locker, collection, value));
   HF_TRY(const Bytes plaintext, unseal_item(key, locker, item_key, kHeadHeaderBytes, value));
   auto rows = Chunk::decode(header.rows, plaintext);
-  if (rows) return Head{*std::move(rows), header.tail_id, header.has_name};
+  if (rows) return Head{*std::move(rows), header.tail};
   rows.error().where = place(locker, item_key);
   return tl::unexpected(std::move(rows).error());
 }

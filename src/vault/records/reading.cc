@@ -7,12 +7,9 @@ namespace {
 
 using storage::Shelf;
 
-/// Rows with references are visited after their scan, because following a reference reads the store. This many of
-/// their chunks are in memory at a time.
-constexpr std::size_t kDeferredChunksMax = 64;
-
 /// A scan of a very large locker is no snapshot on every engine, so a gap counts as damage only if it is seen again.
-Result<void> check_numbers(const storage::Store& store, const LockerId& locker, ByteView prefix, ByteView gap_at) {
+tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
+                                  ByteView gap_at) {
   std::optional<std::uint32_t> before;
   bool is_whole = true;
   const auto scanned = store.scan(Shelf::records, locker, prefix, {}, [&](ByteView item_key, ByteView value) {
@@ -23,10 +20,6 @@ Result<void> check_numbers(const storage::Store& store, const LockerId& locker, 
   });
   if (!scanned) return tl::unexpected<Error>(scanned.error());
   if (!is_whole) return chunks_missing(locker, gap_at);
-  return {};
-}
-
-tl::unexpected<Error> rows_changed() {
   return fail(Code::unavailable, "vault.rows.changed", "",
               "this subject's rows changed while they were read; try again", 1);
 }
@@ -84,62 +77,40 @@ Result<StoredRecord> Vault::Impl::stored_record(const Subject& subject, ByteView
 
 Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, CollectionId collection,
                                  const std::function<Result<bool>(const Chunk&)>& visit) const {
-  Result<bool> more = true;
-  std::optional<std::uint32_t> before;
-  Bytes gap_at;
-  std::vector<Chunk> deferred;
-  const auto take = [&](ByteView item_key, ByteView value, const std::optional<Bytes>& head = {}) {
-    auto chunk = open_with_head(subject, item_key, value, head);
-    if (!chunk) {
-      more = tl::unexpected(std::move(chunk).error());
-    } else if (before && chunk->header().number != *before + 1) {
-      gap_at = item_key;
-      more = false;
-    } else {
-      before = chunk->header().number;
-      if (deferred.empty() && !chunk->has_field(kEnvelopeTag)) {
-        more = visit(*chunk);
-      } else {
-        deferred.push_back(*std::move(chunk));
-      }
-    }
-    return more && *more;
-  };
-  const auto visit_deferred = [&] {
-    for (const Chunk& chunk : std::exchange(deferred, {})) {
-      if (more && *more) more = visit(chunk);
-    }
-  };
   const Bytes prefix = chunks_prefix(collection), tail = chunk_item(collection, kTail);
-  // The last chunk is read first. Chunks that are closed afterwards would repeat its rows, so the scan ends before them.
-  HF_TRY(const auto last, load_tail(subject.locker(), draft, collection));
-  const Bytes end = last ? chunk_item(collection, last->header.number) : tail;
+  std::optional<std::uint32_t> before;
+  const auto take = [&](ByteView item_key, ByteView value, const std::optional<Bytes>& head = {}) -> Result<bool> {
+    HF_TRY(const Chunk chunk, open_with_head(subject, item_key, value, head));
+    if (before && chunk.header().number != *before + 1) return confirm_gap(store, subject.locker(), prefix, item_key);
+    before = chunk.header().number;
+    return visit(chunk);
+  };
+  HF_TRY(auto last, draft ? load_tail(subject.locker(), draft, collection) : std::optional<StoredTail>());
+  // Chunks that another writer has closed since would repeat the rows of a draft's last chunk.
+  const Bytes end = draft ? chunk_item(collection, last ? last->header.number : 0) : tail;
   std::map<ByteView, ByteView> drafted;  // the full chunks, in the order of their numbers
   for (std::size_t i = 0; draft != nullptr && i < draft->change_.puts.size(); ++i) {
     const storage::Item& item = draft->change_.puts[i];
     if (item.key.starts_with(prefix) && item.key != tail) drafted[item.key] = item.value;
   }
-  bool has_later = false;
-  std::optional<Bytes> next;
-  if (!last || !last->head || last->header.number > 0) next.emplace();
-  while (next && more && *more) {
-    const Bytes from = *std::exchange(next, std::nullopt);
-    HF_CHECK(store.scan(Shelf::records, subject.locker(), prefix, from, [&](ByteView item_key, ByteView value) {
-      if (item_key >= end) return has_later = item_key != tail, false;
-      if (deferred.size() >= kDeferredChunksMax) return next = Bytes(item_key), false;
+  Bytes after;
+  for (bool has_more = end != chunk_item(collection, 0); has_more;) {
+    HF_TRY(ChunkPage page, fetch_chunk_page(store, subject.locker(), collection, after));
+    has_more = page.has_more;
+    if (has_more) after = page.full.back().key;
+    if (!draft) last = std::move(page.last);
+    for (const auto& [item_key, value] : page.full) {
+      if (item_key >= end) break;
       const auto changed = drafted.extract(item_key);
-      return take(item_key, changed ? changed.mapped() : value);
-    }));
-    visit_deferred();
+      HF_TRY(const bool goes_on, take(item_key, changed ? changed.mapped() : ByteView(value)));
+      if (!goes_on) return {};
+    }
   }
   for (const auto& [item_key, value] : drafted) {
-    if (more && *more) take(item_key, value);
+    HF_TRY(const bool goes_on, take(item_key, value));
+    if (!goes_on) return {};
   }
-  if (last && more && *more) take(tail, last->tail, last->head);
-  visit_deferred();
-  if (has_later || !gap_at.empty()) HF_CHECK(check_numbers(store, subject.locker(), prefix, gap_at.empty() ? tail : gap_at));
-  if (!gap_at.empty()) return rows_changed();
-  if (!more) return tl::unexpected(std::move(more).error());
+  if (last) HF_CHECK(take(tail, last->tail, last->head));
   return {};
 }
 

@@ -86,11 +86,12 @@ std::vector<Result<Draft>> Vault::Impl::begin_drafts(std::vector<Result<Subject>
   for (std::size_t i = 0; i < subjects.size(); ++i) {
     if (!subjects[i]) continue;
     std::vector<Bytes> item_keys;
-    item_keys.reserve(3);
+    item_keys.reserve(4);
     for (const Target& target : targets_of(i)) {
       if (target.has_rows) item_keys.push_back(head_item(target.collection));
       // Most appends need only the head. On a remote store, a later read of the others would cost a round trip.
       if (target.has_rows && store.is_embedded()) continue;
+      if (target.has_rows) item_keys.push_back(fingerprints_item(target.collection));
       item_keys.push_back(target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection));
       item_keys.push_back(name_item(target.collection));
     }
@@ -142,8 +143,12 @@ Result<std::optional<Bytes>> Vault::Impl::load_stored(const Draft& draft, ByteVi
   return store.get(Shelf::records, draft.subject().locker(), item_key);
 }
 
+bool Vault::Impl::has_fetched(const Draft& draft, ByteView item_key) {
+  return std::ranges::any_of(draft.fetched_, [&](const auto& item) { return item.first == item_key; });
+}
+
 Result<void> Vault::Impl::prefetch(Draft& draft, Bytes item_key) const {
-  if (std::ranges::any_of(draft.fetched_, [&](const auto& item) { return item.first == item_key; })) return {};
+  if (has_fetched(draft, item_key)) return {};
   HF_TRY(auto value, load_stored(draft, item_key));
   draft.fetched_.emplace_back(std::move(item_key), std::move(value));
   return {};
@@ -287,7 +292,9 @@ std::vector<Result<void>> Vault::Impl::commit(std::vector<Draft> drafts, const s
   return out;
 }
 
-std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) { return impl_->commit(std::move(drafts), nullptr); }
+std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
+  return impl_->commit(std::move(drafts), nullptr);
+}
 
 Result<void> Drafts::commit(Draft draft) {
   std::vector<Draft> one;
