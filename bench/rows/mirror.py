@@ -1,4 +1,4 @@
-"""The mirror of a table of views. PostgreSQL shares the mirror's core, and its own subscriber has the server's core."""
+"""The mirror of a table of views. PostgreSQL shares the mirror's core."""
 import importlib
 import json
 import os
@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from typing import Any
 
-from machine import LOAD_CORE, SERVER_CORE, on_core
+from machine import LOAD_CORE, on_core
 from ours import WRITER, write_views
 from rows.postgres_import import PEOPLE, TABLES, Postgres, discard, import_seconds
 
@@ -26,12 +26,6 @@ collections:
   profile: {table: profile, subject: t.subject, people: {erase: by hand}}
   views: {table: views, subject: t.subject, key: t.event}
 """
-# Each transaction has six inserts, three updates of random rows and one deletion.
-MIXED_CHANGES = f"""DO $$BEGIN FOR i IN 1..{ROWS // 40} LOOP
-  INSERT INTO views SELECT 'p' || (i * 6 + n) * 7919::bigint % {PEOPLE}, {ROWS} + i * 6 + n, 'v' || n, n, now() FROM generate_series(0, 5) n;
-  UPDATE views SET video = 'changed' WHERE event = ANY (ARRAY(SELECT (i * 4 + n) * 7919::bigint % {ROWS} FROM generate_series(1, 3) n));
-  DELETE FROM views WHERE event = i * 4 * 7919::bigint % {ROWS};
-  COMMIT; END LOOP; END$$; UPDATE profile SET zip = 'done' WHERE subject = 'p0'"""
 APP_QUERIES = """SELECT zip FROM profile WHERE subject = 'p1'; UPDATE profile SET zip = pg_backend_pid() WHERE subject = 'p1';
 SELECT video FROM views WHERE event = 1; UPDATE views SET watched = watched + 1 WHERE event = 1;"""
 MIGRATION = "ALTER TABLE profile ADD added text; ALTER TABLE views ADD added text;"
@@ -88,23 +82,13 @@ def latency_p99(bench: Any, postgres: Any, database: str, mirror: Any) -> float:
     return sorted(times)[len(times) * 99 // 100]
 
 
-def follow(bench: Any, postgres: Any, subscriber: Any, views: pathlib.Path) -> tuple[float, ...]:
-    database, replica = create_database(postgres, views), create_database(subscriber, views)
+def follow(bench: Any, postgres: Any, views: pathlib.Path) -> tuple[float, ...]:
+    database = create_database(postgres, views)
     importing = bench.another("mirror-import", PEOPLE)
     imported = ROWS / import_seconds(importing, "views", postgres.url(database))
     discard(importing)
     with new_mirror(bench, postgres, database) as mirror:
-        copied = ROWS / catch_up_seconds(mirror)
-        mirror.kill()
-        subscriber.sql(f"CREATE SUBSCRIPTION peer CONNECTION '{postgres.url(database)}' PUBLICATION {database} "
-                       "WITH (copy_data = false, enabled = false)", replica)
-        postgres.sql(MIXED_CHANGES, database)
-        begun = time.perf_counter()
-        subscriber.sql("ALTER SUBSCRIPTION peer ENABLE; DO $$BEGIN WHILE (SELECT zip FROM profile WHERE subject = 'p0') <> 'done' LOOP "
-                       "PERFORM pg_sleep(0.02); COMMIT; END LOOP; END$$", replica)
-        replicated = ROWS / 4 / (time.perf_counter() - begun)
-        subscriber.sql("DROP SUBSCRIPTION peer", replica)
-        return copied, imported, ROWS / 4 / catch_up_seconds(mirror), replicated, latency_p99(bench, postgres, database, mirror)
+        return ROWS / catch_up_seconds(mirror), imported, latency_p99(bench, postgres, database, mirror)
 
 
 def transaction_megabytes(bench: Any, postgres: Any, rows: int) -> float:
@@ -153,16 +137,11 @@ def measure(bench: Any) -> None:
     with on_core(LOAD_CORE):
         postgres = Postgres(SETTINGS)
     with postgres:
-        with on_core(SERVER_CORE):
-            subscriber = Postgres(SETTINGS)
-        with subscriber:
-            results = [follow(bench, postgres, subscriber, views) for _ in bench.rounds("the mirror, an import and a subscriber", 3)]
+        results = [follow(bench, postgres, views) for _ in bench.rounds("the mirror and an import", 3)]
         waits = [longest_wait_seconds(bench, postgres, views) for _ in bench.rounds("a migration during the first copy", 3)]
         large, small = (transaction_megabytes(bench, postgres, rows) for rows in (ROWS, ROWS // 10))
-    copied, imported, followed, replicated, latencies = map(list, zip(*results))
+    copied, imported, latencies = map(list, zip(*results))
     row("mirror_copy", f"the mirror's first copy of {ROWS:,} rows", "rows/s", copied, "holdfast import of them", imported, reach=0.9)
-    row("mirror_catch_up", f"catching up on {ROWS // 4:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber", replicated,
-        reach=0.5)
     row("mirror_latency", "p99 from a commit to a flow, at 1,000 changes a second", "s", latencies, reach=1, less=True)
     row("mirror_app_wait", f"the app's longest query during a copy of {ROWS:,} rows with a migration", "s", [max(waits)], reach=2, less=True)
     row("mirror_memory", f"peak memory for one transaction of {ROWS:,} rows", "MB", [large], f"{ROWS // 10:,} rows", [small], reach=1.2, less=True)

@@ -42,6 +42,11 @@ Result<Changes> ChangeStream::take(std::chrono::milliseconds patience) {
   return out;
 }
 
+bool ChangeStream::has_backlog(bool is_within_transaction) {
+  const std::lock_guard lock(mutex_);
+  return ready_.events >= kBatchEvents && (is_within_transaction || !ready_.is_partial);
+}
+
 Result<void> ChangeStream::report_if_due() {
   const auto time = std::chrono::steady_clock::now();
   if (time < next_report_) return {};

@@ -38,6 +38,8 @@ class ChangeStream {
 
   /// Returns what has arrived, which may be nothing after `patience`. Errors: of Connection; corrupt "mirror.stream".
   Result<Changes> take(std::chrono::milliseconds patience);
+  /// True if take() would return a large batch that hides no end of a transaction from the erasures.
+  bool has_backlog(bool is_within_transaction);
   void confirm(std::int64_t position) { confirmed_ = position; }
 
  private:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace holdfast::mirror {
 namespace {
@@ -65,10 +66,24 @@ Result<void> register_people(State& state, VaultClient& vault, const std::string
   return {};
 }
 
-Result<void> Outbox::add(OutgoingRow row) {
+Result<void> Outbox::add(const RowSource& source, OutgoingRow row) {
+  open_source_ = &source;
   bytes_ += row.line.size();
   open_.push_back(std::move(row));
   return open_.size() < kChunkRows && bytes_ < kChunkBytes ? Result<void>() : send();
+}
+
+Result<void> Outbox::flush() {
+  HF_CHECK(send());
+  // The response may show that a person without a pseudonym was erased, which decides about their other rows.
+  const auto is_unregistered = [this](const OutgoingRow& row) {
+    return !row.has_pseudonym && state_.person(row.record.subject).pseudonym.empty();
+  };
+  return std::ranges::any_of(sent_, is_unregistered) ? settle() : Result<void>();
+}
+
+bool Outbox::is_busy_after(std::chrono::milliseconds patience) const {
+  return response_.valid() && response_.wait_for(patience) == std::future_status::timeout;
 }
 
 Result<void> Outbox::finish() {
@@ -86,7 +101,7 @@ void Outbox::append_subject(std::string& csv, const std::string& id) {
 }
 
 std::string Outbox::to_csv(const std::vector<OutgoingRow>& rows) {
-  std::string csv = source_.header();
+  std::string csv = sent_source_->header();
   for (const OutgoingRow& row : rows) {
     append_subject(csv, row.record.subject);
     csv += row.line;
@@ -95,25 +110,31 @@ std::string Outbox::to_csv(const std::vector<OutgoingRow>& rows) {
 }
 
 Result<void> Outbox::send() {
-  HF_CHECK(settle());
   if (open_.empty()) return {};
-  sent_.swap(open_);
+  std::string ids;
+  for (const OutgoingRow& row : open_) ids.append(row.id) += '\n';
+  if (open_source_ == sent_source_ && is_busy_after({})) {
+    // The server would otherwise be idle while this chunk's state is written. A crash has both chunks read again.
+    state_.set("sent rows", state_.setting("sent rows").text + ids);
+    HF_CHECK(state_.commit());
+  }
+  HF_CHECK(settle());
+  sent_ = std::exchange(open_, {});
+  sent_source_ = open_source_;
   bytes_ = 0;
   std::vector<std::string> strangers;
-  std::string ids;
   for (const OutgoingRow& row : sent_) {
-    ids.append(row.id) += '\n';
     if (!row.has_pseudonym) strangers.push_back(row.record.subject);
     strangers.insert(strangers.end(), row.referenced.begin(), row.referenced.end());
   }
-  HF_CHECK(register_people(state_, vault_, source_.collection().name, strangers));
+  HF_CHECK(register_people(state_, vault_, sent_source_->collection().name, strangers));
   std::string csv = to_csv(sent_);
   // The vault never has a record or a pseudonym that the state on disk does not know.
-  state_.set("sent collection", source_.tag());
+  state_.set("sent collection", sent_source_->tag());
   state_.set("sent rows", ids);
   HF_CHECK(state_.commit());
   response_ = std::async(std::launch::async, [this, csv = std::move(csv), count = sent_.size()]() mutable {
-    return vault_.import(source_.collection().name, std::move(csv), count);
+    return vault_.import(sent_source_->collection().name, std::move(csv), count);
   });
   return {};
 }
@@ -129,15 +150,16 @@ Result<void> Outbox::clear_obstacles(const Rejections& rejections) {
     if (why.code == "vault.find.taken") blocked[why.field].push_back(row.record);
   }
   for (const auto& [where, records] : blocked) {
-    if (const auto fields = unique_fields(source_, where); !fields.empty())
-      HF_CHECK(vault_.remove(source_.collection(), records, fields));
+    if (const auto fields = unique_fields(*sent_source_, where); !fields.empty())
+      HF_CHECK(vault_.remove(sent_source_->collection(), records, fields));
   }
   std::string csv = "subject\n";
   for (const std::string& id : referenced) {
     append_subject(csv, id);
     csv += '\n';
   }
-  if (!referenced.empty()) HF_CHECK(vault_.import(source_.collection().name, std::move(csv), referenced.size(), true));
+  if (!referenced.empty())
+    HF_CHECK(vault_.import(sent_source_->collection().name, std::move(csv), referenced.size(), true));
   return {};
 }
 
@@ -147,7 +169,7 @@ Result<void> Outbox::settle() {
   HF_CHECK(clear_obstacles(rejections));
   for (const auto& [place, why] : rejections) {
     const OutgoingRow& row = sent_[place];
-    reject_row(state_, source_.tag(), row.id, row.attempts, why);
+    reject_row(state_, sent_source_->tag(), row.id, row.attempts, why);
     if (!why.is_absent()) continue;
     // They were erased before the mirror first met them. The server remembers that only for a day.
     if (state_.run("INSERT OR IGNORE INTO tombstones SELECT ?, 0 WHERE NOT EXISTS (SELECT 1 FROM pseudonyms WHERE "

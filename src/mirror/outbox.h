@@ -1,6 +1,7 @@
-// Sends the rows of one collection to the vault. One chunk travels while the next is read.
+// Sends rows to the vault, in order. One chunk travels while the next is read.
 #pragma once
 
+#include <chrono>
 #include <future>
 
 #include "mirror/row_source.h"
@@ -18,12 +19,17 @@ struct OutgoingRow {
   bool has_pseudonym = false;
 };
 
-/// Nothing else may use the client between add() and finish(). A row must not be added twice.
+/// Nothing else may use the client between add() and finish(). The sources must outlive this.
 class Outbox {
  public:
-  Outbox(State& state, VaultClient& vault, const RowSource& source) : state_(state), vault_(vault), source_(source) {}
+  Outbox(State& state, VaultClient& vault) : state_(state), vault_(vault) {}
 
-  Result<void> add(OutgoingRow row);
+  /// Until the next flush() or finish(), all rows must have the same source, and none may be added twice.
+  Result<void> add(const RowSource& source, OutgoingRow row);
+  /// Sends the added rows. The last chunk may still be in flight afterwards.
+  Result<void> flush();
+  /// Waits for the response. Returns true if it has not arrived after `patience`.
+  bool is_busy_after(std::chrono::milliseconds patience) const;
   /// Afterwards, each row is either stored or listed as rejected.
   Result<void> finish();
 
@@ -36,7 +42,7 @@ class Outbox {
 
   State& state_;
   VaultClient& vault_;
-  const RowSource& source_;
+  const RowSource *open_source_ = nullptr, *sent_source_ = nullptr;
   std::vector<OutgoingRow> open_, sent_;
   std::size_t bytes_ = 0;  ///< of open_
   std::future<Result<Rejections>> response_;

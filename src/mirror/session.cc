@@ -139,6 +139,36 @@ Result<void> Session::apply(const Changes& changes) {
   return remember_streamed_files(reader_, state_, mirror_.mapping, catalogue_, changes);
 }
 
+/// Returns false as soon as the vault has responded and there is no backlog.
+bool Session::wait_for_backlog(bool is_within_transaction) {
+  while (!stream_->has_backlog(is_within_transaction)) {
+    if (!outbox_.is_busy_after(10ms)) return false;
+  }
+  return true;
+}
+
+/// Applies one batch, or several of a backlog, each of which is read while the vault stores the one before. Nothing is
+/// in flight afterwards. Returns true if the last transaction is incomplete.
+Result<bool> Session::apply_batches(std::chrono::milliseconds patience, std::int64_t& received) {
+  // Removals, erasures and the slot wait for all of them.
+  constexpr int kBatchesMax = 4;
+  for (int count = 1;; ++count) {
+    HF_TRY(const Changes changes, stream_->take(patience));
+    if (changes.is_partial && changes.events > 0) {
+      HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
+      state_.set("partial until", slot.end_of_log);
+    }
+    HF_CHECK(apply(changes));
+    received = std::max(received, changes.position);
+    if (count == kBatchesMax || !wait_for_backlog(changes.is_partial)) {
+      HF_CHECK(outbox_.finish());
+      return changes.is_partial;
+    }
+    HF_CHECK(check_catalogue());
+    HF_CHECK(report_progress("catching up"));
+  }
+}
+
 /// Does one round of the queued work. Returns true if there was none.
 Result<bool> Session::settle(bool is_between_transactions) {
   const auto is_people = [](const CollectionMapping* mapped) { return mapped->is_people; };
@@ -216,14 +246,8 @@ Result<void> Session::follow() {
       HF_CHECK(check_everything());
       is_poll_due = true;
     }
-    HF_TRY(const Changes changes, stream_->take(is_settled || is_partial ? 25ms : 0ms));
-    if (changes.is_partial && changes.events > 0) {
-      HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
-      state_.set("partial until", slot.end_of_log);
-    }
-    HF_CHECK(apply(changes));
-    received = std::max(received, changes.position);
-    is_partial = changes.is_partial || received < partial_until;
+    HF_TRY(is_partial, apply_batches(is_settled || is_partial ? 25ms : 0ms, received));
+    is_partial = is_partial || received < partial_until;
     // A polled row needs its person, whom the stream delivers.
     if (is_poll_due && (markers_.empty() || received >= markers_.front().first)) {
       HF_CHECK(poll_tables());

@@ -66,6 +66,8 @@ class Session {
   Result<void> report_progress(const std::string& activity);
 
   Result<void> apply(const Changes& changes);
+  Result<bool> apply_batches(std::chrono::milliseconds patience, std::int64_t& received);
+  bool wait_for_backlog(bool is_within_transaction);
   Result<bool> settle(bool is_between_transactions);
   Result<void> scan(TableSync& table, bool is_copy);
   Result<void> poll_tables();
@@ -84,6 +86,7 @@ class Session {
   Slot slot_;
   std::string system_;  ///< as identify_source names the database
   std::deque<TableSync> tables_;
+  Outbox outbox_{state_, mirror_.vault};
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
   std::string publication_hazard_;                ///< what keeps the publication from breaking the app's updates
   std::unique_ptr<ChangeStream> stream_;

@@ -147,7 +147,7 @@ Result<void> Session::open_tables(bool is_strict) {
     if (source) {
       add_warnings(*source);
       if (source->is_polled()) polled[source->why_polled()].push_back(mapped.table);
-      tables_.emplace_back(state_, mirror_.vault, reader_, *std::move(source));
+      tables_.emplace_back(state_, mirror_.vault, outbox_, reader_, *std::move(source));
       continue;
     }
     if (source.error().code == Code::unavailable) return tl::unexpected<Error>(source.error());

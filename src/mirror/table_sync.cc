@@ -209,7 +209,7 @@ void TableSync::queue_files(const SourceRow& row, const Stored& before, const St
   }
 }
 
-Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
+Result<void> TableSync::take(SourceRow& row) {
   vouch_for(row.id);
   const Stored before = find(row.id);
   OutgoingRow out{row.id, {row.subject, row.key}, {}, {}, take_attempts(row.id)};
@@ -276,20 +276,21 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   if (rejection) reject_row(state_, source_.tag(), row.id, out.attempts, *rejection);
   if (!rejection && fate == RowSource::Fate::stored) queue_files(row, before, after);
   const bool is_unchanged = before.hash == after.hash && before.record.subject == row.subject;
-  return rejection || fate != RowSource::Fate::stored || is_unchanged ? Result<void>() : outbox.add(std::move(out));
+  return rejection || fate != RowSource::Fate::stored || is_unchanged ? Result<void>()
+                                                                      : outbox_.add(source_, std::move(out));
 }
 
 Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen) {
-  Outbox outbox(state_, vault_, source_);
   Result<void> outcome = source_.read(reader_, selection, [&](SourceRow& row) -> Result<void> {
     // A polled row that is filtered out can share its name with a live one.
     if (source_.is_polled() && !row.is_live) row.id += '\t';
     HF_TRY(const bool is_new, on_seen(row.id));
-    if (is_new) return take(row, outbox);
+    if (is_new) return take(row);
     if (row.is_live) reject_row(state_, source_.tag(), row.id, 10, duplicate());
     return {};
   });
-  if (outcome || is_bad_value(outcome) || is_interrupted(outcome)) HF_CHECK(outbox.finish());
+  if (outcome && cause_ == Cause::change) return outbox_.flush();
+  if (outcome || is_bad_value(outcome) || is_interrupted(outcome)) HF_CHECK(outbox_.finish());
   return outcome;
 }
 

@@ -9,9 +9,10 @@ namespace holdfast::mirror {
 
 class TableSync {
  public:
-  TableSync(State& state, VaultClient& vault, Connection& reader, RowSource source)
+  TableSync(State& state, VaultClient& vault, Outbox& outbox, Connection& reader, RowSource source)
       : state_(state),
         vault_(vault),
+        outbox_(outbox),
         reader_(reader),
         source_(std::move(source)),
         format_(state.hash(source_.format())) {}
@@ -32,6 +33,7 @@ class TableSync {
   Result<bool> adopt_new_partitions();
   /// Forgets how the rows were named, before a copy that names them otherwise.
   void forget_rows();
+  /// Only this leaves rows in flight. The outbox must finish before any other method is called.
   Result<void> apply(const Changes& changes);
   /// Reads the rows that are due. Returns true if there were any.
   Result<bool> retry();
@@ -65,7 +67,7 @@ class TableSync {
   std::string layout() const;
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
-  Result<void> take(SourceRow& row, Outbox& outbox);
+  Result<void> take(SourceRow& row);
   void remember_traces(const SourceRow& row);
   void queue_files(const SourceRow& row, const Stored& before, const Stored& after);
   std::optional<Rejection> take_person(SourceRow& row);
@@ -82,6 +84,7 @@ class TableSync {
 
   State& state_;
   VaultClient& vault_;
+  Outbox& outbox_;
   Connection& reader_;
   RowSource source_;
   std::int64_t format_;

@@ -368,6 +368,37 @@ def test_the_slot_advances_only_behind_the_vault_and_a_commit_is_read_once_it_is
     shop.settle()
 
 
+@pytest.mark.parametrize("victim", ["nobody", "mirror", "server"])
+def test_a_backlog_is_read_while_a_batch_is_in_flight_and_a_kill_then_loses_nothing(shop, victim):
+    # The read of an amount leaves a lock that shows it, and waits while the test has that lock.
+    shop.sql("CREATE FUNCTION traced(n int) RETURNS int LANGUAGE sql AS 'SELECT n FROM pg_advisory_lock_shared(n)'")
+    shop.edit("t.amount::int", "traced(t.amount::int)")
+    shop.start().wait()
+    try:
+        with subprocess.Popen(shop.postgres.psql(shop.database), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as gate:
+            print("SELECT 1 FROM pg_advisory_lock(100);", file=gate.stdin, flush=True)
+            gate.stdout.readline()
+            position = shop.sql("BEGIN; UPDATE lines SET amount = 100 WHERE order_id <= 3; DELETE FROM lines WHERE order_id = 4;"
+                                "SELECT pg_current_wal_insert_lsn(); COMMIT")
+            shop.server.wait_for(lambda: shop.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'advisory'"))
+            shop.server.process.send_signal(signal.SIGSTOP)
+        churn = "BEGIN; INSERT INTO follows SELECT 0, generate_series(1, 8200); DELETE FROM follows WHERE follower = 0; COMMIT;"
+        shop.sql("UPDATE lines SET amount = 200 WHERE order_id = 2; DELETE FROM lines WHERE order_id = 3;"
+                 "INSERT INTO lines VALUES (4, 'tea', 300);" + 2 * churn)
+        shop.server.wait_for(lambda: shop.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND objid = 200"))
+        read_at = shop.sql("SELECT extract(epoch FROM now())")
+        shop.server.wait_for(lambda: shop.sql(f"SELECT 1 FROM pg_stat_replication WHERE reply_time > to_timestamp({read_at})"))
+        assert shop.sql(f"SELECT confirmed_flush_lsn <= '{position}' FROM pg_replication_slots WHERE slot_name = '{shop.database}'") == "t"
+        killed = {"mirror": shop, "server": shop.server}.get(victim)
+        if killed:
+            killed.kill()
+            killed.start()
+    finally:
+        shop.server.process.send_signal(signal.SIGCONT)
+    shop.settle()
+    assert [[line["amount"] for line in shop.read(subject).get("lines", [])] for subject in range(1, 6)] == [[100], [200], [], [300], [5]]
+
+
 def test_every_party_can_see_what_the_mirror_means_and_only_it_gets_digests(shop):
     shop.start().wait()
     said = "Reads there are not logged"
