@@ -440,7 +440,9 @@ Result<const agreement::Field*> find_file_field(const agreement::Collection& col
 
 Result<vault::Record> record_from_json(const agreement::Collection& collection, std::string_view text,
                                        NoValue no_value) {
-  HF_TRY(const json::object object, parse_object(text, {}));
+  std::array<unsigned char, 2048> scratch;
+  json::monotonic_resource memory(scratch.data(), scratch.size());
+  HF_TRY(const json::object object, parse_object(text, &memory));
   vault::Record out;
   Faults faults = read_object(collection, text, object, {}, no_value, out);
   if (!faults.empty()) return tl::unexpected<Error>(with_others(std::move(faults)));

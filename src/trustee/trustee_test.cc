@@ -22,6 +22,7 @@
 #include "trustee/read/reads.h"
 #include "trustee/rights/rights.h"
 #include "trustee/upkeep/upkeep.h"
+#include "trustee/write/batch.h"
 #include "trustee/write/writes.h"
 #include "vault/records/drafts.h"
 
@@ -1183,6 +1184,50 @@ TEST_F(TrusteeTest, an_import_of_many_subjects_is_recorded_some_at_a_time) {
             ->outcome,
         Deposit::Outcome::unchanged);
   }
+}
+
+TEST_F(TrusteeTest, no_writer_stores_under_an_erased_key_that_an_old_copy_has_brought_back) {
+  adopt();
+  for (const char* subject : {"u1", "u2", "u3"}) deposit(subject);
+  std::vector<storage::LockerChange> old_keys;
+  for (const storage::Shelf shelf : {storage::Shelf::keys, storage::Shelf::key_tree}) {
+    const auto lockers = store_->list(shelf, std::nullopt, 1000);
+    for (const LockerId& locker : *lockers) {
+      const storage::LockerRead all{locker, std::nullopt};
+      old_keys.push_back({shelf, locker, storage::kAnyVersion, store_->fetch(shelf, {&all, 1}).front()->items, {}});
+    }
+  }
+  ASSERT_TRUE(run(trustee_->rights().erase(kApp, "u1")));
+  // An unfinished erasure delays the background scan that would erase u1 again.
+  faults_.fail_shreds(true);
+  ASSERT_FALSE(run(trustee_->rights().erase(kApp, "u2")));
+  trustee_.reset();
+  for (const auto& applied : store_->apply(old_keys)) ASSERT_TRUE(applied);
+  open();
+
+  const Write write{Write::Op::create, "views", "1", R"({"video":"v"})"};
+  const auto single = run(trustee_->writes().write(kApp, "u1", {write}, std::nullopt));
+  ASSERT_FALSE(single);
+  EXPECT_EQ(single.error().slug, "subject.erased");
+
+  WriteBatch batch{kApp, {}, 0, {}, [&](std::string_view id) {
+                     SubjectWrite out;
+                     out.subject = id;
+                     out.write = write;
+                     return out;
+                   }};
+  batch.lines = {"u1", "u3"};
+  const auto outcomes = run(trustee_->writes().write_batch(batch));
+  ASSERT_TRUE(outcomes && !outcomes->lines[0] && outcomes->lines[1]);
+  EXPECT_EQ(outcomes->lines[0].error().slug, "subject.erased");
+
+  const auto stream = std::move(*trustee_->writes().import(kApp, "views", ImportFormat::csv, std::nullopt));
+  ASSERT_TRUE(run(stream->write("subject,event,video\nu1,2,v\nu3,2,v\n")));
+  const auto summary = run(stream->finish());
+  ASSERT_TRUE(summary) << summary.error().text();
+  EXPECT_EQ(summary->accepted, 1u);
+  ASSERT_EQ(summary->problems.size(), 1u);
+  EXPECT_EQ(summary->problems[0].code, "subject.erased");
 }
 
 TEST_F(TrusteeTest, rows_that_came_before_an_erasure_do_not_bring_the_subject_back) {

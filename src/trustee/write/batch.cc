@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "trustee/rights/rights.h"
 #include "trustee/write/batch_state.h"
+#include "trustee/write/erasure_check.h"
 #include "trustee/write/record_write.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
@@ -115,10 +116,11 @@ class BatchSegment {
     }
     context_.lines = lines_;
     std::unordered_map<std::string_view, std::size_t> places(lines_.size());
+    subjects_.reserve(lines_.size());
     for (BatchLine& line : lines_) {
       if (!line.outcome || line.request.erases) continue;
       yield_now_and_then();
-      const auto [place, is_new] = places.emplace(line.request.subject, subjects_.size());
+      const auto [place, is_new] = places.try_emplace(line.request.subject, subjects_.size());
       if (is_new) subjects_.push_back({place->first, self_.vault->locker_of(place->first)});
       subjects_[place->second].lines.push_back(&line);
     }

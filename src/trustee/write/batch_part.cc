@@ -4,7 +4,9 @@
 
 #include "base/hash.h"
 #include "trustee/write/batch_state.h"
+#include "trustee/write/erasure_check.h"
 #include "trustee/write/record_write.h"
+#include "trustee/write/references.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -28,6 +30,7 @@ struct SharedEntry {
   std::vector<BatchLine*> lines;
   std::uint64_t records = 0, subjects = 0;  ///< that change
   std::string_view last_subject;
+  Bytes names;  ///< reused for each line
 
   void add(BatchLine& line) {
     const Write& write = line.request.write;
@@ -37,9 +40,9 @@ struct SharedEntry {
       if (std::exchange(last_subject, line.request.subject) != line.request.subject) ++subjects;
     }
     lines.push_back(&line);
-    Bytes names;
+    names.clear();
     put_sized(names, line.request.subject);
-    put_sized(names, write.key.value_or(""));
+    put_sized(names, write.key ? ByteView(*write.key) : ByteView());
     digest.add(names).add(write.json);
   }
 };
@@ -106,36 +109,21 @@ class BatchPart {
     return out;
   }
 
-  std::vector<Result<void>> refuse_erased(std::span<const SubjectStep> steps, std::span<const LockerId> lockers) const {
-    auto out = refuse_erased_since(self_, lockers, batch_.erasures.at_start, "request");
-    for (std::size_t i = 0; i < steps.size(); ++i) {
-      if (out[i]) continue;
-      const auto own = batch_.erasures.after_own.find(std::string(steps[i].subject->id));
-      if (own != batch_.erasures.after_own.end())
-        out[i] = refuse_erased_since(self_, lockers.subspan(i, 1), own->second, "request").front();
-    }
-    return out;
-  }
-
-  /// Erasures are checked before the subjects are opened, which would recreate them, and again afterwards.
   std::vector<Result<vault::Draft>> begin_drafts(std::span<const SubjectStep> steps) const {
-    std::vector<LockerId> lockers;
+    ErasureCheck check(self_, "request");
+    for (const SubjectStep& step : steps) check.add(step.subject->locker, batch_.erasures.of(step.subject->id));
+    const auto stays = check.before_opening();
     std::vector<vault::DraftRequest> requests;
-    for (const SubjectStep& step : steps) {
-      lockers.push_back(step.subject->locker);
-      requests.push_back(draft_request(step));
-    }
-    const auto before = refuse_erased(steps, lockers);
-    for (std::size_t i = 0; i < steps.size(); ++i) requests[i].may_create = requests[i].may_create && before[i];
-    auto out = self_.vault->drafts().begin(requests);
-    const auto after = refuse_erased(steps, lockers);
+    requests.reserve(steps.size());
     for (std::size_t i = 0; i < steps.size(); ++i) {
-      if (const Result<void>& stays = before[i] ? after[i] : before[i]; !stays)
-        out[i] = tl::unexpected<Error>(stays.error());
-      // A shared entry names nobody, so the ledger cannot refuse a key that a restore has brought back.
-      const auto is_erased = [&](const ledger::Ledger& ledger) { return ledger.erased(out[i]->subject().pseudonym()); };
-      if (out[i] ? self_.state->ledger(is_erased) : vault::is_being_erased(out[i].error()))
-        out[i] = fail(Code::conflict, "subject.erased", "subject", "the subject's erasure has been requested");
+      requests.push_back(draft_request(steps[i]));
+      if (!stays[i]) requests.back().may_create = false;
+    }
+    auto out = self_.vault->drafts().begin(requests);
+    check.after_opening(out);
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (!stays[i]) out[i] = tl::unexpected<Error>(stays[i].error());
+      if (!out[i] && vault::is_being_erased(out[i].error())) out[i] = erasure_requested();
     }
     return out;
   }
@@ -143,6 +131,7 @@ class BatchPart {
   Result<void> draft_all() {
     for (SubjectStep& step : steps_) HF_CHECK(check_lines(step));
     auto drafts = begin_drafts(steps_);
+    drafts_.reserve(steps_.size());
     for (std::size_t i = 0, bytes = 0; i < steps_.size() && bytes < kDraftedBytesMax; ++i) {
       SubjectStep& step = steps_[i];
       Result<vault::Draft>& draft = drafts[i];
@@ -189,8 +178,8 @@ class BatchPart {
 
   /// True if an earlier line of another subject may yet create the referenced person, or free the unique value.
   bool may_be_resolved(const BatchLine& line, const RecordWrite& write, const Error& error) const {
+    if (!depends_on_others(error)) return false;
     const bool is_taken = vault::is_taken(error);
-    if (!is_taken && !vault::is_unknown_reference(error)) return false;
     const std::vector<std::string_view> referenced = write.referenced_ids();
     return std::any_of(batch_.lines.data(), &line, [&](const BatchLine& earlier) {
       const SubjectWrite& other = earlier.request;

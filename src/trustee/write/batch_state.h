@@ -1,6 +1,7 @@
 // The state of a batch while it is applied. batch.cc schedules passes, and batch_part.cc writes one part of a pass.
 #pragma once
 
+#include <algorithm>
 #include <span>
 #include <unordered_map>
 
@@ -36,6 +37,11 @@ struct ErasureCounts {
   std::uint64_t at_start = 0;
   std::unordered_map<std::string, std::uint64_t> after_own;  ///< for those whom the batch itself has erased
   std::vector<std::string> just_erased;                      ///< they get the count that the next segment stores
+
+  std::uint64_t of(std::string_view id) const {
+    const auto own = after_own.empty() ? after_own.end() : after_own.find(std::string(id));
+    return own == after_own.end() ? at_start : std::max(at_start, own->second);
+  }
 };
 
 /// What the parts of a pass share. It does not change during the pass.
@@ -54,11 +60,6 @@ struct BatchContext {
 /// Logs and stores pending lines of these subjects, who are in the order of their lockers. It blocks. Some lines may
 /// remain for the next pass. An error ends the request.
 Result<void> write_batch_part(const BatchContext& batch, std::span<SubjectLines* const> subjects);
-
-/// True if the same line could succeed in a moment. The request must end then, or later lines would overtake it.
-inline bool is_transient(const Error& error) {
-  return error.code == Code::unavailable && !vault::is_being_erased(error);
-}
 
 /// The stored form of outcomes, for a retry.
 Bytes encode_outcomes(std::span<BatchLine* const> lines);

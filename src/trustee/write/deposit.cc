@@ -1,6 +1,4 @@
 // Writes to one subject's records: evidence first, then the records, then the response.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 
@@ -8,10 +6,9 @@
 #include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
-#include "trustee/upkeep/recovered_rights.h"
+#include "trustee/write/erasure_check.h"
 #include "trustee/write/record_schema.h"
 #include "trustee/write/record_write.h"
-#include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
 
@@ -43,35 +40,6 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
 }
 
 }  // namespace
-
-Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key) {
-  HF_TRY(const bool is_erased, self.vault->answers().answer_erased(subject, key));
-  if (!is_erased) return refuse_erased_in_recovery(self, self.vault->locker_of(subject));
-  return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
-              "the data that this request deposited has since been erased, and a retry does not restore it; to deposit "
-              "again, use a new key");
-}
-
-std::vector<Result<void>> refuse_erased_since(const Trustee::Impl& self, std::span<const LockerId> lockers,
-                                              std::uint64_t erasures, std::string_view work, bool is_from_mirror) {
-  std::vector<Result<void>> out(lockers.size());
-  const bool may_be_repeated = !is_from_mirror && expects_repeated_writes(self);
-  if (self.vault->lifecycle().erasures() == erasures && !may_be_repeated) return out;
-  const auto erased = self.vault->lifecycle().last_erasures(lockers);
-  for (std::size_t i = 0; i < lockers.size(); ++i) {
-    if (!erased) {
-      out[i] = tl::unexpected<Error>(erased.error());
-    } else if ((*erased)[i].value_or(0) > erasures) {
-      out[i] = fail(Code::conflict, "subject.erased", "subject",
-                    fmt::format("this subject was erased after the {} began, and the {} does not recreate them; to "
-                                "deposit again, start a new {}",
-                                work, work, work));
-    } else if ((*erased)[i] && may_be_repeated) {
-      out[i] = refuse_erased_in_recovery(self, lockers[i]);
-    }
-  }
-  return out;
-}
 
 tl::unexpected<Error> key_reused() {
   return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",

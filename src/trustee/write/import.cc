@@ -12,11 +12,13 @@
 #include "ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "trustee/write/erasure_check.h"
 #include "trustee/write/findable.h"
 #include "trustee/write/import_answer.h"
 #include "trustee/write/import_references.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/record_write.h"
+#include "trustee/write/references.h"
 #include "trustee/write/spelling.h"
 #include "trustee/write/sync.h"
 #include "trustee/write/writes.h"
@@ -180,7 +182,7 @@ class ImportStream final : public Import {
     if (!terms_.as_written) return incoming.subject;
     HF_TRY(std::string id, find_spelling(*self_.vault, incoming.subject));
     // Who was erased meanwhile does not come back under another spelling either.
-    if (id != incoming.subject) HF_CHECK(require_not_erased(self_.vault->locker_of(incoming.subject)));
+    if (id != incoming.subject) HF_CHECK(require_not_erased(incoming.subject));
     return id;
   }
 
@@ -324,16 +326,15 @@ class ImportStream final : public Import {
     return {};
   }
 
-  /// What came for a subject before its erasure does not bring it back, nor does what a retry repeats. One result each.
-  std::vector<Result<void>> require_not_erased(std::span<const Group> groups) const {
-    std::vector<LockerId> lockers;
-    lockers.reserve(groups.size());
-    for (const Group& group : groups) lockers.push_back(group.locker);
-    return refuse_erased_since(self_, lockers, begun_, "import", terms_.sync == Sync::mirror);
+  ErasureCheck erasure_check(std::span<const Group> groups) const {
+    ErasureCheck out(self_, "import", terms_.sync == Sync::mirror);
+    for (const Group& group : groups) out.add(group.locker, begun_);
+    return out;
   }
 
-  Result<void> require_not_erased(const LockerId& locker) const {
-    return std::move(refuse_erased_since(self_, {&locker, 1}, begun_, "import", terms_.sync == Sync::mirror).front());
+  Result<void> require_not_erased(std::string_view id) const {
+    const Group alone{id, self_.vault->locker_of(id), {}};
+    return erasure_check({&alone, 1}).before_opening().front();
   }
 
   /// Before they are opened, which would make them.
@@ -341,7 +342,7 @@ class ImportStream final : public Import {
     std::vector<Group> kept;
     for (std::size_t at = 0; at < groups.size(); at += kDepositSubjects) {
       const auto some = std::span(groups).subspan(at, std::min(kDepositSubjects, groups.size() - at));
-      const auto stays = require_not_erased(some);
+      const auto stays = erasure_check(some).before_opening();
       for (std::size_t i = 0; i < some.size(); ++i) {
         if (stays[i]) kept.push_back(some[i]);
         if (!stays[i]) HF_CHECK(reject(some[i], stays[i].error()));
@@ -505,16 +506,16 @@ class ImportStream final : public Import {
 
   std::vector<Result<vault::Draft>> begin_drafts(std::span<const Group> groups,
                                                  std::span<Result<vault::Subject>> opened) const {
-    const auto stays = require_not_erased(groups);  // again, as an erasure may have ended just now
     std::vector<Result<vault::Subject>> subjects;
     std::vector<ByteView> records;
     subjects.reserve(groups.size());
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (opened[i] && !stays[i]) opened[i] = tl::unexpected<Error>(stays[i].error());
       subjects.push_back(std::move(opened[i]));
       if (!claims_.empty()) records.push_back(parts_of(groups[i].rows.front()).record);
     }
-    return self_.vault->drafts().begin(std::move(subjects), {collection_.tag, collection_.append_only()}, records);
+    auto out = self_.vault->drafts().begin(std::move(subjects), {collection_.tag, collection_.append_only()}, records);
+    erasure_check(groups).after_opening(out);
+    return out;
   }
 
   Result<void> draw_up(const Group& group, Result<vault::Draft> begun, Part& part) {
@@ -554,10 +555,10 @@ class ImportStream final : public Import {
   }
 
   Result<Filled> deposit_alone(const Group& group) {
-    HF_CHECK(require_not_erased(group.locker));
-    HF_TRY(vault::Subject subject, self_.vault->open_or_create(group.subject));
-    HF_CHECK(require_not_erased(group.locker));
-    HF_TRY(vault::Draft draft, self_.vault->drafts().begin(std::move(subject)));
+    HF_CHECK(require_not_erased(group.subject));
+    auto subject = self_.vault->open_or_create(group.subject);
+    auto begun = begin_drafts({&group, 1}, {&subject, 1});
+    HF_TRY(vault::Draft draft, std::move(begun.front()));
     HF_TRY(Filled filled, fill(draft, group));
     HF_CHECK(self_.vault->drafts().commit(std::move(draft)));
     return filled;
@@ -580,9 +581,8 @@ class ImportStream final : public Import {
 
   /// Of one subject alone, as that it is being erased: then the others' rows go on. What else is wrong ends the stream.
   Result<void> reject(const Group& group, const Error& error) {
-    if (error.code == Code::unavailable && !vault::is_being_erased(error)) return tl::unexpected<Error>(error);
-    // Another row of this batch can give up the value, or create the person whom this one references.
-    if ((vault::is_taken(error) || vault::is_unknown_reference(error)) && !in_turn_) {
+    if (is_transient(error)) return tl::unexpected<Error>(error);
+    if (depends_on_others(error) && !in_turn_) {
       rivals_.push_back(group);
       return {};
     }
@@ -712,8 +712,7 @@ class ImportStream final : public Import {
         auto updated = update_keyed(draft, parts_of(group.rows[i]), filled);
         if (updated) continue;
         // As for a new row, these refusals leave the draft untouched, so the subject's other rows are stored.
-        if (!vault::is_taken(updated.error()) && !vault::is_unknown_reference(updated.error()) &&
-            !updated.error().slug.starts_with("vault.hold.")) {
+        if (!depends_on_others(updated.error()) && !updated.error().slug.starts_with("vault.hold.")) {
           return tl::unexpected(std::move(updated).error());
         }
         filled.refused.emplace_back(group.rows[i], std::move(updated).error());

@@ -8,6 +8,7 @@
 #include "trustee/held.h"
 #include "trustee/impl.h"
 #include "trustee/write/findable.h"
+#include "trustee/write/references.h"
 #include "trustee/write/spelling.h"
 #include "vault/records/drafts.h"
 
@@ -17,12 +18,6 @@ namespace {
 /// A client buffers at most 64 MiB of a response.
 constexpr std::size_t kReportBytesMax = 60u << 20;
 constexpr std::size_t kKeysTogether = 2048;
-
-/// The id in a reference, after the byte that gives the value's type. Empty for any other field or for no value.
-std::string_view referenced_id(const agreement::Field& field, const vault::Record& record) {
-  const Bytes* const value = field.is_reference() ? record.find(field.tag) : nullptr;
-  return value == nullptr || value->empty() ? std::string_view() : std::string_view(*value).substr(1);
-}
 
 bool has_unique_values(const agreement::Collection& collection) {
   return std::ranges::any_of(collection.indexes, &agreement::Index::unique) ||
@@ -76,13 +71,9 @@ std::vector<std::string> unique_claims(const agreement::Collection& collection, 
   return out;
 }
 
-/// Any other failure is left for the deposit to report.
 bool ReferenceReport::is_missing(std::string_view id) {
   const auto [known, is_new] = missing_.try_emplace(std::string(id));
-  if (is_new) {
-    const auto opened = self_.open_with_records(id);
-    known->second = !opened && vault::is_unknown(opened.error());
-  }
+  if (is_new) known->second = is_missing_person(self_, id);
   return known->second;
 }
 

@@ -11,6 +11,7 @@
 #include "trustee/write/increment.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/record_schema.h"
+#include "trustee/write/references.h"
 #include "vault/records/drafts.h"
 #include "vault/records/records.h"
 
@@ -175,8 +176,7 @@ std::optional<Pseudonym> RecordWrite::owner() const {
 std::vector<std::string_view> RecordWrite::referenced_ids() const {
   std::vector<std::string_view> out;
   for (const agreement::Field& field : collection().fields) {
-    const Bytes* const value = field.type == agreement::FieldType::subject ? received_.find(field.tag) : nullptr;
-    if (value && !value->empty()) out.push_back(ByteView(*value).substr(1));  // The first byte is the type.
+    if (const std::string_view id = referenced_id(field, received_); !id.empty()) out.push_back(id);
   }
   return out;
 }

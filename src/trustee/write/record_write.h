@@ -8,16 +8,6 @@
 
 namespace holdfast::trustee {
 
-/// A late retry must not bring back who was erased, so this comes before the subject is opened, which makes one. `key`
-/// is the idempotency key with its party. conflict "idempotency.erased".
-Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key);
-
-/// One result for each locker: conflict "subject.erased" if its subject was erased after Lifecycle::erasures() was
-/// `erasures`. `work` names what began then. The erasures that a recovery repeats count as later than any work, except
-/// a mirror's, whose rows name their pseudonyms.
-std::vector<Result<void>> refuse_erased_since(const Trustee::Impl& self, std::span<const LockerId> lockers,
-                                              std::uint64_t erasures, std::string_view work,
-                                              bool is_from_mirror = false);
 /// conflict "idempotency.reused".
 tl::unexpected<Error> key_reused();
 

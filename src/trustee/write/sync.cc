@@ -4,6 +4,8 @@
 #include <boost/json.hpp>
 #include <unordered_set>
 
+#include "trustee/write/erasure_check.h"
+#include "trustee/write/references.h"
 #include "trustee/write/writes.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
@@ -81,8 +83,7 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   auto next = subjects.begin();
   for (auto& person : *people) {
     const Result<vault::Subject>& subject = *next++;
-    if (!subject && subject.error().code == Code::unavailable && !vault::is_being_erased(subject.error()))
-      return tl::unexpected<Error>(subject.error());
+    if (!subject && is_transient(subject.error())) return tl::unexpected<Error>(subject.error());
     HF_TRY(const bool is_refused,
            subject && !subject->is_hold() ? pending.may_concern(*subject, person.value()) : true);
     person.value() = nullptr;
@@ -112,11 +113,9 @@ Result<PseudonymText> take_pseudonym(std::string& subject) {
 void blank_erased_references(const Trustee::Impl& self, const agreement::Collection& collection, bool is_merge,
                              vault::Record& record) {
   for (const agreement::Field& field : collection.fields) {
-    if (!field.is_reference() || field.on_erasure != agreement::OnErasure::blank) continue;
-    const Bytes* const value = record.find(field.tag);
-    if (!value || value->empty()) continue;
-    const auto person = self.open_with_records(ByteView(*value).substr(1));  // The first byte is the type.
-    if (!person && vault::is_unknown(person.error())) record.set(field.tag, {});
+    if (field.on_erasure != agreement::OnErasure::blank) continue;
+    const std::string_view id = referenced_id(field, record);
+    if (!id.empty() && is_missing_person(self, id)) record.set(field.tag, {});
   }
   if (!is_merge) std::erase_if(record.values, [](const vault::FieldValue& field) { return field.value.empty(); });
 }
