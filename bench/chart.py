@@ -12,7 +12,7 @@ BARS = {
     "import": ("Import", "PostgreSQL's COPY in plaintext"),
     "read_rps": ("Read", "nginx sending a static file"),
 }
-WIDTH, LEFT, LONGEST_BAR, TOP, STEP = 840, 290, 330, 52, 44
+WIDTH, LEFT, LONGEST_BAR, TOP, STEP = 860, 300, 330, 52, 44
 INK, GREY, BLUE = "#1f2328", "#59636e", "#2f6fb7"
 
 

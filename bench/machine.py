@@ -83,6 +83,12 @@ def written_bytes(pid: int) -> int:
     return int(re.findall(r"^write_bytes: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text(), re.MULTILINE)[0])
 
 
+def compaction_seconds(pid: int) -> float:
+    """The CPU time so far of RocksDB's compaction threads."""
+    names = pathlib.Path(f"/proc/{pid}/task").glob("*/comm")
+    return cpu_seconds(*(name.parent.relative_to("/proc") for name in names if name.read_text().startswith("rocksdb:low")))
+
+
 def is_waiting_for_disk(pid: int) -> bool:
     for thread in os.listdir(f"/proc/{pid}/task"):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):

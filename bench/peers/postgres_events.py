@@ -63,7 +63,7 @@ class PostgresEvents:
         scripts = [SESSION + "".join(self.statement() for _ in range(batches)) for _ in range(CONNECTIONS)]
         begun = time.perf_counter()
         with on_core(LOAD_CORE), ThreadPoolExecutor(CONNECTIONS) as pool:
-            outputs = list(pool.map(lambda script: self.postgres.psql(script, database="bench").stdout, scripts))
+            outputs = list(pool.map(lambda script: str(self.postgres.psql(script, database="bench").stdout), scripts))
         took, count = time.perf_counter() - begun, sum(len(output.split()) for output in outputs)
         assert count == batches * BATCH * CONNECTIONS, f"PostgreSQL inserted only {count} events"
         return count / took

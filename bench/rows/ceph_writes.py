@@ -38,7 +38,6 @@ def measure(bench: Any) -> None:
     row("ceph_deposit_cpu", "the leader's CPU time for each", "µs", costs)
     if has_batches:
         row("ceph_writes", f"events for random people among {PEOPLE:,} with history on Ceph", "events/s", [each.rate for each in batched],
-            "single deposits", rates, reach=4)
-        row("ceph_writes_cpu", "the leader's CPU time for each", "µs", [each.cpu_us for each in batched], "a single deposit", costs,
-            reach=0.25, less=True)
+            "single deposits", rates)
+        row("ceph_writes_cpu", "the leader's CPU time for each", "µs", [each.cpu_us for each in batched], "a single deposit", costs)
         row("ceph_writes_osds", "that of Ceph's daemons", "µs", of_ceph)

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from events import BATCH, Events, add_history, view_line
-from machine import on_all_cores, wait_until_idle
+from machine import compaction_seconds, on_all_cores, wait_until_idle
 from peers.postgres_events import PostgresEvents
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
@@ -29,6 +29,7 @@ def fill(events: Events) -> None:
 
 def measure_additions(bench: Any, events: Events, postgres: Any) -> list[float]:
     rounds, comparable, plain = [], [], []
+    before = compaction_seconds(events.ours.pid)
     for _ in bench.rounds("batches of events, PostgreSQL"):
         os.sync()  # Otherwise this round's syncs would wait for the pages that others left dirty.
         rounds.append(events.send(events.addition, ROUND_FACTOR * bench.seconds))
@@ -43,6 +44,8 @@ def measure_additions(bench: Any, events: Events, postgres: Any) -> list[float]:
     for name, work, unit, values in (("writes_cpu", "server CPU time for each", "µs", [each.cpu_us for each in rounds]),
                                      ("writes_bytes", "bytes written for each", "bytes", [each.written_bytes for each in rounds])):
         row(name, f"{work}, mean of all rounds", unit, [statistics.fmean(values, counts)], each_round=values, events=sum(counts))
+    compacting = compaction_seconds(events.ours.pid) - before
+    row("writes_compaction_cpu", "the part of that CPU time that compactions take", "µs", [compacting * 1e6 / sum(counts)])
     return rates
 
 
