@@ -5,6 +5,7 @@
 #include "storage/file_store.h"
 #include "storage/memory.h"
 #include "storage/movable.h"
+#include "storage/snapshot.h"
 
 namespace holdfast::storage {
 
@@ -17,6 +18,17 @@ TEST_P(Conformance, lockers_are_listed_with_their_versions) {
   EXPECT_EQ(*movable(*store_).list_versions(Shelf::records, std::nullopt, 9),
             (std::vector<ListedLocker>{{id(1), 2}, {id(2), 1}}));
   EXPECT_EQ(*movable(*store_).list_versions(Shelf::records, id(1), 9), (std::vector<ListedLocker>{{id(2), 1}}));
+}
+
+TEST_P(Conformance, a_snapshot_has_each_lockers_hot_items_after_its_others) {
+  ASSERT_TRUE(apply({Shelf::records, id(1), 0, {{hot("k"), "b"}, {"k", "a"}}, {}}));
+  ASSERT_TRUE(apply(put(id(2), hot("k"), "removed")) && store_->remove(Shelf::records, id(2)));
+  ASSERT_TRUE(apply(put(id(3), hot("k"), "c")) && apply(put(id(4), "k", "d")));
+  Bytes seen;
+  const Snapshot::Visitor visitor{[&](const ListedLocker&) { return seen += '|', Result<void>(); },
+                                  [&](ByteView, ByteView value) { return seen += value, Result<void>(); }};
+  ASSERT_TRUE(movable(*store_).read_snapshot([&](Snapshot& all) { return all.walk(Shelf::records, visitor); }));
+  EXPECT_EQ(seen, "|ab|c|d");
 }
 
 TEST_P(Conformance, a_locker_from_elsewhere_keeps_its_version_and_goes_on_from_it) {
@@ -96,7 +108,7 @@ TEST_P(Conformance, a_whole_store_comes_and_goes_with_all_that_it_has) {
   for (std::uint64_t n = 0; n < 600; ++n) {
     changes.push_back(put(id(n * 0x9E3779B97F4A7C15u), "k", "record " + std::to_string(n)));
     if (n % 3 == 0) {
-      changes.push_back(changes.back());
+      changes.push_back(put(changes.back().locker, hot("k"), "head " + std::to_string(n)));
       changes.push_back(put(id(n * 0x9E3779B97F4A7C15u), "k", "key " + std::to_string(n), kAnyVersion, Shelf::keys));
     }
   }
@@ -125,6 +137,7 @@ TEST_P(Conformance, a_whole_store_comes_and_goes_with_all_that_it_has) {
   const auto back = copy_store(*store_, *other, *begin_copy(*store_, *other, options), options);
   ASSERT_TRUE(back) << back.error().text();
   EXPECT_EQ(*back, *there);
+  EXPECT_EQ(*other->get(Shelf::records, id(0), hot("k")), "head 0");
 }
 
 }  // namespace holdfast::storage

@@ -130,6 +130,47 @@ TEST_P(Conformance, the_last_locker_id_scans_as_any) {
   EXPECT_EQ(keys(last, "\xff"), (std::vector<Bytes>{"\xff"}));
 }
 
+TEST_P(Conformance, hot_items_are_read_like_any_other) {
+  using Keys = std::vector<Bytes>;
+  const Keys all{"a", "\xfe", hot(""), hot("a"), hot("b")};
+  for (const Bytes& key : all) ASSERT_TRUE(apply(put(id(1), key, "of " + key)));
+  ASSERT_TRUE(apply(put(id(2), hot("c"), "its only item")));
+  reopen();
+  EXPECT_EQ(get(id(1), hot("a")), "of " + hot("a"));
+  EXPECT_EQ(get(id(1), hot("c")), std::nullopt);
+  EXPECT_EQ(keys(id(1), ""), all);
+  EXPECT_EQ(keys(id(1), "", hot("a")), (Keys{hot("a"), hot("b")}));
+  EXPECT_EQ(keys(id(1), "\xfe"), Keys{"\xfe"});
+  EXPECT_EQ(keys(id(1), "a", hot("")), Keys{});
+  EXPECT_EQ(keys(id(2), ""), Keys{hot("c")});
+  const auto fetched = [&](const LockerRead& read) {
+    const LockerContent content = store_->fetch(Shelf::records, {&read, 1}).front().value();
+    EXPECT_TRUE(content.version == all.size() || !read.needs_version);
+    Keys found;
+    for (const Item& item : content.items) EXPECT_EQ(item.value, "of " + found.emplace_back(item.key));
+    return found;
+  };
+  EXPECT_EQ(fetched({id(1), std::nullopt}), all);
+  EXPECT_EQ(fetched({id(1), std::nullopt, "", 2, "a"}), (Keys{"\xfe", hot("")}));
+  for (const bool needs_version : {true, false}) {
+    const Keys wanted{hot("b"), "a", hot("c"), hot("b")};
+    EXPECT_EQ(fetched({.locker = id(1), .keys = wanted, .needs_version = needs_version}), (Keys{"a", hot("b")}));
+  }
+  EXPECT_EQ(*store_->list(Shelf::records, std::nullopt, 2), (std::vector{id(1), id(2)}));
+  EXPECT_EQ(*store_->list(Shelf::records, id(1), 2), std::vector{id(2)});
+}
+
+TEST_P(Conformance, hot_items_are_deleted_and_removed_like_any_other) {
+  ASSERT_TRUE(apply({Shelf::records, id(1), 0, {{hot("a"), "1"}, {hot("b"), "1"}}, {}}));
+  EXPECT_FALSE(apply({Shelf::records, id(1), 9, {{hot("c"), "2"}}, {hot("b")}}));
+  ASSERT_TRUE(apply({Shelf::records, id(1), 1, {}, {hot("a")}}));
+  EXPECT_EQ(keys(id(1), ""), std::vector{hot("b")});
+  ASSERT_TRUE(store_->remove(Shelf::records, id(1)));
+  EXPECT_TRUE(store_->list(Shelf::records, std::nullopt, 9)->empty());
+  ASSERT_TRUE(apply(put(id(1), "again", "3", 0)));
+  EXPECT_EQ(keys(id(1), ""), std::vector<Bytes>{"again"});
+}
+
 TEST_P(Conformance, a_visitor_may_call_the_store) {
   ASSERT_TRUE(apply({Shelf::records, id(1), kAnyVersion, {{"a", "1"}, {"b", "2"}}, {}}));
   int seen = 0;

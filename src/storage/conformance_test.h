@@ -16,6 +16,8 @@
 
 namespace holdfast::storage {
 
+inline Bytes hot(ByteView key) { return kHotItem + Bytes(key); }
+
 /// A fresh medium and how to open the engine on it.
 class Engine {
  public:

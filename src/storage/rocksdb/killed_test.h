@@ -33,13 +33,14 @@ inline Bytes value_of(std::uint64_t n) { return "value " + std::to_string(n) + B
 }
 
 /// Starts the child, kills it after `acknowledged` reports, and answers the last number that was reported.
-inline std::uint64_t run_and_kill(const std::string& directory, int acknowledged) {
+inline std::uint64_t run_and_kill(const std::string& directory, int acknowledged,
+                                  void (*write)(const std::string&, int) = write_until_killed) {
   int ends[2];
   EXPECT_EQ(::pipe2(ends, O_CLOEXEC), 0);
   const pid_t child = ::fork();
   if (child == 0) {
     ::close(ends[0]);
-    write_until_killed(directory, ends[1]);
+    write(directory, ends[1]);
   }
   ::close(ends[1]);
   std::uint64_t last = 0;

@@ -18,6 +18,17 @@ Bytes wrapped_key(std::uint64_t seed) {
   return key;
 }
 
+TEST(Shred, no_file_holds_a_hot_item_that_was_shredded_or_scrubbed) {
+  const Scratch scratch;
+  const auto store = must_open(scratch / "store");
+  for (std::uint64_t n = 0; n < 4; ++n) ASSERT_TRUE(put(*store, Shelf::records, n, hot("k"), wrapped_key(n)));
+  // The first shred finds its value in the log, and the second in a table.
+  for (const LockerId& id : {locker(0), locker(1)}) ASSERT_TRUE(store->shred(Shelf::records, {&id, 1}));
+  const LockerChange deletion{Shelf::records, locker(2), kAnyVersion, {}, {hot("k")}};
+  ASSERT_TRUE(store->apply({&deletion, 1}).front() && store->scrub(Shelf::records, locker(2)));
+  for (std::uint64_t n = 0; n < 4; ++n) EXPECT_EQ(grep(scratch / "store", wrapped_key(n)).empty(), n < 3) << n;
+}
+
 TEST(Shred, no_file_holds_what_was_shredded) {
   const Scratch scratch;
   auto store = must_open(scratch / "store");
