@@ -24,6 +24,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "e2e"))
 from circles import Circles  # noqa: E402
 from counters import AllCounters  # noqa: E402
+from events import AllEvents  # noqa: E402
 from holdfast import Client, Holdfast, disclose  # noqa: E402
 from media import stored_files  # noqa: E402
 from social import with_social  # noqa: E402
@@ -76,7 +77,7 @@ class Memory:
     def __init__(self):
         self.lock = threading.Lock()
         self.subjects = collections.defaultdict(Subject)
-        self.circles, self.clips, self.counters = Circles(), Clips(self), AllCounters()
+        self.circles, self.clips, self.counters, self.events = Circles(), Clips(self), AllCounters(), AllEvents()
         self.releases = {}      # index -> (digest, flow, subject)
         self.sums = {}          # index -> digest of what the flow sums told
         self.receipts = {}      # index of what was acknowledged -> kinds of entry that may stand there
@@ -131,7 +132,7 @@ class Load(threading.Thread):
         self.holdfast, self.memory, self.name = holdfast, memory, str(name)
         self.choose, self.operations, self.stop = random.Random(f"{seed}/{name}"), operations, threading.Event()
         self.own, self.count, self.refused = [], 0, collections.Counter()
-        self.error = self.circle = self.clip = self.counters = None
+        self.error = self.circle = self.clip = self.counters = self.events = None
 
     def run(self):
         try:
@@ -169,8 +170,8 @@ class Load(threading.Thread):
         doing = self.choose.choices(
             (self.put, self.append, self.visit, self.read, self.support, self.oversee, self.history, self.batch,
              self.export, self.restrict, self.erase, self.checkpoint, self.bring_in, self.add_up, self.decide, self.as_chosen,
-             self.change_circle, self.change_clip, self.count_in_batch),
-            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1, 12, 8, 5))[0]
+             self.change_circle, self.change_clip, self.count_in_batch, self.add_events),
+            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1, 12, 8, 5, 8))[0]
         doing(name, one)
 
     # ---- what changes something: uncertain until the answer is there
@@ -279,6 +280,13 @@ class Load(threading.Thread):
         self.counters = self.counters or self.memory.counters.take(self.choose)
         if finding := self.counters.step(lambda *request, headers: self.call(self.app, *request, headers=headers)):
             self.memory.wrong(finding)
+
+    def add_events(self, *_):
+        self.events = self.events or self.memory.events.take(self.choose)
+        try:
+            self.events.step(lambda *request, headers: self.call(self.app, *request, headers=headers))
+        except AssertionError as error:
+            self.memory.wrong(str(error))
 
     def change_clip(self, *_):
         self.clip = self.clip or self.memory.clips.take(self.choose)
@@ -700,6 +708,8 @@ def judge(holdfast, memory, subjects=None, retention=False):
             judge_subject(memory, app, name, memory.subjects[name])
             if retention and memory.subjects[name].visits:
                 judge_retention(memory, app, name, until)
+        for finding in memory.events.judge(app.call, memory.clips.may_expire):
+            memory.wrong(finding)
         for finding in (*memory.circles.judge(caller(app)), *memory.clips.judge(app.call), *memory.counters.judge(app.call)):
             memory.wrong(finding)
         judge_sums(memory, app)

@@ -1,8 +1,10 @@
 """References, indexes and legal holds at a crash in the middle of one change, and when their time is over."""
+import contextlib
 import json
 import os
 import pathlib
 import random
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterator
 
 import pytest
@@ -11,6 +13,7 @@ import campaign
 import judge
 from circles import FaultyCircle
 from counters import Counters
+from event_model import Events
 from power import PowerCut
 from social import App
 from social_model import Change, caller
@@ -91,6 +94,51 @@ def test_a_retry_completes_a_batch_that_a_crash_or_power_cut_interrupted(server:
         if interrupted < sync:
             break
     assert interrupted >= 5
+
+
+def test_a_retry_of_events_returns_the_first_outcomes_however_it_is_divided(server: campaign.Server) -> None:
+    """A rival batch keeps some people busy during the first attempt, which moves them to other parts. One person needs two passes."""
+    chance, events, interrupted = random.Random(1), Events("e", 1, people=270), 0
+    people = list(events.videos)
+    rival = [{"subject": person, "op": "increment", "collection": "login", "fields": {"visits": 1}} for person in people[::3]]
+    events.choose(people)
+    assert events.step(server.client("app-us").call)
+    for sync in range(2, SYNCS + 5):
+        events.choose(people + people[:1] * 110)
+        server.control.arm(campaign.SYNC, sync, campaign.KILL_AFTER)
+        with ThreadPoolExecutor(1) as pool, contextlib.suppress(*judge.CUT):
+            pool.submit(App(server).stream, rival, str(sync))
+            events.step(server.client("app-us").call)
+        server.kill()
+        server.control.disarm()
+        if sync % 2 == 1:
+            PowerCut(server.journal, server.dir / "data", chance).play("torn")
+        call = server.start(journal=True).client("app-us").call
+        events.replay(call)
+        if not events.pending:
+            break
+        interrupted += 1
+        assert events.step(call), f"sync {sync}"
+        events.check(call, people[:6])
+    events.check(call, people[::3])
+    assert interrupted >= 4
+
+
+def test_full_parts_share_syncs_on_a_slow_disk(server: campaign.Server) -> None:
+    def syncs_of_records() -> int:
+        logs = tuple(f"S {path.stat().st_ino} " for path in server.dir.glob("data/records/*.log"))
+        return sum(line.startswith(logs) for line in server.journal.read_text().splitlines())
+
+    def write_eight_parts(key: str) -> None:
+        lines = [{"subject": f"p{n}", "op": "create", "collection": "views", "key": key, "fields": {"video": "v"}} for n in range(2048)]
+        assert {each["outcome"] for each in App(server).stream(lines)} == {"created"}
+
+    write_eight_parts("1")
+    before = syncs_of_records()
+    server.control.arm(campaign.SYNC, 1, campaign.DELAY, 300_000)
+    write_eight_parts("2")
+    server.control.disarm()
+    assert 0 < syncs_of_records() - before < 8
 
 
 def adopt(server: campaign.Server, *replacements: tuple[str, str]) -> App:

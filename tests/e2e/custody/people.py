@@ -42,6 +42,8 @@ def add_people(server):
     for subject in ("ana", "ben", "erased", "restricted", "objector", "late"):
         assert server.deposit(app.client, subject, name=MARKER).status == 201
     app.put("views", "ana", "1", video="v1")
+    for key in "123":  # The last two stay in a head.
+        app.put("comments", "ana", key, text=key)
     app.put("posts", "ana", "first", tags=["cats"], created="2026-01-01T00:00:00Z")
     app.upload("posts.video", "ana", VIDEO, key="first")
     app.put("follows", "ana", "1", followed="erased")
@@ -71,6 +73,7 @@ def observe(server):
     assert read("ana", "history") == "flow.suspended"
     assert disclose(operator, "support", "objector").status == 429
     assert app.download("posts.video", "ana", "first", flow="social").body == VIDEO
+    assert app.rows("comments", "ana") == [{"text": key} for key in "321"]
     assert app.found("posts.by-tag", {"tags": "cats"}) == [("ana", "first")]
     assert app.found("reports.queue", flow="moderation") == [("ben", "1")]
     assert app.call("POST", "/v1/flows/login/find", {"profile.email": "ana@example.org"}).json()["subject"] == "ana"

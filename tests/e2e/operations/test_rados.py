@@ -11,6 +11,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from event_model import Events
 from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, free_port, run
 from media import Media, content, stored_files, with_media
 from mirroring import SETTINGS, Shop
@@ -338,6 +339,21 @@ def test_references_indexes_and_holds_agree_with_the_model_on_every_server_and_a
     assert leader.verify().returncode == 0
 
 
+def test_events_agree_with_the_model_on_a_follower_and_after_a_failover(servers):
+    del servers[2]
+    leader, follower = servers.settle()
+    events, there, here = Events("e", 1), leader.client("app-us").call, follower.client("app-us").call
+    for _ in range(25):
+        assert events.step(there)
+        events.check(here)
+    assert handed_in(follower) > 0
+    read_after_kill(leader, follower, "/v1/flows/history/subjects/e-0")
+    for _ in range(5):
+        events.replay(here)
+        events.check(here)
+        assert events.step(here)
+
+
 def test_search_children_and_file_sets_work_through_a_follower_and_after_a_failover(servers, ceph, tmp_path):
     del servers[2]
     leader, follower = servers.settle()
@@ -566,6 +582,9 @@ def test_a_store_moves_into_the_cluster_and_back_as_it_was(tmp_path, ceph):
     assert spent.status == 429
     holdfast.cli("erase", "gone", "--yes")
     seen = disclose(app, "account", "una")
+    events = Events("e", 1)
+    assert all(events.step(app.call) for _ in range(9))
+    events.check(app.call)
 
     def is_as_before():
         """Starts it on what is configured now; answers what is held on una after one more deposit."""
@@ -574,6 +593,9 @@ def test_a_store_moves_into_the_cluster_and_back_as_it_was(tmp_path, ceph):
         answer = disclose(app, "account", "una")
         assert (answer.body, answer.headers["ETag"]) == (seen.body, seen.headers["ETag"])
         assert disclose(app, "account", "gone").status == 404
+        events.replay(app.call)  # The other engine has stored these outcomes.
+        events.check(app.call)
+        assert all(events.step(app.call) for _ in range(3))
         assert disclose(holdfast.client("bytedance"), "support", "noor").code == spent.code
         assert holdfast.verify("--state", state).returncode == 0
         changed = app.call("PUT", "/v1/collections/profile/subjects/una", json.dumps({"language": "es"}),

@@ -1,5 +1,5 @@
-"""Seeded random histories of deposits, refused deposits, conditional writes, tickets, erasures, backups and restores, checked against a
-model after each step. HOLDFAST_MODEL_SEEDS=1-50 runs other seeds."""
+"""Seeded random histories of deposits, refused deposits, conditional writes, events, tickets, erasures, backups and restores, checked
+against a model after each step. HOLDFAST_MODEL_SEEDS=1-50 runs other seeds."""
 import copy
 import itertools
 import os
@@ -8,10 +8,11 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from event_model import Events
 from scenario import JSON, NDJSON
 
 FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-3" if os.environ.get("HOLDFAST_FULL") else "1").partition("-")
-STEPS = 150
+STEPS = 170
 IDS = ["ana", "ben", "eve", "kim"]
 ADDRESSES = [f"box{number}@example.org" for number in range(4)]
 
@@ -27,6 +28,7 @@ class Person:
 @dataclass
 class Model:
     """What a backup keeps."""
+    events: Events
     people: dict = field(default_factory=dict)
     tickets: dict = field(default_factory=dict)  # by number: waiting, open or over
     notices: set = field(default_factory=set)
@@ -34,7 +36,7 @@ class Model:
 
 class History:
     def __init__(self, server, seed):
-        self.server, self.random, self.model, self.counter = server, random.Random(seed), Model(), itertools.count()
+        self.server, self.random, self.model, self.counter = server, random.Random(seed), Model(Events("viewer", seed)), itertools.count()
         # What callers remember, which neither an erasure nor a restore takes from them.
         self.etags, self.ticket_numbers, self.approvals = {each: [] for each in IDS}, [], []
         self.backups = []  # since the last restore, because keys and records of two histories do not fit together
@@ -71,6 +73,13 @@ class History:
         if subject not in self.model.people:
             late = self.server.app.call("POST", f"/v1/collections/views/subjects/{subject}/records/1", '{"video":"v"}', {**JSON, "If-Match": "*"})
             assert late.status == 412
+
+    def add_events(self, _):
+        events, call = self.model.events, self.server.app.call
+        events.replay(call)
+        for _ in range(3):
+            assert events.step(call)
+        events.check(call)
 
     def release(self, subject):
         response = self.server.operator.call("GET", f"/v1/flows/parcels/subjects/{subject}")
@@ -139,7 +148,7 @@ class History:
 
 
 WEIGHTS = {History.deposit: 8, History.conditional_write: 10, History.refused_deposit: 3, History.release: 3, History.erase: 3,
-           History.ask_ticket: 2, History.give_approval: 3, History.end_ticket: 1, History.backup: 2, History.restore: 2}
+           History.ask_ticket: 2, History.give_approval: 3, History.end_ticket: 1, History.backup: 2, History.restore: 2, History.add_events: 5}
 
 
 @pytest.mark.parametrize("seed", range(int(FIRST), int(LAST or FIRST) + 1))

@@ -11,7 +11,7 @@ from typing import Callable, Iterator
 import pytest
 
 from holdfast import Holdfast, run
-from social import App, start_social
+from social import App, start_social, with_social
 from social_model import Change, Circle, caller
 
 Start = Callable[..., Holdfast]
@@ -90,6 +90,35 @@ def test_a_suspended_party_cannot_query_count_or_read_a_hold_but_can_write_and_e
         circle.apply(caller(app.client), change)
     run("resume", *order)
     apply(server, circle)
+
+
+def test_restriction_suspension_new_versions_holds_and_erasure_reach_the_newest_rows(start: Start) -> None:
+    """A collection's first row is in its tail, and the next small ones are in its head."""
+    orders = "  suspend: {signed-by: overseer}\n"
+    server = start(lambda text: text + orders)
+    app = App(server)
+    app.join("ben")
+    for key in "123":
+        app.put("views", "ana", key, video=key)
+        app.put("reports", "ana", key, accused="ben", text=key)
+    app.restrict("ana")
+    assert app.get("views", "ana", "3", flow="history", status=403).code == "subject.restricted"
+    app.restrict("ana", on=False)
+    for order, status in (("suspend", 403), ("resume", 200)):
+        run(order, "--flow", "history", "--key", server.folder / "treasury.key", "--dir", server.dir)
+        App(server).get("views", "ana", "3", flow="history", status=status)
+
+    def with_index(text: str) -> str:
+        text = with_social(text).replace("    key: event\n", "    key: event\n    indexes: {by-video: {by: [video]}}\n")
+        return text.replace("  history:\n", "  history:\n    queries: [views.by-video]\n") + orders
+
+    server.adopt(2, edit=with_index)
+    server.wait_for(lambda: "records" in app.query("views.by-video", {"video": "3"}, flow="history", status=(200, 503)))
+    assert app.found("views.by-video", {"video": "3"}, flow="history") == [("ana", "3")]
+    [kept] = app.erase("ana")["kept"]
+    assert [each["text"] for each in app.rows("reports", kept["hold"], flow="moderation")] == ["3", "2", "1"]
+    assert app.put("views", "ana", "3", video="new").status == 201
+    assert app.rows("views", "ana", flow="history") == [{"video": "new"}]
 
 
 def test_a_restore_keeps_indexes_references_and_holds(start: Start) -> None:
