@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <iostream>
 #include <random>
 
@@ -51,7 +52,7 @@ class VaultTest : public ::testing::Test {
   void restart() {
     vault.reset();
     store.reset();
-    store = storage::open_memory(&faults);
+    store = open_store();
     auto made = Vault::create(*store, *roots, clock);
     ASSERT_TRUE(made) << made.error().text();
     vault = std::move(*made);
@@ -107,6 +108,7 @@ class VaultTest : public ::testing::Test {
   TemporaryFolder folder;
   ManualClock clock;
   storage::MemoryFaults faults;
+  std::function<std::unique_ptr<storage::Store>()> open_store = [this] { return storage::open_memory(&faults); };
   std::unique_ptr<FileRootKeys> roots;
   std::unique_ptr<storage::Store> store;
   std::unique_ptr<Vault> vault;

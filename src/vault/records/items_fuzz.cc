@@ -27,6 +27,20 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   HF_ASSERT(!unseal_record(key, locker, item_key, value));
   HF_ASSERT(!unseal_answer(key, locker, item_key, value));
+  const auto head = unseal_head(key, locker, 7, value);
+  HF_ASSERT(!head && head.error().code == Code::corrupt && head.error().where == place(locker, head_item(7)));
+  HF_ASSERT(!unseal_fingerprints(key, locker, 7, value));
+  (void)fingerprinted_chunks(value);
+
+  // A head keeps its header, and authenticates every byte.
+  const TailSummary tail{tail_id(value), (data[0] & 1) != 0, (data[0] & 2) != 0};
+  Bytes sealed_head = seal_head(key, locker, 7, {Chunk(data[0]), tail});
+  const TailSummary read = unseal_head(key, locker, 7, sealed_head).value().tail;
+  HF_ASSERT(read.id == tail.id && read.is_full == tail.is_full && read.has_name == tail.has_name);
+  HF_ASSERT(!unseal_head(key, locker, 8, sealed_head));
+  char& head_byte = sealed_head[data[0] % sealed_head.size()];
+  head_byte = static_cast<char>(head_byte ^ 1);
+  HF_ASSERT(!unseal_head(key, locker, 7, sealed_head));
 
   // Sealed by us, then one byte changed: never read.
   const RecordHeader header{1, 2};
