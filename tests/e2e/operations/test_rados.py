@@ -348,6 +348,7 @@ def test_events_agree_with_the_model_on_a_follower_and_after_a_failover(servers)
         events.check(here)
     assert handed_in(follower) > 0
     read_after_kill(leader, follower, "/v1/flows/history/subjects/e-0")
+    here = follower.client("app-us").call
     for _ in range(5):
         events.replay(here)
         events.check(here)
