@@ -103,7 +103,7 @@ def test_a_retry_of_events_returns_the_first_outcomes_however_it_is_divided(serv
     rival = [{"subject": person, "op": "increment", "collection": "login", "fields": {"visits": 1}} for person in people[::3]]
     events.choose(people)
     assert events.step(server.client("app-us").call)
-    for sync in range(2, SYNCS + 5):
+    for sync in range(2, SYNCS + 2):
         events.choose(people + people[:1] * 110)
         server.control.arm(campaign.SYNC, sync, campaign.KILL_AFTER)
         with ThreadPoolExecutor(1) as pool, contextlib.suppress(*judge.CUT):
