@@ -24,6 +24,9 @@ Result<void> Vault::Impl::replace_row(Draft& draft, CollectionId collection, con
   if (stored) return {};
   if (row.item_key != chunk_item(collection, kTail)) {
     remove_from_directory(draft, collection, key, row.chunk.header().number);
+    // This draft may have closed the chunk, and the store applies puts after deletes.
+    std::erase_if(draft.change_.puts,
+                  [&](const storage::Item& item) { return item.key == draft.change_.deletes.back(); });
     HF_CHECK(remove_fingerprint(draft, collection, key, row.chunk.header().number));
   }
   HF_TRY(const bool is_indexed, may_have_entries(draft, collection));

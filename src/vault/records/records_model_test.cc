@@ -301,8 +301,30 @@ TEST_P(EventsModel, agrees_across_spills_with_ascending_and_random_keys_and_the_
   EXPECT_GT(with_fingerprints, 100);
   clock.advance(kEvents.keep);
   sweep(kEvents);
-  // A draft that closes a chunk and then removes one of its rows leaves that row's directory item behind.
-  for (const storage::Item& left : items(vault->locker_of("ada"))) EXPECT_EQ(left.key.front(), 'k');
+  EXPECT_TRUE(items(vault->locker_of("ada")).empty());
+}
+
+TEST_P(EventsModel, a_key_is_found_while_its_row_stays_and_leaves_nothing_afterwards) {
+  const Row small{"1", record_of({{1, "v"}})};
+  const auto fill_chunk = [&](Draft& change, int key) {
+    const Row large{std::to_string(key), record_of({{1, Bytes(kChunkBytes, 'v')}})};
+    ASSERT_TRUE(vault->drafts().append(change, kEvents, {&large, 1}));
+  };
+  Draft first = draft("ada");
+  fill_chunk(first, 9);
+  ASSERT_TRUE(vault->drafts().append(first, kEvents, {&small, 1}) && vault->drafts().commit(std::move(first)));
+  clock.advance(kEvents.keep);
+  // This draft appends the expired key to the same chunk again, and removes a row from a chunk that it has closed.
+  Draft second = draft("ada");
+  ASSERT_EQ(vault->drafts().append(second, kEvents, {&small, 1}), std::vector{AppendOutcome::appended});
+  for (int key = 2; key < 8; ++key) fill_chunk(second, key);
+  ASSERT_TRUE(vault->drafts().change_row(second, kEvents, "3", [](const Record&) { return std::optional<Record>(); }));
+  ASSERT_TRUE(vault->drafts().commit(std::move(second)));
+  EXPECT_EQ(sweep(kEvents), 2u);
+  EXPECT_TRUE(vault->records().read_row(subject("ada"), kEvents, small.key));
+  clock.advance(kEvents.keep);
+  sweep(kEvents);
+  EXPECT_TRUE(items(vault->locker_of("ada")).empty());
 }
 
 }  // namespace
