@@ -14,7 +14,7 @@
 
 #include "server/http/listen.h"
 #include "server/lasting.h"
-#include "storage/rados/library/format.h"
+#include "storage/rados_format.h"
 
 namespace holdfast::server {
 

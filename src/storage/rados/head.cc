@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
-#include "storage/rados/library/format.h"
+#include "storage/rados_format.h"
 
 namespace holdfast::storage {
 namespace {
