@@ -46,7 +46,7 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
       key_upkeep(self),
       sweeper(self),
       files(self),
-      batch_threads(std::max(4u, 2 * std::thread::hardware_concurrency())) {}
+      batch_threads(std::max(8u, 2 * std::thread::hardware_concurrency())) {}
 
 Trustee::Impl::Impl(storage::Store& s, vault::RootKeys& r, const Clock& c, TrusteeOptions o, LeaderLink* leader)
     : store(s),

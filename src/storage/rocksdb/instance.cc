@@ -16,6 +16,7 @@
 #include <cstring>
 #include <filesystem>
 #include <optional>
+#include <thread>
 
 #include "base/priority.h"
 #include "storage/local/disk.h"
@@ -131,6 +132,9 @@ rocksdb::DBOptions database_options(const RocksShared& shared) {
   options.write_buffer_manager = shared.write_buffers;
   options.max_open_files = 512;
   options.allow_concurrent_memtable_write = false;  // the memtables of lockers are not made for that
+  // By default, a write of up to 128 KiB shares its sync with only 128 KiB more, which is less than a part of a batch
+  // (WriteThread::EnterAsBatchGroupLeader).
+  options.max_write_batch_group_size_bytes = 16u << 20;
   options.max_background_jobs = 2;
   // The databases share their compaction threads. With a single one, an erasure waits for any long compaction.
   options.env->IncBackgroundThreadsIfNeeded(kCompactionThreads, rocksdb::Env::LOW);
@@ -306,6 +310,8 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
   if (families.front().kind == FamilyKind::blobs) write_in_steps(options, path);
   // A page of records needs one small item from each of many blocks, so items fit a cache far better than blocks do.
   if (families.front().kind == FamilyKind::items) options.row_cache = shared.cache;
+  // Compactions take up to a third of an event's CPU time, so a single thread for them would limit a large machine.
+  if (options.row_cache) options.max_subcompactions = std::max(1u, std::thread::hardware_concurrency() / 3);
   const auto all = describe(families, shared);
   const auto descriptors = without_missing(all, families, options, path);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
