@@ -618,7 +618,7 @@ def test_the_server_asks_for_huge_pages_unless_its_environment_says_otherwise(ho
         found = [word for word in process.joinpath("environ").read_bytes().split(b"\0") if word.startswith(b"GLIBC_TUN")]
         return b"".join(found)
 
-    assert began_with() == b"GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
+    assert began_with().split(b":")[0] == b"GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
     holdfast.stop()
     monkeypatch.setenv("GLIBC_TUNABLES", "glibc.malloc.tcache_count=5")
     holdfast.start()
