@@ -41,6 +41,12 @@ Result<RowOutcome> Drafts::change_row(Draft& draft, const Retention& retention, 
   const auto unknown = [] {
     return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   };
+  // Each lookup needs these two items, and a draft often changes several rows.
+  if (Vault::Impl::has_fetched(draft, head_item(collection))) {
+    HF_CHECK(impl_->prefetch(draft, chunk_item(collection, kTail)));
+    HF_TRY(const auto last, impl_->load_tail(draft.subject().locker(), &draft, collection));
+    if (last && last->header.number > 0) HF_CHECK(impl_->prefetch(draft, fingerprints_item(collection)));
+  }
   HF_TRY(const auto row,
          impl_->locate_row(draft.subject(), &draft, collection, key, {impl_->expired_until(retention.keep) + 1}));
   if (!row) return unknown();
