@@ -40,7 +40,7 @@ def test_a_rehearsal_decrypts_everything_and_replaces_the_transfer_key(old, tmp_
     words = old.rehearsal_words(old.fetch("--log-only"), order, scratch)
     assert error_code(run(*words[:-1], check=False)) == "escrow.shares.few" and logged_results(old) == []
     found = json.loads(run(*words, "--json").stdout)
-    assert [found[each] for each in ("people", "records", "files", "lost_files", "without_records")] == [5, 9, 1, 0, 0]
+    assert [found[each] for each in ("people", "records", "files", "lost_files", "without_records")] == [5, 12, 1, 0, 0]
     assert logged_results(old) == ["passed"] and not list(scratch.iterdir())
 
     before = shutil.copytree(copy, tmp_path / "before")
