@@ -48,6 +48,8 @@ class Deployer {
   std::shared_ptr<const ConfinedRelease> applied() const { return applied_; }
 
  private:
+  static constexpr std::chrono::minutes kEarlierJobsWithin{5};  ///< Helm's default timeout
+
   enum class Stage : std::uint8_t { prepare, pre_hooks, apply, follow, ready };
 
   Result<void> save(AdmissionRecord next);
