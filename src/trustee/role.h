@@ -47,7 +47,7 @@ struct LeaderRole {
   KeyUpkeep key_upkeep;
   Sweeper sweeper;
   FileWork files;
-  /// Runs the parts of batches at low priority. There are two for each core, because a part often waits for a sync.
+  /// Runs the parts of batches at low priority. They outnumber the cores, because a part often waits for a sync.
   boost::asio::thread_pool batch_threads;
 };
 

@@ -31,7 +31,7 @@ class Keyring {
     std::map<std::string, Member, std::less<>> members;
     Bytes sealed;
     std::size_t format_age = 0;  ///< above 0, servers of an earlier format can read it
-    bool is_open = false;    ///< this server could open `sealed`, which has the keys
+    bool is_open = false;        ///< this server could open `sealed`, which has the keys
     std::map<LockerId, Secret> keys;
   };
 
