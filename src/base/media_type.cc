@@ -1,8 +1,9 @@
 #include "base/media_type.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
+
+#include "base/ascii.h"
 
 namespace holdfast {
 
@@ -14,8 +15,7 @@ std::string media_type_of_file(const std::string& name) {
       {".ogg", "audio/ogg"},        {".pdf", "application/pdf"}, {".png", "image/png"},  {".svg", "image/svg+xml"},
       {".txt", "text/plain"},       {".vtt", "text/vtt"},        {".wav", "audio/wav"},  {".webm", "video/webm"},
       {".webp", "image/webp"},      {".zip", "application/zip"}};
-  std::string extension = std::filesystem::path(name).extension();
-  for (char& c : extension) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string extension = ascii_lower(std::filesystem::path(name).extension().string());
   const auto* const found = std::ranges::find(kTypes, extension, &std::pair<std::string_view, std::string_view>::first);
   return std::string(found == std::end(kTypes) ? "application/octet-stream" : found->second);
 }

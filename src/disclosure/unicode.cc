@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <memory>
 
+#include "base/ascii.h"
+
 namespace holdfast::disclosure {
 namespace {
 
@@ -78,9 +80,7 @@ std::string to_nfd(std::string_view text) {
 
 std::string fold_case(std::string_view text) {
   if (!is_ascii(text)) return mapped(text, UTF8PROC_COMPOSE | UTF8PROC_CASEFOLD);
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  return out;
+  return ascii_lower(text);
 }
 
 std::string fold_compatible(std::string_view text) {

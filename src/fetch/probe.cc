@@ -3,10 +3,10 @@
 #include <curl/curl.h>
 #include <openssl/ssl.h>
 
-#include <cctype>
 #include <ctime>
 #include <memory>
 
+#include "base/ascii.h"
 #include "fetch/proxy.h"
 
 namespace holdfast::fetch {
@@ -49,8 +49,7 @@ Headers final_headers(CURL* curl) {
   Headers out;
   for (curl_header* each = curl_easy_nextheader(curl, CURLH_HEADER, -1, nullptr); each;
        each = curl_easy_nextheader(curl, CURLH_HEADER, -1, each)) {
-    for (char& letter : out.emplace_back(each->name, each->value).first)
-      letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    out.emplace_back(ascii_lower(each->name), each->value);
   }
   return out;
 }

@@ -10,6 +10,8 @@
 #include <initializer_list>
 #include <memory>
 
+#include "base/ascii.h"
+
 namespace holdfast::fetch {
 namespace {
 
@@ -35,9 +37,7 @@ std::string url_part(CURLU* url, CURLUPart which) {
 std::string plain_host(std::string_view host) {
   if (host.starts_with('.') || host.starts_with('[')) host.remove_prefix(1);
   if (host.ends_with('.') || host.ends_with(']')) host.remove_suffix(1);
-  std::string out(host);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
+  return ascii_lower(host);
 }
 
 struct IpAddress {

@@ -3,26 +3,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <future>
 #include <sstream>
 
+#include "base/ascii.h"
 #include "fetch/probe.h"
 
 namespace holdfast::https_check {
 namespace {
 
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& each : out) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-  return out;
-}
-
 /// A proxy may join repeated headers with commas (RFC 9110, 5.3). The agreed values contain none.
 std::vector<std::string> list_members(const fetch::Headers& headers, std::string_view name) {
   std::vector<std::string> out;
   for (const auto& [key, value] : headers) {
-    if (key != in_lower_case(name)) continue;
+    if (key != ascii_lower(name)) continue;
     std::istringstream members(value + ",");
     for (std::string each; std::getline(members >> std::ws, each, ',');)
       out.push_back(each.erase(each.find_last_not_of(" \t") + 1));
@@ -32,12 +26,12 @@ std::vector<std::string> list_members(const fetch::Headers& headers, std::string
 
 bool any_contains(const std::vector<std::string>& texts, const std::string& part) {
   return std::ranges::any_of(
-      texts, [&](const std::string& each) { return in_lower_case(each).find(part) != std::string::npos; });
+      texts, [&](const std::string& each) { return ascii_lower(each).find(part) != std::string::npos; });
 }
 
 /// Browsers ignore tabs in a URL, and read a backslash as a slash.
 bool leaves_border(const agreement::BrowserPolicy& policy, const std::string& location) {
-  std::string url = in_lower_case(location);
+  std::string url = ascii_lower(location);
   std::erase(url, '\t');
   std::ranges::replace(url, '\\', '/');
   if (url.starts_with("http:") || url.starts_with("https:")) {

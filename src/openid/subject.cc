@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/ascii.h"
+
 namespace holdfast::openid {
 namespace {
 
@@ -23,7 +25,7 @@ std::string bare_name(std::string_view claim) {
   claim.remove_prefix(claim.find_last_of("/:") + 1);
   std::string out;
   for (const char c : claim.substr(0, claim.find('#'))) {
-    if (c != '_' && c != '-') out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    if (c != '_' && c != '-') out += ascii_lower(c);
   }
   return out;
 }

@@ -7,6 +7,7 @@
 
 #include "agreement/syntax/terms.h"
 #include "base/address.h"
+#include "base/ascii.h"
 #include "base/result.h"
 
 namespace holdfast::agreement {
@@ -15,11 +16,6 @@ namespace {
 /// Every response repeats both lists in its headers.
 constexpr std::size_t kHostsMax = 16, kOriginsMax = 32;
 constexpr std::string_view kScheme = "https://";
-
-std::string in_lower_case(std::string text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text;
-}
 
 /// How to correct `name`; empty if it is a DNS name.
 std::string_view advice_for_name(std::string_view name) {
@@ -66,7 +62,7 @@ void read_hosts(const Node& node, HttpsTerms& out, Findings& findings) {
   if (node.items.size() > kHostsMax)
     return findings.add("agreement.term.many", node.at, fmt::format("at most {} hosts", kHostsMax));
   each_text(node, "host names such as [app.example.com]", true, findings, [&](const Node& item) {
-    std::string host = in_lower_case(item.text);
+    std::string host = ascii_lower(item.text);
     if (const std::string_view advice = advice_for_host(host); !advice.empty()) {
       findings.add("agreement.https.host", item.at,
                    fmt::format("{} is not a host name; {}", quoted(item.text), advice));
@@ -86,7 +82,7 @@ void read_origin(const Node::Member& member, HttpsTerms& https, Draft& draft) {
   if (const Node* node = terms.required("to", "the party behind this origin"))
     out.party = resolve_party(*node, draft).value_or(0);
   out.use = read_use(terms, draft);
-  const auto origin = normalise_origin(in_lower_case(member.key));
+  const auto origin = normalise_origin(ascii_lower(member.key));
   // The message omits the text, because a pasted URL can contain a key.
   if (!origin)
     return draft.findings.add("agreement.https.origin", member.at,

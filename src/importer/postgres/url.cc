@@ -4,9 +4,9 @@
 #include <libpq-fe.h>
 
 #include <algorithm>
-#include <cctype>
 #include <memory>
 
+#include "base/ascii.h"
 #include "base/plain.h"
 
 namespace holdfast::importer::postgres {
@@ -16,8 +16,7 @@ constexpr std::size_t kNowhere = std::string_view::npos;
 
 /// The position after "password=" or "pwd=", in any letter case and with optional spaces before the equals sign.
 std::size_t find_password_value(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string lower = ascii_lower(text);
   for (std::size_t equals = lower.find('='); equals != kNowhere; equals = lower.find('=', equals + 1)) {
     std::string_view name = std::string_view(lower).substr(0, equals);
     while (name.ends_with(' ')) name.remove_suffix(1);

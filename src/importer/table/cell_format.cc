@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/ascii.h"
 #include "base/clock.h"
 #include "disclosure/written/times.h"
 
@@ -26,8 +27,6 @@ struct FormatSection {
   bool has(std::string_view codes) const { return letters.find_first_of(codes) != std::string::npos; }
   bool is_mask() const { return letters.empty() && mask.find_first_of("\x01\x02") != std::string::npos; }
 };
-
-char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
 
 std::string_view take_until(std::string_view& code, char end) {
   const std::string_view out = code.substr(0, code.find(end));

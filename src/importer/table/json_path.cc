@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "base/ascii.h"
+
 namespace holdfast::importer {
 namespace {
 
@@ -112,7 +114,7 @@ std::string normal_json_path(std::string_view path) {
 
 bool json_path_begins_with(std::string_view path, std::string_view name, bool ignore_case) {
   if (path.size() < name.size() || (path.size() > name.size() && path[name.size()] != '.')) return false;
-  const auto lower = [ignore_case](char c) { return ignore_case && c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c; };
+  const auto lower = [ignore_case](char c) { return ignore_case ? ascii_lower(c) : c; };
   return std::ranges::equal(path.substr(0, name.size()), name, {}, lower, lower);
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "mirror/stores/backends.h"
 
@@ -35,7 +36,7 @@ S3Credentials parse_credentials(const std::string& text) {
     line[equals] = ' ';
     std::string key, value;
     std::istringstream(line) >> key >> value;
-    for (char& c : key) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    key = ascii_lower(key);
     if (key == "aws_access_key_id") profiles[section].access_key = value;
     if (key == "aws_secret_access_key") profiles[section].secret_key = value;
     if (key == "aws_session_token") profiles[section].session_token = value;

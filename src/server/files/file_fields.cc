@@ -6,6 +6,7 @@
 #include <charconv>
 #include <limits>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "trustee/files/file_name.h"
 
@@ -20,12 +21,6 @@ constexpr std::size_t kMetadataBytesMax = 6u << 10;
 std::string_view without_spaces(std::string_view text) {
   const std::size_t first = text.find_first_not_of(" \t");
   return first == std::string_view::npos ? "" : text.substr(first, text.find_last_not_of(" \t") + 1 - first);
-}
-
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
 }
 
 bool is_alphanumeric(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
@@ -43,7 +38,7 @@ std::optional<std::uint64_t> parse_position(std::string_view digits) {
 Result<std::optional<ByteRange>> parse_range(std::string_view field, std::uint64_t size_bytes) {
   constexpr std::string_view kUnit = "bytes=";
   const std::size_t dash = field.find('-');
-  if (in_lower_case(field.substr(0, kUnit.size())) != kUnit || dash == std::string_view::npos)
+  if (ascii_lower(field.substr(0, kUnit.size())) != kUnit || dash == std::string_view::npos)
     return std::optional<ByteRange>();
   const std::string_view from = without_spaces(field.substr(kUnit.size(), dash - kUnit.size()));
   const std::string_view to = without_spaces(field.substr(dash + 1));
@@ -95,7 +90,7 @@ Result<UploadMetadata> parse_upload_metadata(std::string_view field) {
 }
 
 std::string stored_media_type(std::string_view declared) {
-  std::string type = in_lower_case(without_spaces(declared.substr(0, declared.find(';'))));
+  std::string type = ascii_lower(without_spaces(declared.substr(0, declared.find(';'))));
   // RFC 6838, 4.2 allows these in a name.
   const auto is_allowed = [](char c) {
     return is_alphanumeric(c) || std::string_view("!#$&-^_.+/").find(c) != std::string_view::npos;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/secret.h"
 
@@ -46,18 +47,10 @@ std::string_view trace_id_of(std::string_view text) {
   return trace;
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
-
 std::string_view trim(std::string_view text) {
   while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
   while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
   return text;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = lower(c);
-  return out;
 }
 
 /// "gzip;q=0.5"; false for one of weight 0, which is refused.
@@ -97,7 +90,7 @@ bool accepts(std::string_view accept, std::string_view type) {
     const std::size_t comma = std::min(accept.find(','), accept.size());
     const std::string_view element = trim(accept.substr(0, comma));
     accept.remove_prefix(std::min(comma + 1, accept.size()));
-    if (is_accepted(element) && lower(trim(element.substr(0, element.find(';')))) == type) return true;
+    if (is_accepted(element) && ascii_lower(trim(element.substr(0, element.find(';')))) == type) return true;
   }
   return false;
 }
@@ -149,9 +142,9 @@ std::string to_etag(const EntityTag& tag) {
 
 std::string media_type(std::string_view content_type) {
   const std::size_t semicolon = content_type.find(';');
-  std::string type = lower(trim(content_type.substr(0, semicolon)));
+  std::string type = ascii_lower(trim(content_type.substr(0, semicolon)));
   if (semicolon == std::string_view::npos) return type;
-  const std::string parameters = lower(trim(content_type.substr(semicolon + 1)));
+  const std::string parameters = ascii_lower(trim(content_type.substr(semicolon + 1)));
   const bool good = parameters.empty() || parameters == "charset=utf-8" || parameters == "charset=\"utf-8\"" ||
                     parameters == "header=present";  // RFC 4180's own parameter of text/csv
   return good ? type : std::string();

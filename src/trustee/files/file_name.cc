@@ -1,8 +1,8 @@
 #include "trustee/files/file_name.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/plain.h"
 
@@ -41,8 +41,7 @@ std::string name_in_link(std::string_view name, std::string_view media_type) {
 }
 
 std::string_view media_type_by_name(std::string_view name) {
-  std::string extension(name.substr(std::min(name.rfind('.'), name.size())));
-  for (char& c : extension) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string extension = ascii_lower(name.substr(std::min(name.rfind('.'), name.size())));
   const auto* const known = std::ranges::find(kKnownExtensions, extension, &KnownExtension::extension);
   return known == std::end(kKnownExtensions) ? "application/octet-stream" : known->media_type;
 }

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "base/ascii.h"
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
@@ -19,8 +20,7 @@ namespace json = boost::json;
 std::string annotation_list(const json::value& object, std::string_view name) {
   std::string out;
   for (const char c : json_string(field_at(object, "metadata.annotations"), name)) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isspace(byte) == 0) out += static_cast<char>(std::tolower(byte));
+    if (std::isspace(static_cast<unsigned char>(c)) == 0) out += ascii_lower(c);
   }
   return out;
 }

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 #include <filesystem>
 
+#include "base/ascii.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/json_access.h"
@@ -142,7 +143,7 @@ std::string visible_json(const boost::json::value& value) {
 }
 
 bool is_plain_key(std::string key) {
-  for (char& c : key) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  key = ascii_lower(key);
   return !key.empty() && key.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos &&
          !workload::is_among(key, "y n yes no on off true false null");
 }
