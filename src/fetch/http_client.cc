@@ -10,6 +10,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/certificate_time.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/key_kind.h"
@@ -28,11 +29,6 @@ struct OutOfDate {
   bool authority = false;
 };
 
-UnixMillis to_millis(const ASN1_TIME* time) {
-  std::tm fields{};
-  return ASN1_TIME_to_tm(time, &fields) == 1 ? UnixMillis{timegm(&fields)} * 1000 : 0;
-}
-
 int out_of_date_index() {
   static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
   return index;
@@ -45,7 +41,7 @@ int on_verified(int good, X509_STORE_CTX* context) {
   const auto* tls = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
   auto* out = static_cast<std::optional<OutOfDate>*>(SSL_CTX_get_ex_data(SSL_get_SSL_CTX(tls), out_of_date_index()));
   const X509* const certificate = X509_STORE_CTX_get_current_cert(context);
-  *out = {to_millis(X509_get0_notBefore(certificate)), to_millis(X509_get0_notAfter(certificate)),
+  *out = {certificate_millis(X509_get0_notBefore(certificate)), certificate_millis(X509_get0_notAfter(certificate)),
           X509_STORE_CTX_get_error_depth(context) > 0};
   return good;
 }

@@ -3,10 +3,10 @@
 #include <curl/curl.h>
 #include <openssl/ssl.h>
 
-#include <ctime>
 #include <memory>
 
 #include "base/ascii.h"
+#include "base/certificate_time.h"
 #include "fetch/proxy.h"
 
 namespace holdfast::fetch {
@@ -27,10 +27,7 @@ UnixMillis peer_certificate_expiry(CURL* curl) {
   curl_tlssessioninfo* session = nullptr;
   if (curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK || !session->internals) return 0;
   const X509* const certificate = SSL_get0_peer_certificate(static_cast<SSL*>(session->internals));
-  std::tm fields{};
-  return certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &fields) == 1
-             ? UnixMillis{timegm(&fields)} * 1000
-             : 0;
+  return certificate ? certificate_millis(X509_get0_notAfter(certificate)) : 0;
 }
 
 std::size_t on_probe_header(char* data, std::size_t /*one*/, std::size_t size, void* user) {

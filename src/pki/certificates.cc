@@ -13,6 +13,7 @@
 #include <ctime>
 
 #include "base/certificate_serial.h"
+#include "base/certificate_time.h"
 #include "base/file.h"
 #include "base/key_kind.h"
 #include "base/secret.h"
@@ -126,12 +127,6 @@ Result<PemPair> pair_of(X509* certificate, EVP_PKEY* key) {
   return PemPair{std::move(certificate_pem), std::move(key_pem)};
 }
 
-UnixMillis to_millis(const ASN1_TIME* time) {
-  std::tm fields{};
-  if (ASN1_TIME_to_tm(time, &fields) != 1) return 0;
-  return static_cast<UnixMillis>(timegm(&fields)) * 1000;
-}
-
 std::string text_of(const GENERAL_NAME* name) {
   int type = 0;
   const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &type));
@@ -162,8 +157,8 @@ bool make_renewable(X509* certificate, UnixMillis not_before, const std::string&
 
 CertificateFacts facts_of(X509* certificate) {
   CertificateFacts facts;
-  facts.not_before = to_millis(X509_get0_notBefore(certificate));
-  facts.not_after = to_millis(X509_get0_notAfter(certificate));
+  facts.not_before = certificate_millis(X509_get0_notBefore(certificate));
+  facts.not_after = certificate_millis(X509_get0_notAfter(certificate));
   const std::unique_ptr<BIGNUM, Freer<BN_free>> serial(
       ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
   char* const hex = serial ? BN_bn2hex(serial.get()) : nullptr;

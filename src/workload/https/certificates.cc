@@ -6,9 +6,9 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <ctime>
 #include <utility>
 
+#include "base/certificate_time.h"
 #include "base/file.h"
 
 namespace holdfast::workload {
@@ -34,11 +34,6 @@ std::shared_ptr<BIO> reader_of(const std::string& text) {
 
 /// Without this, OpenSSL would ask on the terminal.
 int no_password(char* /*buffer*/, int /*size*/, int /*writes*/, void* /*data*/) { return -1; }
-
-UnixMillis millis_of(const ASN1_TIME* time) {
-  std::tm parts{};
-  return ASN1_TIME_to_tm(time, &parts) == 1 ? static_cast<UnixMillis>(timegm(&parts)) * 1000 : 0;
-}
 
 /// Browsers ignore the common name, and accept a wildcard only as a whole label.
 bool covers(const SiteCertificate& certificate, const std::string& host) {
@@ -70,8 +65,8 @@ Result<SiteCertificate> load_site_certificate(const CertificateFiles& files) {
   ERR_clear_error();
   char* pem = nullptr;
   const auto size = static_cast<std::size_t>(BIO_get_mem_data(output.get(), &pem));
-  return SiteCertificate{files.chain, std::string(pem, size), millis_of(X509_get0_notBefore(leaf.get())),
-                         millis_of(X509_get0_notAfter(leaf.get())), leaf};
+  return SiteCertificate{files.chain, std::string(pem, size), certificate_millis(X509_get0_notBefore(leaf.get())),
+                         certificate_millis(X509_get0_notAfter(leaf.get())), leaf};
 }
 
 }  // namespace
