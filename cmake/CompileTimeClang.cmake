@@ -51,7 +51,7 @@ holdfast_precompile(plan HEADERS ${plan_headers} FOR ${plan_libraries})
 holdfast_precompile(server
   HEADERS ${plan_headers} boost/asio/co_spawn.hpp boost/asio/steady_timer.hpp trustee/held.h trustee/impl.h trustee/trustee.h
   FOR ${server_libraries})
-holdfast_precompile(cli HEADERS ${plan_headers} cli/frame/client.h cli/frame/command.h config/config.h FOR holdfast ${cli_libraries})
+holdfast_precompile(cli HEADERS ${plan_headers} cli/frame/client.h cli/frame/command.h workdir/config/config.h FOR holdfast ${cli_libraries})
 holdfast_precompile(tests HEADERS ${plan_headers} random gmock/gmock.h gtest/gtest.h FOR ${tests})
 target_link_libraries(precompiled_tests PRIVATE GTest::gmock)  # Its macros must be those of the tests.
 foreach(test ${tests})

@@ -29,22 +29,22 @@ holdfast_room(agreement FOLDERS syntax sections checks rules signing USES base L
 target_compile_options(agreement PUBLIC -Werror=switch)
 holdfast_room(analysis USES agreement base LIBS Boost::json fmt::fmt TESTS_USE disclosure)
 # Types for application code, from a compiled agreement.
-holdfast_room(typegen USES agreement base LIBS fmt::fmt)
+holdfast_room(typegen DIR analysis/typegen USES agreement base LIBS fmt::fmt)
 holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 # What is said of a module and its source, and who signed it.
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(ledger FOLDERS limits subjects governance modules USES agreement provenance evidence_formats base)
 # What needs a party's attention.
-holdfast_room(findings USES ledger agreement base LIBS Boost::json fmt::fmt TESTS_USE provenance evidence_formats)
+holdfast_room(findings DIR ledger/findings USES ledger agreement base LIBS Boost::json fmt::fmt TESTS_USE provenance evidence_formats)
 holdfast_room(vault FOLDERS keys records index files lifecycle USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
-holdfast_room(pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
+holdfast_room(pkcs11 DIR keys/pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
 holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads)
 holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
 holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
 # Parses incoming JSON, NDJSON and CSV into records.
-holdfast_room(ingest USES disclosure vault agreement base LIBS Boost::json csv)
+holdfast_room(ingest DIR importer/ingest USES disclosure vault agreement base LIBS Boost::json csv)
 holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
 holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
@@ -56,10 +56,10 @@ holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.
 holdfast_room(trustee_modules DIR trustee/modules USES sealed sealed_ring sealed_formats agreement disclosure vault storage base LIBS Boost::json fmt::fmt)
 # The server's configuration file, which the command line reads too.
-holdfast_room(config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
+holdfast_room(config DIR workdir/config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
 holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json fmt::fmt)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
-holdfast_room(openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
+holdfast_room(openid DIR server/openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
 holdfast_room(verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
 holdfast_room(report USES findings analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(page USES findings analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
@@ -95,7 +95,7 @@ holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::ex
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
 holdfast_room(mirror USES mirror_stores workload_host importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
-holdfast_room(pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
+holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
 if(TARGET server)
   if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
@@ -116,7 +116,7 @@ holdfast_room(workload FOLDERS gateway snapshots USES workload_https workload_cl
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)
-holdfast_room(doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
+holdfast_room(doctor DIR server/doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
 holdfast_room(https_check USES fetch agreement base LIBS fmt::fmt Threads::Threads)
 # The overseer's monitor.
 holdfast_room(watch USES https_check findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/note.h"
+#include "keys/pkcs11/tokens.h"
 #include "keys/token_log_key.h"
-#include "pkcs11/tokens.h"
 
 // Puts keys into tokens, for a new working directory or an existing one. A URI that names no key gets a label that
 // starts with "holdfast-root-" or "holdfast-log-". An existing key of the given name is used, and never replaced.

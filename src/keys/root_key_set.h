@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "pkcs11/tokens.h"
+#include "keys/pkcs11/tokens.h"
 #include "vault/keys/root_key_file.h"
 #include "vault/keys/root_keys.h"
 

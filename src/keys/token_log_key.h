@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/note.h"
-#include "pkcs11/tokens.h"
+#include "keys/pkcs11/tokens.h"
 
 namespace holdfast::keys {
 

@@ -9,7 +9,7 @@
 
 #include "base/note.h"
 #include "base/result.h"
-#include "pkcs11/uri.h"
+#include "keys/pkcs11/uri.h"
 
 namespace holdfast::keys {
 

@@ -2,7 +2,7 @@
 // names of the database's, with hashes of the values under a key that is never saved.
 #include <fmt/format.h>
 
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "mirror/mirror.h"
 #include "mirror/row_source.h"
 #include "mirror/state.h"

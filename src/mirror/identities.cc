@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/plain.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "mirror/residue.h"
 #include "mirror/restoration.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "findings/text.h"
+#include "ledger/findings/text.h"
 #include "page/channel_rows.h"
 #include "page/chart.h"
 #include "page/refusal_words.h"

@@ -4,7 +4,7 @@
 #include <boost/json.hpp>
 
 #include "base/json_access.h"
-#include "findings/findings.h"
+#include "ledger/findings/findings.h"
 #include "ledger/governance/custody_json.h"
 #include "report/counter.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace spdlog {
 class logger;

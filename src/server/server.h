@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::trustee {
 class Trustee;

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "config/config.h"
 #include "escrow/manifest.h"
 #include "succession/reporter.h"
 #include "trustee/custody/offline_log.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::succession {
 

@@ -1,7 +1,7 @@
 // Questions to the witnesses from a command that works on a stopped store.
 #pragma once
 
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::succession {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "findings/findings.h"
+#include "ledger/findings/findings.h"
 #include "verify/monitor.h"
 
 namespace holdfast::watch {

@@ -8,7 +8,7 @@
 #include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "pki/certificates.h"
+#include "workdir/pki/certificates.h"
 
 namespace holdfast {
 

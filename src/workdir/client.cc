@@ -11,7 +11,7 @@
 
 #include "base/key_kind.h"
 #include "base/near.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "fetch/problem.h"
 #include "workdir/profile.h"
 #include "workdir/workdir.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "workdir/certificates.h"
 
 namespace holdfast {

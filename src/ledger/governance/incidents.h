@@ -1,4 +1,5 @@
-// Notable events that the rest of the ledger does not keep. src/findings reads them; no decision depends on them.
+// Notable events that the rest of the ledger does not keep. src/ledger/findings reads them; no decision depends on
+// them.
 #pragma once
 
 #include <array>

@@ -6,11 +6,11 @@
 #include <stop_token>
 #include <string>
 
-#include "config/config.h"
 #include "server/access_log.h"
 #include "server/console/mail_codes.h"
 #include "trustee/loops/task.h"
 #include "trustee/rights/mail_sign_in.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::server {
 

@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/secret.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "trustee/rights/sign_in.h"
 
 namespace holdfast::server {

@@ -7,7 +7,7 @@
 #include "agreement/agreement.h"
 #include "analysis/compare.h"
 #include "base/note.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 #include "trustee/loops/await.h"
 #include "trustee/read/evidence.h"
 

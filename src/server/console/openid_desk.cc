@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
-#include "openid/subject.h"
+#include "server/openid/subject.h"
 #include "server/http/fields.h"
 
 namespace holdfast::server {

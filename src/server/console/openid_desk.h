@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/secret.h"
-#include "config/config.h"
-#include "openid/client.h"
+#include "workdir/config/config.h"
+#include "server/openid/client.h"
 #include "server/access_log.h"
 
 namespace holdfast::server {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/descriptor.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "server/http/transport.h"
 
 namespace holdfast::server {

@@ -10,7 +10,7 @@
 #include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::server {
 

@@ -8,11 +8,11 @@
 
 #include "base/errors.h"
 #include "base/file.h"
-#include "pki/certificates.h"
-#include "pki/enrolment.h"
 #include "server/http/tls.h"
 #include "server/routes/guards.h"
 #include "trustee/trustee.h"
+#include "workdir/pki/certificates.h"
+#include "workdir/pki/enrolment.h"
 
 namespace holdfast::server {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "server/access_log.h"
 #include "server/console/console_access.h"
 #include "server/http/exchange.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "agreement/sections/files.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/files/links.h"
 #include "trustee/files/record_links.h"
 #include "trustee/held.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/json.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/files/file_set.h"
 #include "trustee/files/links.h"
 #include "trustee/held.h"

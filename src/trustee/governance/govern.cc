@@ -10,7 +10,7 @@
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "base/priority.h"
-#include "findings/findings.h"
+#include "ledger/findings/findings.h"
 #include "ledger/governance/custody_json.h"
 #include "sealed/own_jail.h"
 #include "sealed/ring/layout.h"

@@ -1,7 +1,7 @@
 // Lists a collection's subjects for its depositors, page by page. With the key of each record, a depositor can find
 // what its source has deleted. The mirror then also gets a digest of each value, and restricted people.
 #include "base/json.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"

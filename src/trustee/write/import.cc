@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
 #include "trustee/write/erasure_check.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"

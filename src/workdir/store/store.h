@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "storage/rocksdb/store.h"
 
 namespace holdfast {

@@ -26,7 +26,7 @@ def on_the_page():
 
 def in_the_code():
     """The same from the reader: each call of `map` takes a mapping's name and its keys."""
-    source, keys = (ROOT / "src/config/config.cc").read_text(), {}
+    source, keys = (ROOT / "src/workdir/config/config.cc").read_text(), {}
     for name, body in re.findall(r'reader\.map\(\s*\w+, "([a-z -]+)",(.*?)\}\}\);', source, re.S):
         section = "" if name == "the configuration" else name
         keys.update({(section, key): required == "true" for key, required in re.findall(r'\{"([a-z-]+)", (true|false),', body)

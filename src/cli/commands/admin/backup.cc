@@ -13,7 +13,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "storage/local/disk.h"
 #include "storage/rocksdb/history.h"
 #include "trustee/upkeep/whole.h"

@@ -1,5 +1,5 @@
 // holdfast doctor
-#include "doctor/doctor.h"
+#include "server/doctor/doctor.h"
 
 #include <fmt/format.h>
 

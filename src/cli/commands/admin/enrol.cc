@@ -16,8 +16,8 @@
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
-#include "pki/invitation_folder.h"
-#include "pki/signing_request.h"
+#include "workdir/pki/invitation_folder.h"
+#include "workdir/pki/signing_request.h"
 #include "workdir/profile.h"
 
 namespace holdfast::cli {

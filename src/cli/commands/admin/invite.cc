@@ -16,7 +16,7 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/command.h"
-#include "pki/invitation_folder.h"
+#include "workdir/pki/invitation_folder.h"
 
 namespace holdfast::cli {
 namespace {

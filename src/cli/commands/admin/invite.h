@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "pki/invitation.h"
+#include "workdir/pki/invitation.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {

@@ -1,7 +1,7 @@
 #include "cli/commands/admin/issued_certificate.h"
 
 #include "base/json_strict.h"
-#include "pki/certificates.h"
+#include "workdir/pki/certificates.h"
 
 namespace holdfast::cli {
 

@@ -17,9 +17,9 @@
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
-#include "config/config.h"
-#include "pki/invitation.h"
-#include "pki/signing_request.h"
+#include "workdir/config/config.h"
+#include "workdir/pki/invitation.h"
+#include "workdir/pki/signing_request.h"
 #include "workdir/certificates.h"
 #include "workdir/workdir.h"
 

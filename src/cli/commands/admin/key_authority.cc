@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "config/config.h"
-#include "pki/succession.h"
+#include "workdir/config/config.h"
+#include "workdir/pki/succession.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {

@@ -24,7 +24,7 @@
 #include "cli/commands/custody/retirement.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/names.h"
 #include "sealed/own_jail.h"

@@ -2,10 +2,10 @@
 
 #include <memory>
 
-#include "config/config.h"
 #include "keys/server_keys.h"
 #include "server/access_log.h"
 #include "trustee/upkeep/key_monitor.h"
+#include "workdir/config/config.h"
 
 // How `holdfast serve` opens its keys and reports on them.
 namespace holdfast::cli {

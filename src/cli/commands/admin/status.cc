@@ -9,7 +9,7 @@
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "findings/text.h"
+#include "ledger/findings/text.h"
 #include "ledger/subjects/outcome.h"
 #include "report/custody_text.h"
 

@@ -13,7 +13,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "evidence/names.h"
 #include "storage/copy.h"
 #include "storage/errors.h"

@@ -13,7 +13,7 @@
 #include "cli/commands/orders/order.h"
 #include "cli/frame/client.h"
 #include "cli/frame/progress.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 #include "escrow/transfer_key.h"
 #include "keys/files.h"
 #include "keys/stored_root_keys.h"

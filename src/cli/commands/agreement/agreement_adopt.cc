@@ -17,7 +17,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/certificates.h"
 
 namespace holdfast::cli {

@@ -8,7 +8,7 @@
 #include "agreement/syntax/yaml.h"
 #include "agreement/trial.h"
 #include "base/file.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {

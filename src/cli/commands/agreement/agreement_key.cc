@@ -11,7 +11,7 @@
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {

@@ -16,7 +16,6 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
-#include "config/rules_folder.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/database_source.h"
 #include "importer/draft/document.h"
@@ -27,6 +26,7 @@
 #include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 #include "importer/table/options.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {

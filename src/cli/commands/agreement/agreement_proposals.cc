@@ -20,7 +20,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {

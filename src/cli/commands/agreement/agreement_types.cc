@@ -5,8 +5,8 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "config/rules_folder.h"
-#include "typegen/typed_code.h"
+#include "workdir/config/rules_folder.h"
+#include "analysis/typegen/typed_code.h"
 
 namespace holdfast::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/evidence/evidence_place.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {

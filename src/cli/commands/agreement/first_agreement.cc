@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/plain.h"
-#include "pki/invitation.h"
+#include "workdir/pki/invitation.h"
 #include "workdir/profile.h"
 
 namespace holdfast::cli {

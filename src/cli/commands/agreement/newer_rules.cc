@@ -9,7 +9,7 @@
 #include "agreement/trial.h"
 #include "base/hash.h"
 #include "cli/frame/command.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
-#include "findings/text.h"
+#include "ledger/findings/text.h"
 #include "page/report_page.h"
 #include "report/custody_text.h"
 #include "report/origins.h"

@@ -17,7 +17,7 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "findings/text.h"
+#include "ledger/findings/text.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/subjects/notices_json.h"
 #include "report/custody_text.h"

@@ -15,7 +15,7 @@
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "server/signals.h"
 #include "witness/service.h"
 

@@ -1,9 +1,9 @@
 // What a server does once its successor has confirmed the handover.
 #pragma once
 
-#include "config/config.h"
 #include "storage/store.h"
 #include "vault/keys/root_keys.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::cli {
 

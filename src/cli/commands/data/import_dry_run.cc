@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "trustee/write/findable.h"
 #include "vault/records/record.h"
 

@@ -9,7 +9,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 
 namespace holdfast::cli {
 namespace {

@@ -34,8 +34,8 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "config/config.h"
-#include "config/rules_folder.h"
+#include "workdir/config/config.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/certificates.h"
 
 namespace holdfast::cli {

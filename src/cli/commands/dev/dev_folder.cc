@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "cli/commands/dev/dev_config.h"
 #include "cli/frame/command.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 #include "workdir/certificates.h"
 
 namespace holdfast::cli {

@@ -11,7 +11,7 @@
 #include <filesystem>
 
 #include "base/json_access.h"
-#include "config/rules_folder.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 

@@ -8,7 +8,7 @@
 
 #include "cli/frame/command.h"
 #include "importer/table/chunks.h"
-#include "ingest/rows.h"
+#include "importer/ingest/rows.h"
 #include "sealed/formats/records.h"
 #include "trustee/write/merge.h"
 

@@ -24,7 +24,7 @@
 #include "cli/frame/passphrase.h"
 #include "ledger/governance/delegations.h"
 #include "ledger/governance/order.h"
-#include "pki/certificates.h"
+#include "workdir/pki/certificates.h"
 #include "workdir/profile.h"
 #include "workdir/serial.h"
 

@@ -9,7 +9,7 @@
 #include "base/plain.h"
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
-#include "config/config.h"
 #include "ledger/modules/workloads.h"
+#include "workdir/config/config.h"
 #include "workload/canary_listener.h"
 
 namespace holdfast::cli {

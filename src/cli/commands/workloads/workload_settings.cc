@@ -1,7 +1,7 @@
 #include "cli/commands/workloads/workload_settings.h"
 
 #include "base/plain.h"
-#include "config/config.h"
+#include "workdir/config/config.h"
 
 namespace holdfast::cli {
 namespace {
