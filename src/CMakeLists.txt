@@ -9,7 +9,7 @@ set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/
 set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.
-set_source_files_properties(base/priority.cc disclosure/phone.cc page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(base/priority.cc disclosure/phone.cc audit/page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(base/priority.cc disclosure/phone.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 holdfast_room(base LIBS Boost::json OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
 holdfast_room(storage USES base LIBS fmt::fmt)
@@ -60,10 +60,10 @@ holdfast_room(config DIR workdir/config USES sealed sealed_ring agreement base L
 holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json fmt::fmt)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid DIR server/openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
-holdfast_room(verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
-holdfast_room(report USES findings analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
-holdfast_room(page USES findings analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
-include(${CMAKE_CURRENT_SOURCE_DIR}/page/files.cmake)
+holdfast_room(verify DIR audit/verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
+holdfast_room(report DIR audit/report USES findings analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(page DIR audit/page USES findings analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
+include(${CMAKE_CURRENT_SOURCE_DIR}/audit/page/files.cmake)
 # A table's rows on their way to an import.
 holdfast_room(importer_table DIR importer/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
 # A live PostgreSQL database as the source of an import or of a draft.
@@ -106,9 +106,9 @@ if(TARGET server)
   include(${CMAKE_CURRENT_SOURCE_DIR}/server/console/console.cmake)
 endif()
 # Has a server's checkpoints cosigned by them.
-holdfast_room(witness_rounds DIR witness/rounds USES evidence evidence_formats fetch base LIBS Threads::Threads TESTS_USE witness storage)
+holdfast_room(witness_rounds DIR audit/witness/rounds USES evidence evidence_formats fetch base LIBS Threads::Threads TESTS_USE witness storage)
 # What strangers run, who see to it that a log shows one history: small, so that an overseer can read it.
-holdfast_room(witness USES ledger agreement evidence_formats base LIBS Boost::headers Threads::Threads)
+holdfast_room(witness DIR audit/witness USES ledger agreement evidence_formats base LIBS Boost::headers Threads::Threads)
 holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_https DIR workload/https USES workload_sandbox workload_host agreement base LIBS OpenSSL::Crypto fmt::fmt)
@@ -117,17 +117,15 @@ holdfast_room(workload FOLDERS gateway snapshots USES workload_https workload_cl
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)
 holdfast_room(doctor DIR server/doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
-holdfast_room(https_check USES fetch agreement base LIBS fmt::fmt Threads::Threads)
 # The overseer's monitor.
-holdfast_room(watch USES https_check findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
-# Checked copies of a log, and a store's recovery from one.
-holdfast_room(log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
-holdfast_room(log_copy_restore DIR log_copy/restore USES log_copy workdir trustee escrow verify evidence evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(watch DIR audit/watch USES findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
+# Checked copies of a log.
+holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.
-holdfast_room(succession USES provenance log_copy_restore log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
+holdfast_room(succession USES provenance log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame workdir log_copy verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch https_check succession doctor log_copy_restore log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

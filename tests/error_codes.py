@@ -28,12 +28,12 @@ ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
 NOT_OVER_HTTP = re.compile(
-    r"src/(analysis|cli|server/doctor|fetch|importer(?!/ingest)|log_copy|page|report|succession|verify|watch|workdir(?!/pki)|workload(?!/manifests))/"
+    r"src/(analysis|cli|server/doctor|fetch|importer(?!/ingest)|audit(?!/witness)|succession|workdir(?!/pki)|workload(?!/manifests))/"
     r"|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"
-    r"|src/witness/(followed|service|witness)\.cc|src/escrow/(copy|frames|manifest|receiver|shares|transfer_key)|src/trustee/custody/(offline_log|rollback)|src/workdir/pki/succession\.cc|src/evidence/formats/add_checkpoint"
+    r"|src/audit/witness/(followed|service|witness)\.cc|src/escrow/(copy|frames|manifest|receiver|shares|transfer_key)|src/trustee/custody/(offline_log|rollback)|src/workdir/pki/succession\.cc|src/evidence/formats/add_checkpoint"
     r"|src/storage/rocksdb/(format|history|instance|look|parts|restore)\.cc")
 # What these say is put together elsewhere in the sources than where the code stands.
 SAYS = {

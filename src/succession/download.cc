@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/of_file.h"
 #include "escrow/copy.h"
-#include "log_copy/restore/restore.h"
+#include "succession/restore.h"
 
 namespace holdfast::succession {
 

@@ -2,17 +2,17 @@
 
 #include <fmt/format.h>
 
+#include "audit/log_copy/update.h"
+#include "audit/verify/auditor.h"
+#include "audit/verify/lineage.h"
 #include "base/file.h"
 #include "base/of_file.h"
 #include "escrow/copy.h"
 #include "escrow/shares.h"
 #include "evidence/formats/private_bundle.h"
 #include "ledger/governance/lineage.h"
-#include "log_copy/restore/restore.h"
-#include "log_copy/update.h"
 #include "succession/download.h"
-#include "verify/auditor.h"
-#include "verify/lineage.h"
+#include "succession/restore.h"
 
 namespace holdfast::succession {
 namespace {

@@ -4,8 +4,8 @@
 #include "escrow/copy.h"
 #include "escrow/receiver.h"
 #include "escrow/shares.h"
-#include "log_copy/restore/restore.h"
 #include "succession/download.h"
+#include "succession/restore.h"
 
 namespace holdfast::succession {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "log_copy/evidence.h"
+#include "audit/log_copy/evidence.h"
 
 namespace holdfast::succession {
 

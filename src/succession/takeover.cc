@@ -9,11 +9,11 @@
 #include "base/plain.h"
 #include "escrow/receiver.h"
 #include "ledger/governance/custody.h"
-#include "log_copy/restore/restore.h"
 #include "succession/app_data.h"
 #include "succession/download.h"
 #include "succession/keyholder.h"
 #include "succession/opened_copy.h"
+#include "succession/restore.h"
 #include "trustee/upkeep/recovery.h"
 #include "vault/files/files.h"
 

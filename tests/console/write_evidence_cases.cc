@@ -6,7 +6,7 @@
 #include <exception>
 #include <iostream>
 
-#include "verify/case_builder_test.h"
+#include "audit/verify/case_builder_test.h"
 
 namespace holdfast::verify {
 namespace {

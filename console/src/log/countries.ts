@@ -1,4 +1,4 @@
-/** Totals by country, as in src/report/countries.cc. Border and Report both add up their figures here. */
+/** Totals by country, as in src/audit/report/countries.cc. Border and Report both add up their figures here. */
 
 /** What one party received in one way. */
 export interface Share {

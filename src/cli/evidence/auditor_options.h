@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/frame/client.h"
-#include "verify/source.h"
+#include "audit/verify/source.h"
 
 namespace holdfast::cli {
 

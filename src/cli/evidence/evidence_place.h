@@ -6,7 +6,7 @@
 #include "base/note.h"
 #include "base/result.h"
 #include "cli/frame/client.h"
-#include "log_copy/evidence.h"
+#include "audit/log_copy/evidence.h"
 
 namespace holdfast::cli {
 

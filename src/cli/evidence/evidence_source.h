@@ -8,7 +8,7 @@
 
 #include "cli/frame/client.h"
 #include "cli/frame/progress.h"
-#include "verify/verify.h"
+#include "audit/verify/verify.h"
 
 namespace holdfast::cli {
 

@@ -33,7 +33,7 @@
 #include "keys/stored_root_keys.h"
 #include "keys/token_log_key.h"
 #include "ledger/governance/lineage.h"
-#include "report/custody_text.h"
+#include "audit/report/custody_text.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/console/code_mailer.h"

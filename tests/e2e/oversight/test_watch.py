@@ -1,4 +1,4 @@
-"""The overseer's watcher, with a real server, mail relay and program. src/watch tests its decisions."""
+"""The overseer's watcher, with a real server, mail relay and program. src/audit/watch tests its decisions."""
 import base64
 import glob
 import json

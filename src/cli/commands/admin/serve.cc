@@ -39,7 +39,7 @@
 #include "trustee/handover.h"
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
-#include "witness/rounds/rounds.h"
+#include "audit/witness/rounds/rounds.h"
 #include "trustee/workloads/snapshots.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"

@@ -11,7 +11,7 @@
 #include "cli/frame/progress.h"
 #include "ledger/findings/text.h"
 #include "ledger/subjects/outcome.h"
-#include "report/custody_text.h"
+#include "audit/report/custody_text.h"
 
 namespace holdfast::cli {
 namespace {

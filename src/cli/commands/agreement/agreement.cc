@@ -34,7 +34,7 @@
 #include "cli/commands/agreement/show_workloads.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "page/agreement_sheet.h"
+#include "audit/page/agreement_sheet.h"
 
 namespace holdfast::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "disclosure/unicode.h"
-#include "report/access.h"
+#include "audit/report/access.h"
 
 namespace holdfast::cli {
 namespace {

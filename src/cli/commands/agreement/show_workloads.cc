@@ -6,8 +6,8 @@
 
 #include "agreement/party_names.h"
 #include "analysis/assurances.h"
+#include "audit/page/workload_rows.h"
 #include "cli/frame/command.h"
-#include "page/workload_rows.h"
 
 namespace holdfast::cli {
 namespace {

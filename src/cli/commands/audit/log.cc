@@ -21,8 +21,8 @@
 #include "evidence/formats/entry.h"
 #include "evidence/formats/tile.h"
 #include "evidence/formats/tree.h"
-#include "log_copy/update.h"
-#include "verify/lineage.h"
+#include "audit/log_copy/update.h"
+#include "audit/verify/lineage.h"
 
 namespace holdfast::cli {
 namespace {

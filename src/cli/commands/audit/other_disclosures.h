@@ -7,7 +7,7 @@
 #include <tuple>
 #include <vector>
 
-#include "verify/verify.h"
+#include "audit/verify/verify.h"
 
 namespace holdfast::cli {
 

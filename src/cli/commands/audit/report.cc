@@ -1,5 +1,5 @@
 // holdfast report
-#include "report/report.h"
+#include "audit/report/report.h"
 
 #include <fmt/format.h>
 
@@ -13,10 +13,10 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "ledger/findings/text.h"
-#include "page/report_page.h"
-#include "report/custody_text.h"
-#include "report/origins.h"
-#include "verify/skipped_checks.h"
+#include "audit/page/report_page.h"
+#include "audit/report/custody_text.h"
+#include "audit/report/origins.h"
+#include "audit/verify/skipped_checks.h"
 
 namespace holdfast::cli {
 namespace {

@@ -1,5 +1,5 @@
 // holdfast verify
-#include "verify/verify.h"
+#include "audit/verify/verify.h"
 
 #include <fmt/format.h>
 
@@ -20,9 +20,9 @@
 #include "ledger/findings/text.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/subjects/notices_json.h"
-#include "report/custody_text.h"
-#include "verify/replaced_json.h"
-#include "verify/skipped_checks.h"
+#include "audit/report/custody_text.h"
+#include "audit/verify/replaced_json.h"
+#include "audit/verify/skipped_checks.h"
 
 namespace holdfast::cli {
 namespace {

@@ -6,14 +6,14 @@
 #include <memory>
 #include <set>
 
+#include "audit/watch/message.h"
+#include "audit/watch/watcher.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/workloads/https_doctor.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "server/signals.h"
-#include "watch/message.h"
-#include "watch/watcher.h"
 
 namespace holdfast::cli {
 namespace {

@@ -1,5 +1,5 @@
 // holdfast witness
-#include "witness/witness.h"
+#include "audit/witness/witness.h"
 
 #include <fmt/format.h>
 #include <systemd/sd-daemon.h>
@@ -17,7 +17,7 @@
 #include "cli/frame/passphrase.h"
 #include "workdir/config/config.h"
 #include "server/signals.h"
-#include "witness/service.h"
+#include "audit/witness/service.h"
 
 namespace holdfast::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <tuple>
 
-#include "verify/verify.h"
-#include "verify/workload_traffic.h"
+#include "audit/verify/verify.h"
+#include "audit/verify/workload_traffic.h"
 
 namespace holdfast::cli {
 

@@ -4,8 +4,8 @@
 #include <boost/json/fwd.hpp>
 
 #include "cli/evidence/evidence_place.h"
-#include "log_copy/restore/restore.h"
 #include "succession/reporter.h"
+#include "succession/restore.h"
 
 namespace holdfast::cli {
 

@@ -16,7 +16,7 @@
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
-#include "page/export_page.h"
+#include "audit/page/export_page.h"
 #include "vault/names.h"
 #include "vault/vault.h"
 #include "workdir/certificates.h"

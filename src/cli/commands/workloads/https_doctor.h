@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "audit/watch/check.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "https_check/check.h"
 
 namespace holdfast::cli {
 

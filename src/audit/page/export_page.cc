@@ -1,0 +1,321 @@
+#include "audit/page/export_page.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "agreement/span.h"
+#include "base/clock.h"
+#include "base/json_access.h"
+#include "base/plain.h"
+#include "audit/page/template.h"
+#include "audit/report/custody_text.h"
+
+namespace holdfast::page {
+namespace {
+
+namespace json = boost::json;
+
+/// "2026-12-21 03:35" of RFC 3339.
+std::string minute(const json::value& at) {
+  const std::string text(at.as_string());
+  return text.size() < 16 ? text : text.substr(0, 10) + " " + text.substr(11, 5);
+}
+
+/// The export does not give a field's type, so a file is recognised by the members of its description.
+bool describes_file(const json::value& value) {
+  constexpr std::string_view kTexts[] = {"id", "name", "type", "sha256", "path"};
+  const json::object* const members = value.if_object();
+  if (!members || members->size() != std::size(kTexts) + 1) return false;
+  const auto has_text = [members](std::string_view name) {
+    const json::value* const member = members->if_contains(name);
+    return member != nullptr && member->is_string();
+  };
+  const json::value* const size = members->if_contains("size");
+  return size != nullptr && size->is_int64() && size->get_int64() >= 0 && std::ranges::all_of(kTexts, has_text);
+}
+
+std::string file_text(const json::value& file) {
+  const auto text = [&file](std::string_view name) { return to_plain(std::string_view(file.at(name).as_string())); };
+  const std::string name = text("name");
+  return fmt::format("{} ({}, {}), in the ZIP archive at {}", name.empty() ? "a file without a name" : name,
+                     counted(file.at("size").to_number<std::uint64_t>(), "byte", "bytes"), text("type"), text("path"));
+}
+
+/// A field's value as people write it, without JSON's signs.
+std::string value_text(const json::value& value) {
+  if (describes_file(value)) return file_text(value);
+  if (value.is_string()) return std::string(value.get_string());
+  if (value.is_bool()) return value.get_bool() ? "yes" : "no";
+  if (value.is_double()) return fmt::format("{}", value.get_double());
+  if (!value.is_array()) return json::serialize(value);
+  std::string out;
+  for (const json::value& each : value.get_array()) out += (out.empty() ? "" : ", ") + value_text(each);
+  return out;
+}
+
+/// {"profile":{"email":"token"}} as "profile: email token"; of a sealed module or a sum, as it stands.
+std::string gives_text(const json::value& gives) {
+  const json::object* collections = gives.if_object();
+  if (!collections) return value_text(gives);
+  std::string out;
+  for (const auto& [collection, fields] : *collections) {
+    const json::object* forms = fields.if_object();
+    out += fmt::format("{}{}: ", out.empty() ? "" : "; ", std::string_view(collection));
+    if (!forms) {
+      out += value_text(fields);
+      continue;
+    }
+    std::string parts;
+    for (const auto& [field, form] : *forms) {
+      parts += fmt::format("{}{} {}", parts.empty() ? "" : ", ", std::string_view(field), value_text(form));
+    }
+    out += parts;
+  }
+  return out;
+}
+
+/// Of one record a line for each field; empty cells say nothing, so they are left out.
+json::object one_record(const json::object& record, const json::object& categories, const json::value* kept) {
+  json::array fields;
+  for (const auto& [name, value] : record.at("fields").as_object()) {
+    const json::value* category = categories.if_contains(name);
+    fields.push_back(json::object{{"name", name},
+                                  {"value", value_text(value)},
+                                  {"category", category ? breakable(std::string_view(category->as_string())) : ""}});
+  }
+  json::object out{{"fields", std::move(fields)}, {"deposited", minute(record.at("deposited"))}};
+  const auto at = from_rfc3339(std::string_view(record.at("deposited").as_string()));
+  if (kept && at) out["until"] = to_rfc3339(*at + kept->as_int64() * 1000).substr(0, 10);
+  return out;
+}
+
+/// Of many a row for each, with a column for what any of them has.
+json::object many_records(const json::array& records, const json::object& categories, const json::value* kept) {
+  std::vector<std::string> names;
+  const auto add = [&names](std::string_view name) {
+    if (std::ranges::find(names, name) == names.end()) names.emplace_back(name);
+  };
+  for (const auto& field : categories) add(std::string_view(field.key()));
+  for (const json::value& record : records) {
+    for (const auto& field : record.at("fields").as_object()) add(std::string_view(field.key()));
+  }
+  // A key can be all that a record says, as that of a like does.
+  const bool has_keys = std::ranges::any_of(records, [](const json::value& each) { return each.as_object().contains("key"); });
+  json::array columns, rows;
+  if (has_keys) columns.push_back(json::object{{"name", "Key"}});
+  for (const std::string& name : names) columns.push_back(json::object{{"name", name}});
+  for (const json::value& record : records) {
+    const json::value* const deposited = record.as_object().if_contains("deposited");
+    const json::value* const key = record.as_object().if_contains("key");
+    json::array cells;
+    if (has_keys) cells.push_back(json::object{{"value", key ? value_text(*key) : ""}});
+    for (const std::string& name : names) {
+      const json::value* value = record.at("fields").as_object().if_contains(name);
+      cells.push_back(json::object{{"value", value ? value_text(*value) : ""}});
+    }
+    rows.push_back(json::object{{"cells", std::move(cells)}, {"deposited", deposited ? minute(*deposited) : ""}});
+  }
+  return {{"columns", std::move(columns)},
+          {"rows", std::move(rows)},
+          {"kept", kept ? agreement::span_text(std::chrono::seconds(kept->as_int64())) : ""}};
+}
+
+/// Empty if an older server leaves the member out.
+std::string member_text(const json::object& said, std::string_view name) {
+  const json::value* const member = said.if_contains(name);
+  return member ? value_text(*member) : "";
+}
+
+/// What a recipient got. A file's bytes leave apart from its record, by a download or by a link.
+std::string received_text(const json::object& said) {
+  const std::string file = member_text(said, "file");
+  if (const std::string linked = member_text(said, "linked"); !linked.empty()) {
+    return fmt::format("{}; and links to {}. Anybody who held a link could download its file, in any country",
+                       gives_text(said.at("gives")), linked);
+  }
+  if (file.empty()) return gives_text(said.at("gives"));
+  if (member_text(said, "channel") != "file-link") return fmt::format("downloaded the file {}", file);
+  return fmt::format("got a link to the file {}. Anybody who held the link could download the file, in any country",
+                     file);
+}
+
+json::array standing_rows(const json::object& held) {
+  json::array out;
+  const json::value* const channels = held.if_contains("channels");
+  if (!channels) return out;
+  for (const json::value& each : channels->as_array()) {
+    const json::object& said = each.as_object();
+    if (said.contains("rehearsal")) continue;  // The holders have it, with its times.
+    out.push_back(json::object{{"to", member_text(said, "to")},
+                               {"countries", member_text(said, "countries")},
+                               {"does", said.at("does")},
+                               {"in_force", said.at("in-force")}});
+  }
+  return out;
+}
+
+json::array export_holder_rows(const json::object& held) {
+  json::array out;
+  for (const json::value& each : json_items(held, "holders")) out.emplace_back(report::holder_text(each));
+  return out;
+}
+
+json::array export_party_rows(const json::object& held) {
+  json::array out;
+  const json::value* const parties = held.if_contains("parties");
+  if (!parties) return out;
+  for (const json::value& each : parties->as_array()) {
+    const json::object& said = each.as_object();
+    out.push_back(json::object{{"name", said.at("name")},
+                               {"role", said.at("role")},
+                               {"legal_name", member_text(said, "legal-name")},
+                               {"contact", member_text(said, "contact")},
+                               {"countries", member_text(said, "countries")},
+                               {"in_force", said.at("in-force")}});
+  }
+  return out;
+}
+
+json::array export_workload_rows(const json::object& held) {
+  json::array out;
+  const json::value* const workloads = held.if_contains("workloads");
+  if (!workloads) return out;
+  for (const json::value& workload : workloads->as_array()) {
+    json::array destinations;
+    for (const json::value& each : workload.at("destinations").as_array()) {
+      const json::object& said = each.as_object();
+      destinations.push_back(json::object{{"to", said.at("to")},
+                                          {"is_logs", member_text(said, "channel") == "workload-logs"},
+                                          {"is_origin", member_text(said, "channel") == "browser-origin"},
+                                          {"legal_name", member_text(said, "legal-name")},
+                                          {"countries", member_text(said, "countries")},
+                                          {"address", member_text(said, "address")},
+                                          {"use", breakable(std::string_view(said.at("use").as_string()))},
+                                          {"in_force", said.at("in-force")}});
+    }
+    out.push_back(json::object{{"name", workload.at("name")},
+                               {"in_force", workload.at("in-force")},
+                               {"erasure", workload.at("erasure")},
+                               {"may_hold", value_text(workload.at("may-hold"))},
+                               {"has_destinations", !destinations.empty()},
+                               {"destinations", std::move(destinations)}});
+  }
+  return out;
+}
+
+/// What the agreement withholds of a collection, and what it keeps after an erasure.
+json::array collection_notes(const json::object& collection) {
+  json::array out;
+  if (const json::value* const withheld = collection.if_contains("withheld")) {
+    for (const json::value& each : withheld->as_array()) {
+      const std::string text =
+          fmt::format("Not shown: {}. {}", value_text(each.at("fields")), value_text(each.at("reason")));
+      out.push_back(json::object{{"text", text}});
+    }
+  }
+  if (const json::value* const parent = collection.if_contains("parent")) {
+    const std::string text = fmt::format("Each of these records belongs to a record in {}, and is removed {}.", value_text(*parent),
+                                         collection.contains("legal-hold") ? "after it, once the time below has passed" : "with it");
+    out.push_back(json::object{{"text", text}});
+  }
+  if (const json::value* const hold = collection.if_contains("legal-hold")) {
+    const std::string text = fmt::format("After an erasure, these records are kept for up to {} (basis: {}). {}",
+                                         agreement::span_text(std::chrono::seconds(hold->at("for-seconds").as_int64())),
+                                         value_text(hold->at("basis")), value_text(hold->at("reason")));
+    out.push_back(json::object{{"text", text}});
+  }
+  return out;
+}
+
+/// The person's own collections, or with `of_others` the records of other people that name the person.
+void add_collections(json::array& out, const json::object& collections, bool of_others) {
+  for (const auto& [name, collection] : collections) {
+    json::array records = collection.at("records").as_array();
+    const json::object& categories = collection.at("categories").as_object();
+    const json::value* kept = collection.as_object().if_contains("kept-for-seconds");
+    if (records.empty()) continue;
+    for (json::value& record : records) {
+      const std::string owner = member_text(record.as_object(), "subject");
+      if (!owner.empty()) record.at("fields").as_object()["whose record"] = owner;
+    }
+    json::object one{{"name", name},
+                     {"count", counted(records.size(), "record", "records")},
+                     {"of_others", of_others},
+                     {"notes", collection_notes(collection.as_object())}};
+    const bool single = !of_others && records.size() == 1 && !records.front().as_object().contains("key");
+    one[single ? "one" : "many"] =
+        single ? one_record(records.front().as_object(), categories, kept) : many_records(records, categories, kept);
+    out.push_back(std::move(one));
+  }
+}
+
+json::object view_of(const json::object& held) {
+  json::array collections, recipients;
+  add_collections(collections, held.at("collections").as_object(), false);
+  if (const json::value* const others = held.if_contains("referenced-in"))
+    add_collections(collections, others->as_object(), true);
+  for (const json::value& each : held.at("recipients").as_array()) {
+    const json::object& said = each.as_object();
+    const json::value *countries = said.if_contains("countries"), *use = said.if_contains("use");
+    recipients.push_back(json::object{{"to", said.at("to")},
+                                      {"legal_name", member_text(said, "legal-name")},
+                                      {"countries", countries ? value_text(*countries) : ""},
+                                      {"gives", received_text(said)},
+                                      {"also", member_text(said, "also")},
+                                      {"query", member_text(said, "query")},
+                                      {"referenced_by", member_text(said, "referenced-by")},
+                                      {"is_export", member_text(said, "channel") == "exports"},
+                                      {"is_sign_in_mail", member_text(said, "channel") == "sign-in-mail"},
+                                      {"is_link", member_text(said, "channel") == "link"},
+                                      {"use", use ? breakable(std::string_view(use->as_string())) : ""},
+                                      {"times", with_commas(said.at("times").to_number<std::uint64_t>())},
+                                      {"first", minute(said.at("first"))},
+                                      {"last", minute(said.at("last"))}});
+  }
+  json::array choices;
+  if (const json::value* const chosen = held.if_contains("choices")) {  // older servers do not say
+    for (const json::value& each : chosen->as_array()) {
+      const json::object& one = each.as_object();
+      choices.push_back(json::object{{"use", breakable(std::string_view(one.at("use").as_string()))},
+                                     {"choice", one.at("choice")},
+                                     {"since", minute(one.at("since"))}});
+    }
+  }
+  return {{"subject", held.at("subject")},
+          {"exported", minute(held.at("exported"))},
+          {"agreement", held.at("agreement")},
+          {"version", held.at("version")},
+          {"restricted", held.at("restricted")},
+          {"has_collections", !collections.empty()},
+          {"collections", std::move(collections)},
+          {"has_recipients", !recipients.empty()},
+          {"has_choices", !choices.empty()},
+          {"choices", std::move(choices)},
+          {"recipients", std::move(recipients)},
+          {"has_parties", held.contains("parties")},
+          {"parties", export_party_rows(held)},
+          {"has_holders", held.contains("holders")},
+          {"holders", export_holder_rows(held)},
+          {"has_channels", held.contains("channels")},
+          {"channels", standing_rows(held)},
+          {"workloads", export_workload_rows(held)},
+          {"has_workloads", held.contains("workloads")}};
+}
+
+}  // namespace
+
+Result<std::string> export_page(std::string_view text) {
+  try {
+    json::parse_options options;
+    options.max_depth = 128;  // A json field can have 64 levels, below those of the export.
+    const json::value held = json::parse(text, {}, options);
+    return page(std::string_view(held.at("subject").as_string()), export_template(), view_of(held.as_object()));
+  } catch (const std::exception&) {
+    return fail(Code::corrupt, "page.export", "",
+                "the server's response is not an export; omit --html to see it unchanged");
+  }
+}
+
+}  // namespace holdfast::page

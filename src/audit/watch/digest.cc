@@ -1,0 +1,89 @@
+#include "audit/watch/digest.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "audit/watch/message.h"
+#include "base/plain.h"
+#include "ledger/governance/custody.h"
+
+namespace holdfast::watch {
+namespace {
+
+/// A forged log can name any number of flows.
+constexpr std::size_t kDigestRowsMax = 500;
+
+/// Names, each with its form.
+using Contents = std::set<std::pair<std::string, std::string>>;
+
+std::string countries_text(const std::vector<std::string>& countries) {
+  return countries.empty() ? "country unknown" : fmt::format("{}", fmt::join(countries, ", "));
+}
+
+void add_transfer(Digest& digest, const report::Party& to, const std::string& route, const Contents& contents,
+                  const Amount& amount, bool is_workload = false) {
+  if (!to.abroad && !to.role.empty()) return;  // A party that the agreement does not name could be anywhere.
+  Transfer transfer{scrub(to.name), countries_text(to.countries), scrub(route), {}, {}, is_workload};
+  for (const auto& [name, form] : contents) {
+    std::string& list = form == "clear" ? transfer.clear : transfer.masked;
+    if (!list.empty()) list += ", ";
+    list += scrub(form == "clear" ? name : fmt::format("{} ({})", name, form));
+  }
+  if (digest.transfers.size() == kDigestRowsMax && !digest.transfers.contains(transfer)) {
+    digest.unlisted += amount.times;
+    return;
+  }
+  Amount& sum = digest.transfers[transfer];
+  verify::add_saturating(sum.times, amount.times);
+  verify::add_saturating(sum.records, amount.records);
+  verify::add_saturating(sum.bytes, amount.bytes);
+  sum.is_withheld |= amount.is_withheld;
+}
+
+void add_uncounted(Digest& digest, const std::string& party, const std::vector<std::string>& countries,
+                   const std::string& access) {
+  std::string line = to_plain(fmt::format("{} ({}) {}", party, countries_text(countries), access));
+  if (std::ranges::count(digest.uncounted, line) == 0) digest.uncounted.push_back(std::move(line));
+}
+
+void add_channels(Digest& digest, const std::vector<report::StandingChannel>& channels) {
+  for (const report::StandingChannel& each : channels) {
+    if (each.party && each.party->abroad) add_uncounted(digest, each.party->name, each.party->countries, each.does);
+  }
+}
+
+}  // namespace
+
+void add_to_digest(Digest& digest, const report::Report& counted, const ledger::Ledger& ledger) {
+  digest.entries += counted.entries;
+  digest.unlisted += counted.not_listed;
+  for (const report::Flow& flow : counted.flows) {
+    if (flow.releases == 0) continue;
+    Contents contents;
+    for (const report::Item& item : flow.items) contents.emplace(item.collection + "." + item.field, item.form);
+    add_transfer(digest, flow.party, "flow " + flow.name, contents,
+                 {flow.releases, flow.records, flow.bytes, flow.trace.withheld});
+  }
+  for (const report::Disclosure& each : counted.disclosures) {
+    Contents contents;
+    for (const auto& learned : each.learned) contents.emplace(learned.name, learned.item.form);
+    const std::string route = each.flow ? each.channel + " in flow " + counted.flows[*each.flow].name : each.channel;
+    add_transfer(digest, each.party, route, contents, {each.trace.entries.count()});
+  }
+  for (const report::Endpoint& each : counted.workloads.endpoints) {
+    if (!each.party) continue;
+    const verify::EndpointTraffic& traffic = each.traffic;
+    const std::string name = traffic.is_logs ? "the logs" : fmt::format("{} {}", traffic.kind(), traffic.name);
+    add_transfer(digest, *each.party, name + " of workload " + traffic.workload, each.holds,
+                 {traffic.connections, 0, traffic.sent, traffic.is_withheld}, true);
+  }
+  add_channels(digest, counted.channels);
+  if (counted.entries == 0 && ledger.plan()) add_channels(digest, report::standing_channels(*ledger.plan()));
+  for (const ledger::Custody::Holder& holder : ledger.custody().holders) {
+    if (holder.is_abroad && holder.is_current(digest.since))
+      add_uncounted(digest, holder.party, holder.countries, "held all data, or was allowed to copy it");
+  }
+}
+
+}  // namespace holdfast::watch

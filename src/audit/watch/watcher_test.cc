@@ -1,0 +1,202 @@
+#include "audit/watch/watcher.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "audit/verify/log_builder_test.h"
+#include "audit/watch/digest.h"
+#include "audit/watch/message.h"
+#include "base/dated_note.h"
+
+namespace holdfast::watch {
+namespace {
+
+namespace fs = std::filesystem;
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
+using verify::LogBuilder;
+
+class Watching : public testing::Test {
+ protected:
+  Watching() {
+    clock.set(log.now);
+    log.adopt(log.document(1, "100 subjects per day"), 1);
+    restart();
+  }
+  void restart() {
+    Options options;
+    options.log.log = dir / "log";
+    options.log.parties = log.parties();
+    options.folder = dir / "watch";
+    options.timing.patience = 0;
+    options.channels.push_back({"test", [this](const Message& message) {
+                                  told += message.text;
+                                  return Result<void>();
+                                }});
+    options.warn = [](const Error& error) { ADD_FAILURE() << error.text(); };
+    watcher.reset();
+    watcher = Watcher::open(options, clock).value();
+  }
+  void date(const std::string& checkpoint, char key = 1) {
+    verify::spit(dir / "log/dated-checkpoint",
+                 date_checkpoint(checkpoint, verify::test_key("log.example/us", key), clock.now()).value());
+  }
+  void publish() {
+    log.write(dir / "log");
+    date(log.checkpoint());
+  }
+  std::string look(bool is_verified = true) {
+    EXPECT_EQ(watcher->run_once().has_value(), is_verified) << told;
+    return std::exchange(told, "");
+  }
+  std::string round(bool is_verified = true) {
+    publish();
+    return look(is_verified);
+  }
+  void fill(unsigned count) {
+    for (unsigned i = 0; i < count; ++i) log.append("app", LogBuilder::account(i));
+  }
+
+  verify::TemporaryDirectory dir;
+  LogBuilder log;
+  ManualClock clock;
+  std::unique_ptr<Watcher> watcher;
+  std::string told;
+};
+
+TEST_F(Watching, ARoundTouchesNeitherOldEntriesNorTheSnapshot) {
+  fill(300);
+  EXPECT_EQ(round(), "");
+  fill(300);
+  publish();
+  ASSERT_TRUE(fs::remove(dir / "log/tile/entries/000"));
+  restart();
+  EXPECT_EQ(look(), "");
+  fill(1);
+  publish();
+  ASSERT_TRUE(fs::remove(dir / "log/tile/entries/001") && fs::remove(dir / "watch/ledger-public"));
+  EXPECT_EQ(look(), "");
+  EXPECT_FALSE(fs::exists(dir / "watch/ledger-public"));
+}
+
+TEST_F(Watching, ContinuesPastViolationsAndReportsThemOnce) {
+  round();
+  evidence::Released forged = LogBuilder::support(1);
+  forged.flow = to_base64url(forged.subject.view());
+  for (int i = 0; i < 1200; ++i) log.append("acme", forged);
+  log.append("subject", evidence::SubjectRestricted{forged.subject});
+  log.append("app", LogBuilder::account(1));
+  EXPECT_THAT(round(), AllOf(HasSubstr("1,200 violations"), HasSubstr("entries 1, 1200"),
+                             HasSubstr("subject.restricted"), Not(HasSubstr(forged.flow))));
+  clock.advance(std::chrono::hours(2));
+  restart();
+  EXPECT_EQ(round(), "");
+  clock.advance(std::chrono::days(7));
+  EXPECT_THAT(round(), AllOf(HasSubstr("Violations so far: 1,201"), Not(HasSubstr(forged.flow))));
+}
+
+TEST_F(Watching, FindsARollbackAndAForkAfterItsSnapshotAndKeepsTheProof) {
+  round();
+  fill(5);
+  round();
+  const std::string verified = log.checkpoint();
+  restart();
+  log.entries.resize(3);
+  EXPECT_THAT(round(false), HasSubstr("watch.rolled-back"));
+  fill(9);
+  const std::string text = round(false);
+  EXPECT_THAT(text, HasSubstr("watch.forked"));
+  const std::size_t start = text.find(dir.str());
+  const fs::path proof = text.substr(start, text.find(".\n", start) - start);
+  fill(1);
+  EXPECT_EQ(round(false), "");
+  EXPECT_EQ(verify::slurp(proof / "verified-checkpoint"), verified);
+  verify::Options again;
+  again.log = proof;
+  again.parties = log.parties();
+  again.log_key = log.log_key.verifier();
+  again.also = {proof / "verified-checkpoint"};
+  EXPECT_EQ(verify::verify(again).value().findings.at(0).slug, "evidence.split-view");
+}
+
+TEST_F(Watching, TrustsOnlyTheLogsOwnStatementAboutThisHistory) {
+  publish();
+  date(log.checkpoint(), 9);
+  EXPECT_THAT(look(), HasSubstr("Freshness: unknown"));
+  fill(2);
+  const std::string other = log.checkpoint();
+  date(other);
+  EXPECT_EQ(look(), "");
+  log.entries.pop_back();
+  fill(1);
+  EXPECT_THAT(round(), HasSubstr("Freshness: current"));
+  date(other);
+  EXPECT_THAT(look(false), HasSubstr("watch.forked"));
+}
+
+TEST_F(Watching, JudgesDeadlinesOfAFrozenLogByItsOwnClock) {
+  log.append("app", evidence::ErasureAsked{LogBuilder::subject(1)});
+  EXPECT_EQ(round(), "");
+  clock.advance(std::chrono::hours(2));
+  EXPECT_THAT(look(), AllOf(HasSubstr("watch.frozen"), HasSubstr("erasure.unfinished")));
+}
+
+TEST_F(Watching, WaitsForMissingEntriesAndThenSkipsThem) {
+  round();
+  fill(300);
+  log.adopt(log.document(2), 2);
+  publish();
+  fs::remove(dir / "log/tile/entries/000");
+  EXPECT_THAT(look(false), HasSubstr("watch.unreadable"));
+  clock.advance(std::chrono::minutes(10));
+  EXPECT_THAT(look(), AllOf(HasSubstr("agreement.adopted"), HasSubstr("some entries could not be read")));
+  restart();
+  EXPECT_EQ(round(), "");
+  fs::remove(dir / "watch/ledger-public");
+  restart();
+  EXPECT_THAT(round(), HasSubstr("Every entry of the log has now been read"));
+}
+
+TEST_F(Watching, TheDigestCountsEachEntryOnceAcrossRestartsAndALongAbsence) {
+  for (unsigned i = 0; i < 3; ++i) {
+    log.append("acme", LogBuilder::support(i));
+    fill(1);
+    EXPECT_EQ(round(), "");
+    restart();
+  }
+  log.adopt(log.document(2, "100 subjects per day"), 2);
+  log.append("acme", LogBuilder::support(1));
+  clock.advance(std::chrono::days(20));
+  EXPECT_THAT(round(),
+              AllOf(HasSubstr("To acme (CN), by flow support: 4 times, 4 records, 256 B\n  In the clear: nothing\n"
+                              "  In other forms: profile.email (token)\n"),
+                    HasSubstr("agreement.adopted"), Not(HasSubstr("To app"))));
+  clock.advance(std::chrono::days(7));
+  EXPECT_THAT(round(), AllOf(HasSubstr("no transfer abroad"), Not(HasSubstr("agreement.adopted"))));
+}
+
+TEST(WatchDigest, HasWorkloadsAndOtherChannels) {
+  const report::Party abroad{"acme", "operator", "", "", {"CN"}, {}, true, ""};
+  report::Report counted;
+  report::Endpoint& endpoint = counted.workloads.endpoints.emplace_back();
+  endpoint.party = abroad;
+  endpoint.holds = {{"user.name", "clear"}};
+  endpoint.traffic.workload = "site";
+  endpoint.traffic.name = "push";
+  endpoint.traffic.sent = 2048;
+  report::Disclosure& exported = counted.disclosures.emplace_back();
+  exported.party = abroad;
+  exported.channel = "exports";
+  exported.learned = {{"profile.email", {"", "", "", "clear"}}};
+  exported.trace.entries.add(7);
+  State state;
+  add_to_digest(state.digest, counted, ledger::Ledger(nullptr));
+  EXPECT_THAT(
+      digest_message(state, 0).text,
+      AllOf(HasSubstr("by destination push of workload site: 2.0 KiB"), HasSubstr("In the clear: user.name"),
+            HasSubstr("by exports: 1 time\n  In the clear: profile.email"), HasSubstr("entries may be missing")));
+}
+
+}  // namespace
+}  // namespace holdfast::watch
