@@ -166,7 +166,8 @@ endfunction()
 
 # A room of headers alone.
 function(holdfast_headers name)
-  cmake_parse_arguments(ROOM "" "DIR" "" ${ARGN})
+  cmake_parse_arguments(ROOM "" "DIR" "USES" ${ARGN})
   add_library(${name} INTERFACE)
   target_include_directories(${name} INTERFACE ${CMAKE_SOURCE_DIR}/src)
+  target_link_libraries(${name} INTERFACE ${ROOM_USES})
 endfunction()

@@ -70,11 +70,11 @@ holdfast_room(importer_table DIR importer/table USES written disclosure agreemen
 holdfast_room(importer_postgres DIR importer/postgres USES importer_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
 # Proposes an agreement for existing tables.
 holdfast_room(importer_draft DIR importer/draft USES importer_postgres importer_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
-# Confined workloads: the gateway's parsers and counters, child processes, images, and the sandbox.
+# Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
-holdfast_room(workload_host DIR workload/host USES base LIBS fmt::fmt)
-holdfast_room(workload_image DIR workload/image USES workload_host provenance base LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
+holdfast_headers(workload_host DIR workload/host USES base)
+holdfast_room(workload_image DIR workload/image USES provenance base LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
 if(NOT HOLDFAST_FUZZ)
   # holdfast_program(sealed_worker DIR sealed/worker USES sealed_ring sealed_formats)
   add_subdirectory(sealed/worker)
@@ -93,7 +93,7 @@ holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep wor
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
-holdfast_room(mirror USES mirror_stores workload_host importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+holdfast_room(mirror USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
@@ -118,7 +118,7 @@ holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIB
 holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)
 holdfast_room(doctor DIR server/doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
 # The overseer's monitor.
-holdfast_room(watch DIR audit/watch USES findings report verify workload_host fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(watch DIR audit/watch USES findings report verify fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
 # Checked copies of a log.
 holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.

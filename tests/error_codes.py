@@ -29,7 +29,7 @@ ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # before.
 NOT_OVER_HTTP = re.compile(
     r"src/(analysis|cli|server/doctor|fetch|importer(?!/ingest)|audit(?!/witness)|succession|workdir(?!/pki)|workload(?!/manifests))/"
-    r"|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/server/(server|http/tls)\.cc"
+    r"|src/base/(clock|cosignature|file|gateway_proof|key|process|secret|stream)\.cc|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"

@@ -11,11 +11,11 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/plain.h"
+#include "base/process.h"
 #include "fetch/http_client.h"
 #include "mirror/erase_sql.h"
 #include "mirror/placeholders.h"
 #include "mirror/watchdog.h"
-#include "workload/host/process.h"
 
 namespace holdfast::mirror {
 namespace {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/process.h"
 #include "mirror/inspection.h"
-#include "workload/host/process.h"
 
 namespace holdfast::mirror {
 namespace {

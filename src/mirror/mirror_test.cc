@@ -5,12 +5,12 @@
 #include <boost/json.hpp>
 #include <filesystem>
 
+#include "base/process.h"
 #include "mirror/erasures.h"
 #include "mirror/new_tables.h"
 #include "mirror/placeholders.h"
 #include "mirror/slot.h"
 #include "mirror/status.h"
-#include "workload/host/process.h"
 
 namespace holdfast::mirror {
 namespace {

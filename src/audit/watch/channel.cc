@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "audit/watch/message.h"
-#include "workload/host/stream.h"
+#include "base/stream.h"
 
 namespace holdfast::watch {
 namespace {

@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 
 #include "base/json_access.h"
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 

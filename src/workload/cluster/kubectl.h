@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "workload/host/stream.h"
+#include "base/stream.h"
 
 namespace holdfast::workload {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 #include "workload/https/nginx_config.h"
 
 namespace holdfast::workload {

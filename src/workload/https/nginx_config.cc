@@ -7,7 +7,7 @@
 #include <set>
 #include <tuple>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 #include "workload/https/border_config.h"
 
 namespace holdfast::workload {

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "base/file.h"
-#include "workload/host/process.h"
+#include "base/process.h"
 #include "workload/https/nginx_config.h"
 
 namespace holdfast::workload {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 

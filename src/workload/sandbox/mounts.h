@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 

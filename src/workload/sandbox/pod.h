@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "workload/host/stream.h"
+#include "base/stream.h"
 #include "workload/sandbox/bundle.h"
 #include "workload/sandbox/container_state.h"
 #include "workload/sandbox/network.h"

@@ -13,7 +13,7 @@
 
 #include "base/file.h"
 #include "base/plain.h"
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 namespace {

@@ -4,9 +4,9 @@
 #include <map>
 #include <memory>
 
+#include "base/stream.h"
 #include "sealed/provenance/workload_spec.h"
 #include "workload/host/snapshot_store.h"
-#include "workload/host/stream.h"
 #include "workload/snapshots/state.h"
 
 namespace holdfast::workload {

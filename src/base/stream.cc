@@ -1,4 +1,4 @@
-#include "workload/host/stream.h"
+#include "base/stream.h"
 
 #include <fcntl.h>
 #include <poll.h>

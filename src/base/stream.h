@@ -4,7 +4,7 @@
 #include <chrono>
 #include <stop_token>
 
-#include "workload/host/process.h"
+#include "base/process.h"
 
 namespace holdfast::workload {
 
