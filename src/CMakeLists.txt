@@ -93,7 +93,7 @@ holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep wor
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
-holdfast_room(mirror USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+holdfast_room(mirror FOLDERS source residue state sync erasure USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)

@@ -9,7 +9,7 @@ SOURCE = ROOT / "src"
 ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": "fetch/", "yaml-cpp/": ("agreement/", "workdir/config/config", "workload/manifests/"),
            "zstd": ("evidence/compress", "workload/image/decompress"),
            "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/", "libpq-fe.h": "importer/postgres/",
-           "p11-kit/": "keys/pkcs11/", "sqlite3.h": "mirror/sqlite"}
+           "p11-kit/": "keys/pkcs11/", "sqlite3.h": "mirror/state/sqlite"}
 
 
 def rooms():

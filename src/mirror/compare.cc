@@ -4,9 +4,9 @@
 
 #include "importer/ingest/rows.h"
 #include "mirror/mirror.h"
-#include "mirror/row_source.h"
-#include "mirror/state.h"
-#include "mirror/watchdog.h"
+#include "mirror/source/row_source.h"
+#include "mirror/source/watchdog.h"
+#include "mirror/state/state.h"
 
 namespace holdfast::mirror {
 namespace {

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "mirror/file_copies.h"
-#include "mirror/mapping.h"
-#include "mirror/vault_client.h"
+#include "mirror/source/mapping.h"
+#include "mirror/sync/file_copies.h"
+#include "mirror/sync/vault_client.h"
 
 namespace holdfast::mirror {
 

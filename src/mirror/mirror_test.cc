@@ -6,11 +6,11 @@
 #include <filesystem>
 
 #include "base/process.h"
-#include "mirror/erasures.h"
-#include "mirror/new_tables.h"
-#include "mirror/placeholders.h"
-#include "mirror/slot.h"
+#include "mirror/erasure/erasures.h"
+#include "mirror/source/placeholders.h"
+#include "mirror/source/slot.h"
 #include "mirror/status.h"
+#include "mirror/sync/new_tables.h"
 
 namespace holdfast::mirror {
 namespace {

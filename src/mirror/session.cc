@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "base/plain.h"
-#include "mirror/identities.h"
-#include "mirror/new_tables.h"
-#include "mirror/restoration.h"
-#include "mirror/streamed_files.h"
+#include "mirror/sync/identities.h"
+#include "mirror/sync/new_tables.h"
+#include "mirror/sync/restoration.h"
+#include "mirror/sync/streamed_files.h"
 
 namespace holdfast::mirror {
 namespace {

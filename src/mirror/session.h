@@ -2,11 +2,11 @@
 // and the next one starts from the state on disk, as after a crash.
 #pragma once
 
-#include "mirror/checks.h"
-#include "mirror/erasures.h"
-#include "mirror/file_copies.h"
-#include "mirror/slot.h"
+#include "mirror/erasure/checks.h"
+#include "mirror/erasure/erasures.h"
+#include "mirror/source/slot.h"
 #include "mirror/status.h"
+#include "mirror/sync/file_copies.h"
 
 namespace holdfast::mirror {
 

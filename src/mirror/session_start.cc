@@ -4,13 +4,13 @@
 
 #include "base/file.h"
 #include "base/plain.h"
-#include "mirror/erase_hook.h"
-#include "mirror/identities.h"
+#include "mirror/erasure/erase_hook.h"
 #include "mirror/mirror.h"
-#include "mirror/new_tables.h"
-#include "mirror/restoration.h"
 #include "mirror/session.h"
-#include "mirror/streamed_files.h"
+#include "mirror/sync/identities.h"
+#include "mirror/sync/new_tables.h"
+#include "mirror/sync/restoration.h"
+#include "mirror/sync/streamed_files.h"
 
 namespace holdfast::mirror {
 

@@ -11,9 +11,9 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "mirror/erasure_status.h"
-#include "mirror/restoration.h"
-#include "mirror/row_source.h"
+#include "mirror/erasure/erasure_status.h"
+#include "mirror/source/row_source.h"
+#include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
 namespace {

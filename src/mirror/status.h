@@ -5,8 +5,8 @@
 #include <boost/json/object.hpp>
 
 #include "base/descriptor.h"
-#include "mirror/mapping.h"
-#include "mirror/state.h"
+#include "mirror/source/mapping.h"
+#include "mirror/state/state.h"
 
 namespace holdfast::mirror {
 

@@ -7,7 +7,7 @@
 #include "cli/commands/data/import_sum.h"
 #include "cli/frame/client.h"
 #include "importer/postgres/sync.h"
-#include "mirror/vault_client.h"
+#include "mirror/sync/vault_client.h"
 
 namespace holdfast::cli {
 

@@ -15,8 +15,8 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "mirror/erasure_status.h"
-#include "mirror/slot.h"
+#include "mirror/erasure/erasure_status.h"
+#include "mirror/source/slot.h"
 #include "mirror/status.h"
 
 namespace holdfast::cli {

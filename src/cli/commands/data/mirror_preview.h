@@ -1,7 +1,7 @@
 // The output of `holdfast mirror preview`.
 #pragma once
 
-#include "mirror/preview.h"
+#include "mirror/erasure/preview.h"
 
 namespace holdfast::cli {
 

@@ -1,0 +1,46 @@
+// Ends erasures, whichever side began them: it schedules inspections, and reports their outcomes to the vault.
+#pragma once
+
+#include <future>
+
+#include "mirror/erasure/inspection.h"
+#include "mirror/sync/vault_client.h"
+
+namespace holdfast::mirror {
+
+class Checks {
+ public:
+  Checks(State& state, VaultClient& vault, const Mapping& mapping) : state_(state), vault_(vault), mapping_(mapping) {}
+
+  /// Records a finished inspection, acknowledges what is done, and starts the next. It does not wait for one. The
+  /// mirror has applied every change from before `current_at`.
+  Result<void> advance(const agreement::PlanPtr& plan, UnixMillis current_at);
+  /// Has everything inspected again without the usual delay.
+  void hurry();
+  /// A sentence for each store that cannot be used.
+  const std::vector<std::string>& store_problems() const { return store_problems_; }
+  /// True once the stores have been looked at.
+  bool has_inspected() const { return has_inspected_; }
+
+ private:
+  Result<void> start(const agreement::PlanPtr& plan, UnixMillis current_at);
+  InspectedStore prepare_store(const StoreAddress& store, const std::vector<InspectedPerson>& people);
+  void record_store(const StoreAddress& address, const InspectedStore& store);
+  void record(const Inspection& inspection);
+  void record_person(const InspectedPerson& person);
+  Result<void> finish(const agreement::Plan& plan, UnixMillis current_at);
+  Result<void> report_outcomes();
+
+  State& state_;
+  VaultClient& vault_;
+  const Mapping& mapping_;
+  std::vector<std::string> store_problems_;
+  bool has_unproven_files_ = true, has_inspected_ = false;
+  const UnixMillis created_ = now();
+  UnixMillis started_ = 0, rests_until_ = 0, stores_due_ = 0;
+  std::int64_t position_ = 0;  ///< of the traces, when the inspection started
+  std::atomic<UnixMillis> ended_ = 0;
+  std::future<Inspection> running_;
+};
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,155 @@
+#include "mirror/erasure/erase_hook.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "base/file.h"
+#include "base/json.h"
+#include "base/plain.h"
+#include "base/process.h"
+#include "fetch/http_client.h"
+#include "mirror/erasure/erase_sql.h"
+#include "mirror/source/placeholders.h"
+#include "mirror/source/watchdog.h"
+
+namespace holdfast::mirror {
+namespace {
+
+constexpr int kProgramTimeoutMs = 300'000;
+
+std::set<std::string> placeholders_of(const EraseHook& hook) {
+  return placeholders_in(fmt::format("{} {}", hook.url, fmt::join(hook.program, " ")));
+}
+
+/// The columns that a call needs, in the order of their names. It is empty if the id suffices.
+std::string columns_sql(const EraseHook& hook) {
+  std::string out;
+  for (const std::string& name : placeholders_of(hook)) {
+    if (name != "id") out += (out.empty() ? "t." : ", t.") + quote_identifier(name);
+  }
+  return out;
+}
+
+/// Reads them just before the call, because a name can pass to somebody else. They are empty if the person's row is
+/// gone.
+Result<PlaceholderValues> read_placeholders(Connection& database, const Catalogue& catalogue,
+                                            const CollectionMapping& people, const std::string& id) {
+  PlaceholderValues out{{"id", id}};
+  const std::string columns = columns_sql(people.erase);
+  if (columns.empty()) return out;
+  HF_TRY(const std::string from, from_sql(catalogue, people));
+  const std::string own =
+      fmt::format("SELECT DISTINCT {} FROM {} WHERE {} = $1", columns, from, enclosed(people.subject));
+  HF_TRY(const auto rows, database.query(own, {id}));
+  if (rows.empty()) return PlaceholderValues();
+  const std::set<std::string> names = placeholders_of(people.erase);
+  HF_TRY(const auto namesakes,
+         database.query(fmt::format("SELECT FROM {} WHERE {} AND ({}) IN ({}) AND {} <> $1 AND {} LIMIT 1", from,
+                                    !names.contains("id"), columns, own, enclosed(people.subject), is_kept_sql(people)),
+                        {id}));
+  if (rows.size() > 1 || !namesakes.empty()) {
+    return fail(Code::conflict, "mirror.erase", "",
+                "the columns in 'erase' do not tell this person from another; use unique ones, or erase them by hand");
+  }
+  auto cell = rows.front().begin();
+  for (const std::string& name : names) {
+    if (name != "id") out[name] = cell++->value_or("");
+  }
+  return out;
+}
+
+Result<void> call_endpoint(const EraseHook& hook, const PlaceholderValues& values) {
+  HF_TRY(std::string url, fill_url(hook.url, values));
+  fetch::Request request{hook.method, std::move(url), {{"Content-Type", "application/json"}}, R"({"id":)"};
+  append_json_string(request.body, values.at("id"));
+  request.body += '}';
+  if (!hook.token_file.empty()) {
+    auto token = read_file(hook.token_file, 16'384);
+    if (!token)
+      return fail(Code::unavailable, "mirror.erase", "", "'token-file' cannot be read: " + token.error().text());
+    if (token->starts_with("\xEF\xBB\xBF")) token->erase(0, 3);
+    request.headers.emplace_back("Authorization",
+                                 "Bearer " + to_plain(token->substr(0, token->find_last_not_of(" \r\n") + 1)));
+  }
+  const auto response = fetch::HttpClient().send(request);
+  if (response && response->ok()) return {};
+  return fail(Code::unavailable, "mirror.erase", "",
+              response ? fmt::format("the app's endpoint returned HTTP {}", response->status)
+                       : fmt::format("the app's endpoint cannot be reached ({})", response.error().slug));
+}
+
+Result<void> check_program(const std::string& path) {
+  if (::access(path.c_str(), X_OK) == 0) return {};
+  return fail(Code::invalid, "mirror.erase", "",
+              fmt::format("cannot run {}: {}; give the program's full path", to_plain(path),
+                          std::generic_category().message(errno)));
+}
+
+Result<void> call_program(const EraseHook& hook, const PlaceholderValues& values) {
+  HF_CHECK(check_program(hook.program.front()));
+  workload::Command command;
+  command.inherits_environment = true;
+  for (const std::string& word : hook.program) {
+    HF_TRY(command.words.emplace_back(), fill_argument(word, values));
+  }
+  // The output could quote the person's data.
+  const Descriptor nowhere(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  HF_TRY(const pid_t child, workload::spawn(command, nowhere.get(), nowhere.get()));
+  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, child, 0)));
+  pollfd ended{process.get(), POLLIN, 0};
+  const bool is_late = process && ::poll(&ended, 1, kProgramTimeoutMs) == 0;
+  if (is_late) ::kill(-child, SIGKILL);
+  const int code = workload::wait_for_exit(child);
+  if (code == 0) return {};
+  return fail(Code::unavailable, "mirror.erase", "",
+              is_late ? "the app's program did not end within 5 minutes"
+                      : fmt::format("the app's program exited with {}; run it by hand to see its output", code));
+}
+
+Result<void> erase_one(Connection& database, const Mapping& mapping, const Catalogue& catalogue,
+                       const CollectionMapping& people, const std::string& id) {
+  if (!people.erase.calls_app())
+    return SqlErasure{database, mapping, catalogue, people, people.erase.statements, id}.commit();
+  HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
+  if (values.empty()) return {};
+  return people.erase.url.empty() ? call_program(people.erase, values) : call_endpoint(people.erase, values);
+}
+
+}  // namespace
+
+Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people) {
+  const EraseHook& hook = people.erase;
+  if (!hook.program.empty()) HF_CHECK(check_program(hook.program.front()));
+  if (const std::string columns = columns_sql(hook); !columns.empty()) {
+    HF_TRY(const std::string from, from_sql(catalogue, people));
+    HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
+  }
+  HF_CHECK(check_statements(source, people.clean_up));
+  return check_statements(source, hook.statements);
+}
+
+std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,
+                                   const std::vector<std::string>& ids) {
+  std::vector<Result<void>> out;
+  const auto erase_all = [&]() -> Result<void> {
+    if (people.erase.statements.empty() && !people.erase.calls_app()) return {};
+    HF_TRY(Connection database, connect_to_source(mapping));
+    HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
+    HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
+    for (const std::string& id : ids) {
+      Result<void>& erased = out.emplace_back(erase_one(database, mapping, catalogue, people, id));
+      if (!erased) erased.error() = watchdog->explain(erased.error());
+    }
+    return {};
+  };
+  const Result<void> outcome = erase_all();
+  out.resize(ids.size(), outcome);
+  return out;
+}
+
+}  // namespace holdfast::mirror

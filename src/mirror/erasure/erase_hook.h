@@ -1,0 +1,16 @@
+// Has the app erase a person: by SQL, by its own endpoint, or by a program.
+#pragma once
+
+#include "mirror/source/catalogue.h"
+
+namespace holdfast::mirror {
+
+/// Checks the names and privileges that the hook needs, without running it.
+Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people);
+
+/// One result for each id, which is the app's own, without a prefix. No error contains an id or a value.
+/// Errors: those of Connection and SqlErasure; "mirror.erase".
+std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,
+                                   const std::vector<std::string>& ids);
+
+}  // namespace holdfast::mirror

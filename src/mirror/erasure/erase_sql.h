@@ -1,0 +1,44 @@
+// Runs the statements of `erase` or `clean-up`, and rolls them back if they remove anybody else.
+#pragma once
+
+#include "mirror/source/mapped_sql.h"
+
+namespace holdfast::mirror {
+
+struct TableWrites {
+  std::string name;
+  std::int64_t inserted = 0, updated = 0, deleted = 0;
+};
+/// By the table's OID, with cascades and triggers. A partition counts under its root.
+using Writes = std::map<std::uint32_t, TableWrites>;
+
+/// The erasure of one person. It borrows its members. No error contains an id.
+struct SqlErasure {
+  Connection& database;
+  const Mapping& mapping;
+  const Catalogue& catalogue;
+  const CollectionMapping& people;
+  const std::vector<std::string>& statements;
+  const std::string& id;  ///< the app's own, without a prefix
+  /// Runs in the transaction, before and after the statements.
+  std::function<Result<void>()> precondition = [] { return Result<void>(); };
+
+  /// Errors: those of Connection; conflict "mirror.erase.guard".
+  Result<void> commit() const;
+
+  // ---- The steps, which a preview uses too. The caller ends the transaction.
+  enum class Snapshot : std::uint8_t { per_statement, one };
+  Result<void> begin(Snapshot snapshot) const;
+  Result<Writes> run_statements() const;
+  /// How many other people each table has, in groups by a hash of the id. The groups keep a row that the statements
+  /// add, such as a "deleted user", from hiding one that they remove. It needs Snapshot::one.
+  using Census = std::map<const CollectionMapping*, std::map<std::int64_t, std::int64_t>>;
+  Result<Census> count_others() const;
+  /// Errors: conflict "mirror.erase.guard".
+  Result<void> check_others(const Census& before) const;
+};
+
+/// Has PostgreSQL plan each statement, which checks its names and privileges without running it.
+Result<void> check_statements(Connection& source, const std::vector<std::string>& statements);
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,100 @@
+#include "mirror/erasure/file_sweep.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/process.h"
+#include "mirror/erasure/inspection.h"
+
+namespace holdfast::mirror {
+namespace {
+
+using ::testing::ElementsAre;
+using Rule = KnownFile::Rule;
+
+struct FileSweep : ::testing::Test {
+  workload::TemporaryFolder folder = workload::TemporaryFolder::create(std::filesystem::temp_directory_path()).value();
+  std::filesystem::path root = folder.path();
+  Claims claims;
+  std::function<void()> after_asking = [] {};
+
+  void write(const std::string& path) const {
+    std::filesystem::create_directories((root / path).parent_path());
+    std::ofstream(root / path) << path;
+  }
+  std::set<std::string> present() const {
+    std::set<std::string> out;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(root)) {
+      if (entry.is_regular_file()) out.insert(entry.path().lexically_relative(root));
+    }
+    return out;
+  }
+  SweptFiles sweep(const std::vector<KnownFile>& known) {
+    StoreAddress address;
+    address.folder = root;
+    const auto ask = [this](const std::set<std::string>&) {
+      Claims now = claims;
+      after_asking();
+      return now;
+    };
+    return sweep_files(*FileStore::open(address), known, ask, Sweep::remove).value();
+  }
+};
+
+TEST_F(FileSweep, TheStrictestRuleOrClaimDecides) {
+  for (const char* const path : {"u/1/own", "u/1/invoice", "u/1/shared", "u/1/ghost", "u/1/manual", "u/10/own", "old"})
+    write(path);
+  claims.paths = {{"u/1/shared", Claim::needed}, {"u/1/ghost", Claim::of_nobody}};
+  const SweptFiles swept = sweep({{"", {"u/1", true}},
+                                  {"", {"u/1/invoice"}, Rule::keep},
+                                  {"", {"u/1/manual"}, Rule::report},
+                                  {"", {"old"}, Rule::outdated},
+                                  {"", {"u/1/own"}, Rule::outdated}});
+  EXPECT_THAT(swept.needed, ElementsAre("u/1/invoice", "u/1/shared"));
+  EXPECT_THAT(swept.doubtful, ElementsAre("old", "u/1/ghost"));
+  EXPECT_THAT(present(), ElementsAre("old", "u/1/ghost", "u/1/invoice", "u/1/manual", "u/1/shared", "u/10/own"));
+}
+
+TEST_F(FileSweep, APrefixAroundSomebodyElsesRemovesNothing) {
+  for (const char* const path : {"u/2/own", "u/unmapped"}) write(path);
+  claims.prefixes = {{"u/2", Claim::needed}};
+  EXPECT_NE(sweep({{"", {"u", true}}}).refusal, "");
+  EXPECT_EQ(present().size(), 2);
+}
+
+TEST_F(FileSweep, SomebodyElsesWiderPrefixIsInDoubt) {
+  write("u/1/own");
+  claims.prefixes = {{"u", Claim::needed}};
+  EXPECT_THAT(sweep({{"", {"u/1", true}}}).doubtful, ElementsAre("u/1/own"));
+  EXPECT_EQ(sweep({{"", {"u/1/own"}}}).uncertain, 1);
+  EXPECT_THAT(present(), ElementsAre("u/1/own"));
+}
+
+TEST_F(FileSweep, APathThatIsReusedDuringTheSweepStays) {
+  for (int n = 1000; n <= 2000; ++n) write("u/" + std::to_string(n));
+  after_asking = [this] { claims.paths["u/2000"] = Claim::needed; };
+  sweep({{"", {"u", true}}});
+  EXPECT_THAT(present(), ElementsAre("u/2000"));
+}
+
+TEST(Outcome, AWaiverCoversOnlyWhatIsInDoubt) {
+  InspectedPerson person;
+  person.is_requested = person.may_clean_up = true;
+  EXPECT_EQ(person.outcome(), "partly-checked");
+  person.search = InspectedPerson::Search::complete;
+  EXPECT_EQ(person.outcome(), "checked");
+  person.residue = {{"mails", "body", 1}};
+  EXPECT_EQ(person.outcome(), "residue-found");
+  person.doubt = "unmounted";
+  EXPECT_EQ(person.outcome(), "");
+  person.is_waived = true;
+  EXPECT_EQ(person.outcome(), "not-checked");
+  person.files["disk"].reported = {"video"};
+  EXPECT_EQ(person.outcome(), "");
+}
+
+}  // namespace
+}  // namespace holdfast::mirror

@@ -1,0 +1,232 @@
+#include "mirror/erasure/inspection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "mirror/erasure/erase_sql.h"
+#include "mirror/source/watchdog.h"
+
+namespace holdfast::mirror {
+namespace {
+
+Result<void> recognise(const StoreAddress& address, InspectedStore& out) {
+  const auto store = FileStore::open(address);
+  HF_TRY(const StoreInfo info, store->inspect());
+  out.is_recognised = info.identity == out.identity;
+  for (auto& entry : out.samples) {
+    InspectedStore::Sample& sample = entry.second;
+    for (const FileLocation& location : sample.locations) {
+      if ((out.is_recognised && sample.is_proven) || info.is_empty) break;
+      Result<void> listed = store->list(location, [&](const StoredObject&) {
+        out.is_recognised = sample.is_proven = true;
+        return false;
+      });
+      if (!listed && listed.error().code != Code::invalid) return listed;
+    }
+  }
+  if (out.is_recognised) out.identity = info.identity;
+  return {};
+}
+
+Result<void> require_deleted(const LiveRows& live, const std::string& subject) {
+  HF_TRY(const auto rows, live.rows_of({subject}, true));
+  if (rows.front().is_deleted()) return {};
+  return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
+}
+
+/// Records what the look cannot vouch for.
+void note_gaps(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
+  std::set<std::string> searched;
+  for (const KnownFile& file : person.known_files) {
+    if (!file.mapped) continue;
+    searched.insert(file.location.path);
+    if (!inspection.stores.at(file.store).samples.at(file.mapped).is_proven) person.has_blind_spot = true;
+  }
+  for (const KnownFile& file : person.known_files) {
+    if (!inspection.stores.contains(file.store) && !searched.contains(file.location.path))
+      person.doubt = fmt::format("they had files in the store {}, which has left the mapping; put it back", file.store);
+  }
+  for (const CollectionMapping& mapped : live.mapping.collections) {
+    if (!mapped.is_people && live.catalogue.at(mapped.table).is_view) person.has_blind_spot = true;
+  }
+  if (!person.rows.filtered_table.empty()) {
+    person.doubt = fmt::format(
+        "{} has rows with their id outside 'where'. Delete them if they are this person's; "
+        "otherwise make 'subject' NULL for them, with CASE",
+        person.rows.filtered_table);
+  }
+  if (!person.is_requested && !person.may_clean_up && person.has_remains())
+    person.doubt =
+        "a view may only hide this person, so the mirror removes nothing; delete their rows and files if they have "
+        "left";
+}
+
+/// A store that fails does not keep the others from being swept.
+void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedPerson& person, Sweep mode) {
+  for (const StoreAddress& address : live.mapping.stores) {
+    if (std::ranges::count(person.known_files, address.name, &KnownFile::store) == 0) continue;
+    const InspectedStore& store = inspection.stores.at(address.name);
+    const auto about = [&](const std::string& text) { return fmt::format("the store {}: {}", address.name, text); };
+    if (!store.failure.empty()) {
+      person.failure = store.failure;
+      continue;
+    }
+    // A folder can be unmounted at any moment.
+    const auto is_same_store = [&] {
+      if (!store.is_recognised || address.folder.empty()) return store.is_recognised;
+      const auto info = FileStore::open(address)->inspect();
+      return info && info->identity == store.identity;
+    };
+    const bool was_same_store = is_same_store();
+    // A paused person's own files are among the protected ones, and must count as remaining.
+    auto swept = sweep_store(live, address, person.subject, person.known_files, was_same_store ? mode : Sweep::look,
+                             person.may_clean_up ? &inspection.protected_files : nullptr);
+    if (!swept) person.failure = swept.error().what;
+    if (!swept || mode == Sweep::remove) continue;
+    if (!swept->doubtful.empty())
+      person.doubt = about(
+          "files stay because a row of nobody or somebody else's wider prefix names them, or only an earlier mapping "
+          "did; correct those rows, or delete the files");
+    if (!swept->refusal.empty()) person.doubt = about(swept->refusal);
+    if (!was_same_store || !is_same_store()) person.doubt = about(kUnrecognisedStore);
+    person.files[address.name] = *std::move(swept);
+  }
+}
+
+Result<void> clean_up(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
+  HF_TRY(const auto named, live.files_of(person.subject));
+  std::set<std::pair<const FileMapping*, std::string>> known;
+  for (const KnownFile& file : person.known_files) known.emplace(file.mapped, file.location.path);
+  for (const KnownFile& file : named) {
+    if (!known.contains({file.mapped, file.location.path})) person.new_files.push_back(file);
+  }
+  if (!person.new_files.empty()) return {};
+  const CollectionMapping* const people = person.people;
+  if (!person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix)) return {};
+  if (person.known_files.empty() && people->clean_up.empty()) return {};
+  HF_TRY(const auto rows, live.rows_of({person.subject}, true));
+  if (!rows.front().is_deleted()) return {};
+  if (!person.is_requested && rows.front().account == RowsOfPerson::Account::none &&
+      live.catalogue.at(people->table).is_view) {
+    person.may_clean_up = false;  // The view may only hide them.
+    return {};
+  }
+  sweep_stores(live, inspection, person, Sweep::remove);
+  if (people->clean_up.empty()) return {};
+  const std::string id = person.subject.substr(people->id_prefix.size());
+  Result<void> cleaned = SqlErasure{
+      live.database, live.mapping, live.catalogue, *people, people->clean_up, id, [&] {
+        return require_deleted(live, person.subject);
+      }}.commit();
+  if (!cleaned) cleaned.error().what.insert(0, "'clean-up' failed: ");
+  return cleaned;
+}
+
+Result<void> look(const LiveRows& live, Inspection& inspection) {
+  std::vector<std::string> subjects;
+  for (InspectedPerson& person : inspection.people) {
+    subjects.push_back(person.subject);
+    if (const Result<void> cleaned = clean_up(live, inspection, person); !cleaned)
+      person.failure = cleaned.error().what;
+  }
+  HF_TRY(auto rows, live.rows_of(subjects));
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    InspectedPerson& person = inspection.people[i];
+    person.rows = std::move(rows[i]);
+    for (const JoinedRows& joined : person.joined_rows) HF_CHECK(live.add_orphans(joined, person.rows));
+    person.was_read = true;
+    person.residue = person.rows.references;
+    sweep_stores(live, inspection, person, Sweep::look);
+    for (const auto& [store, files] : person.files) {
+      if (files.uncertain > 0)
+        person.residue.push_back({store, "files or versions that others may need", files.uncertain});
+    }
+    note_gaps(live, inspection, person);
+  }
+  return {};
+}
+
+/// The first search for a stuck erasure helps the administrator. Further ones would only load the database.
+Result<void> search(const Mapping& mapping, Inspection& inspection) {
+  std::vector<InspectedPerson*> people;
+  std::vector<std::vector<std::string>> values;
+  for (InspectedPerson& person : inspection.people) {
+    if (!person.rows.is_deleted() || person.values.empty() || (person.was_searched && person.outcome().empty()))
+      continue;
+    people.push_back(&person);
+    values.push_back(person.values);
+  }
+  if (people.empty()) return {};
+  HF_TRY(Residue found, search_residue(mapping, values));
+  for (std::size_t i = 0; i < people.size(); ++i) {
+    std::ranges::move(found.matches[i], std::back_inserter(people[i]->residue));
+    people[i]->search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
+  }
+  inspection.unsearched = std::move(found.unsearched);
+  return {};
+}
+
+Result<void> connect_and_look(const Mapping& mapping, const agreement::Plan& plan, Inspection& inspection) {
+  HF_TRY(Connection database, connect_to_source(mapping));
+  HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
+  HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
+  const Result<void> looked = look({database, mapping, catalogue, &plan}, inspection);
+  return looked ? looked : tl::unexpected(watchdog->explain(looked.error()));
+}
+
+}  // namespace
+
+bool InspectedPerson::has_remains() const {
+  return !rows.counts.empty() ||
+         std::ranges::any_of(files, [](const auto& each) { return each.second.remaining() > 0; });
+}
+
+std::string_view InspectedPerson::outcome() const {
+  if (!failure.empty() || !new_files.empty()) return "";
+  // They have left only the mapping, and have asked for nothing.
+  if (!is_requested && (rows.account == RowsOfPerson::Account::filtered || (is_waived && !may_clean_up)))
+    return "not-checked";
+  const auto surely_remain = [](const auto& each) {
+    return !each.second.removable.empty() || !each.second.reported.empty();
+  };
+  if (!rows.counts.empty() || std::ranges::any_of(files, surely_remain)) return "";
+  if (!doubt.empty()) return is_waived ? "not-checked" : "";
+  if (is_requested && !may_clean_up && people && !people->clean_up.empty()) return "";
+  return !residue.empty()                                ? "residue-found"
+         : search == Search::complete && !has_blind_spot ? "checked"
+                                                         : "partly-checked";
+}
+
+Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
+                               std::vector<KnownFile> known, Sweep mode, const ProtectedFiles* protected_files) {
+  std::erase_if(known, [&](const KnownFile& file) { return file.store != store.name; });
+  const auto ask = [&](const std::set<std::string>& paths) -> Result<Claims> {
+    HF_TRY(Claims claims, live.claims_on(store.name, paths, subject));
+    if (mode == Sweep::remove) HF_CHECK(require_deleted(live, subject));
+    if (!protected_files) return claims;
+    for (const std::string& path : paths) {
+      if (protected_files->contains(store.name, {path})) claims.paths[path] = Claim::needed;
+      for (const std::string& folder : folders_of(path)) {
+        if (protected_files->contains(store.name, {folder, true})) claims.prefixes[folder] = Claim::needed;
+      }
+    }
+    return claims;
+  };
+  return sweep_files(*FileStore::open(store), known, ask, mode);
+}
+
+Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspection inspection) {
+  for (const StoreAddress& address : mapping.stores) {
+    InspectedStore& store = inspection.stores[address.name];
+    if (const Result<void> tried = recognise(address, store); !tried) store.failure = tried.error().what;
+  }
+  if (inspection.people.empty()) return inspection;
+  Result<void> done = connect_and_look(mapping, *plan, inspection);
+  if (done) done = search(mapping, inspection);
+  if (done) return inspection;
+  for (InspectedPerson& person : inspection.people) person.failure = done.error().what;
+  return inspection;
+}
+
+}  // namespace holdfast::mirror

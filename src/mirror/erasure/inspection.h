@@ -1,0 +1,69 @@
+// One look at what the app still has of erased people: it cleans up, reads their rows and files, and searches for
+// residue. It runs beside the mirror's thread, with connections of its own, and never touches the state.
+#pragma once
+
+#include "mirror/erasure/file_sweep.h"
+
+namespace holdfast::mirror {
+
+/// A missing file proves nothing in an unmounted folder or the wrong bucket. A store counts once the mirror has seen a
+/// mapped file in it, and for as long as its identity stays the same.
+struct InspectedStore {
+  std::optional<std::string> identity;  ///< when a mapped file was last seen there
+  struct Sample {
+    std::vector<FileLocation> locations;
+    bool is_proven = false;  ///< the expression has led to a file, so it has no typing error
+  };
+  std::map<const FileMapping*, Sample> samples{};
+  // The result:
+  bool is_recognised = false;
+  std::string failure{};
+};
+
+inline constexpr const char* kUnrecognisedStore =
+    "none of the mapped files is there, so a missing one proves nothing; check that it is mounted, and that the paths "
+    "are right";
+
+struct InspectedPerson {
+  std::string subject;
+  const CollectionMapping* people = nullptr;  ///< null if their table has left the mapping
+  bool is_requested = false;                  ///< the erasure began in the vault
+  bool may_clean_up = false, is_waived = false, was_searched = false;
+  std::vector<KnownFile> known_files;
+  std::vector<JoinedRows> joined_rows;
+  std::vector<std::string> values;
+
+  // The result:
+  bool was_read = false;
+  /// A view may hide their rows, or an expression for files may be wrong.
+  bool has_blind_spot = false;
+  /// What only their rows name. The state must have these before anything is removed.
+  std::vector<KnownFile> new_files;
+  RowsOfPerson rows;
+  std::map<std::string, SweptFiles> files;  ///< by store
+  std::vector<ResidueMatch> residue;
+  enum class Search : std::uint8_t { none, partial, complete } search = Search::none;
+  std::string failure;  ///< what remains is unknown
+  std::string doubt;    ///< an administrator must decide
+
+  bool has_remains() const;
+  /// The word for the log (docs/mirror-erasure.md); empty while the erasure is pending.
+  std::string_view outcome() const;
+};
+
+struct Inspection {
+  std::map<std::string, InspectedStore> stores;
+  std::vector<InspectedPerson> people;
+  ProtectedFiles protected_files;
+  std::vector<std::string> unsearched;
+};
+
+/// Fills in the results.
+Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspection inspection);
+
+/// Sweeps those of the person's files that are in this store.
+Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
+                               std::vector<KnownFile> known, Sweep mode,
+                               const ProtectedFiles* protected_files = nullptr);
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,265 @@
+#include "mirror/erasure/live_rows.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "mirror/source/row_source.h"
+
+namespace holdfast::mirror {
+namespace {
+
+using importer::postgres::Row;
+
+/// A row that the app moves from one table to another must not escape both reads.
+Result<void> in_snapshot(Connection& database, const std::function<Result<void>()>& read) {
+  if (database.is_in_transaction()) return read();
+  HF_CHECK(database.begin_snapshot());
+  Result<void> outcome = read();
+  HF_CHECK(database.run_script("ROLLBACK"));
+  return outcome;
+}
+
+/// Ids that do not fit the expression's type become NULL, so that a comparison with the rest can use an index.
+Result<std::string> typed_ids(Connection& database, const std::string& probe, const std::string& prefix,
+                              std::span<const std::string> subjects) {
+  std::string array = "{}";
+  for (const std::string& subject : subjects)
+    append_to_array(array, subject.starts_with(prefix) ? std::optional(std::string_view(subject).substr(prefix.size()))
+                                                       : std::nullopt);
+  const bool is_in_transaction = database.is_in_transaction();
+  if (is_in_transaction) HF_CHECK(database.run_script("SAVEPOINT probe"));
+  auto tried = database.query(probe, {array});
+  if (is_in_transaction) HF_CHECK(database.run_script("ROLLBACK TO probe; RELEASE probe"));
+  if (tried) return array;
+  if (!is_bad_value(tried)) return tl::unexpected(tried.error());
+  if (subjects.size() <= 1) return "{NULL}";
+  HF_TRY(array, typed_ids(database, probe, prefix, subjects.first(subjects.size() / 2)));
+  HF_TRY(const std::string rest, typed_ids(database, probe, prefix, subjects.subspan(subjects.size() / 2)));
+  array.back() = ',';
+  return array + rest.substr(1);
+}
+
+/// The number of rows for each person and each combination of `columns`: the person's position, the count, the columns.
+Result<std::vector<Row>> group_by_person(const LiveRows& live, const CollectionMapping& mapped,
+                                         const std::string& id_sql, const std::string& prefix,
+                                         std::span<const std::string> subjects,
+                                         const std::vector<std::string>& columns) {
+  HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
+  const std::string matching = fmt::format("FROM {} WHERE {} = ANY ($1)", from, enclosed(id_sql));
+  HF_TRY(const std::string ids, typed_ids(live.database, "SELECT " + matching + " LIMIT 0", prefix, subjects));
+  std::string names;
+  for (std::size_t i = 0; i < columns.size(); ++i) names += fmt::format(", c{}", i);
+  return live.database.query(
+      fmt::format("WITH found (id{0}) AS MATERIALIZED (SELECT {1}, {2} {3}) SELECT n - 1, count(*){0} "
+                  "FROM found JOIN unnest($1) WITH ORDINALITY wanted (id, n) USING (id) GROUP BY n{0}",
+                  names, enclosed(id_sql), fmt::join(columns, ", "), matching),
+      {ids});
+}
+
+const agreement::Collection* collection_of(const LiveRows& live, const CollectionMapping& mapped) {
+  const auto index = live.plan ? live.plan->find_collection(mapped.name) : std::nullopt;
+  return index ? &live.plan->collections[*index] : nullptr;
+}
+
+Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, const std::vector<std::string>& subjects,
+                        std::vector<RowsOfPerson>& out) {
+  using Account = RowsOfPerson::Account;
+  if (!mapped.is_people && is_under_hold(live.plan, mapped)) return {};
+  HF_TRY(const auto groups,
+         group_by_person(live, mapped, mapped.subject, mapped.id_prefix, subjects,
+                         {enclosed(mapped.anonymised_when), is_kept_sql(mapped), enclosed(mapped.where)}));
+  for (const Row& group : groups) {
+    RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
+    const bool is_filtered = !mapped.is_people && group[4] != "t";
+    if (group[2] != "t" && is_filtered) person.filtered_table = mapped.table;
+    if (group[2] != "t" && !is_filtered) person.counts[mapped.table] += to_number(group[1]);
+    const Account account = group[3] != "t" ? Account::deleted : group[4] == "t" ? Account::live : Account::filtered;
+    if (!mapped.is_people || account <= person.account) continue;
+    person.account = account;
+    person.people = &mapped;
+  }
+  return {};
+}
+
+/// An expression need not work on the rows that the mapping leaves out. A plain column keeps its index.
+std::string guarded(const CollectionMapping& mapped, const std::string& sql) {
+  if (sql.find_first_of("(: ") == std::string::npos) return sql;
+  return fmt::format("CASE WHEN {} AND {} THEN {} END", enclosed(mapped.where), is_kept_sql(mapped), enclosed(sql));
+}
+
+Result<void> count_references(const LiveRows& live, const CollectionMapping& mapped,
+                              const std::vector<std::string>& subjects, std::vector<RowsOfPerson>& out) {
+  const agreement::Collection* const collection = collection_of(live, mapped);
+  if (!collection) return {};
+  for (const auto& [field, sql] : fields_sql(live.mapping, live.catalogue, mapped, *collection)) {
+    if (!field->is_reference() || field->on_erasure == agreement::OnErasure::keep) continue;
+    HF_TRY(const auto groups,
+           group_by_person(live, mapped, guarded(mapped, sql), "", subjects, {is_attributed_sql(mapped)}));
+    for (const Row& group : groups) {
+      RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
+      if (group[2] != "t") continue;
+      // No erasure may remove another person's own row.
+      if (field->on_erasure == agreement::OnErasure::remove && !mapped.is_people) {
+        person.counts[mapped.table] += to_number(group[1]);
+      } else {
+        person.references.push_back({live.catalogue.at(mapped.table).name, field->name, to_number(group[1])});
+      }
+    }
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> own_texts(const LiveRows& live, const CollectionMapping& mapped,
+                                           const std::string& subject, const std::string& sql) {
+  HF_TRY(const auto groups, group_by_person(live, mapped, mapped.subject, mapped.id_prefix, {&subject, 1}, {sql}));
+  std::vector<std::string> out;
+  for (const Row& group : groups) {
+    if (const auto& text = group[2]) out.push_back(*text);
+  }
+  return out;
+}
+
+/// Another row may spell the same place differently.
+std::string spellings_of(const std::set<std::string>& paths, bool is_prefix) {
+  std::string out = "{}";
+  for (const std::string& path : paths) {
+    for (const char* const start : {"", "/", "./"}) {
+      append_to_array(out, start + path);
+      if (is_prefix) append_to_array(out, start + path + "/");
+    }
+  }
+  return out;
+}
+
+/// A placeholder can be named by millions of rows, so two of their owners stand for all.
+constexpr std::string_view kClaimsQuery = R"(
+  SELECT regexp_replace(path, '^\.?/|/$', '', 'g'), bool_or(may_stay), min(owner), max(owner)
+  FROM (SELECT {0}::text, $2::text || {1}::text, {2} FROM {3} WHERE {0}::text IN (SELECT unnest($1::text[]))) r (path, owner, may_stay)
+  WHERE may_stay OR owner IS DISTINCT FROM $3 GROUP BY 1)";
+
+Result<void> read_claims(const LiveRows& live, const std::string& store, const std::set<std::string>& paths,
+                         const std::string& subject, Claims& out) {
+  const auto& [database, mapping, catalogue, plan] = live;
+  std::set<std::string> folders;
+  for (const std::string& path : paths) std::ranges::move(folders_of(path), std::inserter(folders, folders.end()));
+  std::vector<std::string> owners;
+  std::vector<Claim*> claims_of_owners;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    for (const FileMapping& file : mapped.files) {
+      if (file.store != store) continue;
+      HF_TRY(const std::string from, from_sql(catalogue, mapped));
+      // An anonymised account must not keep its picture, but an anonymised order may keep its invoice.
+      const std::string may_stay = is_under_hold(plan, mapped) ? "true"
+                                   : mapped.is_people          ? "false"
+                                                               : "NOT " + is_attributed_sql(mapped);
+      auto found =
+          database.query(fmt::format(kClaimsQuery, enclosed(file.sql), enclosed(mapped.subject), may_stay, from),
+                         {spellings_of(file.is_prefix ? folders : paths, file.is_prefix), mapped.id_prefix, subject});
+      // Skipping the rows on which it fails could remove a file that one of them needs.
+      if (is_bad_value(found)) {
+        found.error().what = fmt::format(
+            "{}: the expression of its files in {} fails on a row. It must work on all rows, "
+            "also outside 'where'; give NULL for the others, with CASE",
+            mapped.name, store);
+      }
+      HF_TRY(const auto rows, std::move(found));
+      for (const Row& row : rows) {
+        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[row[0].value_or("")];
+        claim = std::max(claim, row[1] == "t" ? Claim::needed : Claim::of_nobody);
+        for (const auto& owner : {row[2], row[3]}) {
+          if (!owner) continue;
+          owners.push_back(*owner);
+          claims_of_owners.push_back(&claim);
+        }
+      }
+    }
+  }
+  HF_TRY(const auto people, live.rows_of(owners, true));
+  for (std::size_t i = 0; i < people.size(); ++i) {
+    if (!people[i].is_deleted()) *claims_of_owners[i] = Claim::needed;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<RowsOfPerson>> LiveRows::rows_of(const std::vector<std::string>& subjects, bool only_people) const {
+  std::vector<RowsOfPerson> out(subjects.size());
+  if (subjects.empty()) return out;
+  const auto count_all = [&]() -> Result<void> {
+    for (const CollectionMapping& mapped : only_people ? mapping.people() : std::span(mapping.collections)) {
+      Result<void> counted = count_rows(*this, mapped, subjects, out);
+      if (counted && !only_people) counted = count_references(*this, mapped, subjects, out);
+      if (!counted) counted.error().what.insert(0, mapped.name + ": ");
+      HF_CHECK(std::move(counted));
+    }
+    return {};
+  };
+  HF_CHECK(in_snapshot(database, count_all));
+  return out;
+}
+
+Result<std::vector<JoinedRows>> LiveRows::joined_rows_of(const std::string& subject) const {
+  std::vector<JoinedRows> out;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    if (mapped.joins.empty() || mapped.key.empty()) continue;
+    HF_TRY(const auto keys, own_texts(*this, mapped, subject, enclosed(mapped.key) + "::text"));
+    out.push_back({&mapped, true, {}});
+    for (const std::string& key : keys) append_to_row_id(out.back().ids.emplace_back(), false, key);
+  }
+  return out;
+}
+
+Result<void> LiveRows::add_orphans(const JoinedRows& rows, RowsOfPerson& out) const {
+  const CollectionMapping& mapped = *rows.mapped;
+  if (rows.ids.empty() || is_under_hold(plan, mapped) || (rows.is_polled && mapped.key.empty())) return {};
+  HF_TRY(const std::string from, from_sql(catalogue, mapped));
+  Selection selection{enclosed(mapped.key) + "::text IN (SELECT unnest($1::text[]))", {"{}"}};
+  if (rows.is_polled) {
+    std::vector<Cell> cells;
+    for (std::string id : rows.ids) {
+      if (split_copy_line(id, cells) && cells.size() > 1) append_to_array(selection.parameters.front(), cells[1].text);
+    }
+  } else {
+    selection = select_by_key(catalogue.at(mapped.table), "t", rows.ids);
+  }
+  HF_TRY(const auto count, database.query(fmt::format("SELECT count(*) FROM {} WHERE {} AND {}", from, selection.where,
+                                                      is_orphan_sql(catalogue, mapped)),
+                                          selection.parameters));
+  if (const std::int64_t orphans = to_number(count.at(0)[0])) out.counts[mapped.table] += orphans;
+  return {};
+}
+
+Result<std::vector<KnownFile>> LiveRows::files_of(const std::string& subject) const {
+  std::vector<KnownFile> out;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    for (const FileMapping& file : mapped.files) {
+      HF_TRY(auto paths, own_texts(*this, mapped, subject, location_sql(mapped, file)));
+      for (std::string& path : paths) out.push_back(known_file(plan, mapped, file, std::move(path)));
+    }
+  }
+  return out;
+}
+
+Result<std::vector<std::string>> LiveRows::values_of(const std::string& subject) const {
+  std::set<std::string> out;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    const agreement::Collection* const collection = collection_of(*this, mapped);
+    if (!collection) continue;
+    for (const std::string& sql : distinctive_sql(mapped, fields_sql(mapping, catalogue, mapped, *collection))) {
+      HF_TRY(const auto values, own_texts(*this, mapped, subject, sql));
+      std::ranges::copy_if(values, std::inserter(out, out.end()), is_distinctive);
+    }
+  }
+  return std::vector(out.begin(), out.end());
+}
+
+Result<Claims> LiveRows::claims_on(const std::string& store, const std::set<std::string>& paths,
+                                   const std::string& subject) const {
+  Claims out;
+  HF_CHECK(in_snapshot(database, [&] { return read_claims(*this, store, paths, subject, out); }));
+  return out;
+}
+
+}  // namespace holdfast::mirror

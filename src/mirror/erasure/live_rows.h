@@ -1,0 +1,63 @@
+// Asks the database, and not the mirror's state, which rows name a person or a file.
+#pragma once
+
+#include <set>
+
+#include "mirror/residue/residue.h"
+#include "mirror/source/mapped_sql.h"
+#include "mirror/state/traces.h"
+
+namespace holdfast::mirror {
+
+struct RowsOfPerson {
+  /// Their row in a table of people.
+  enum class Account : std::uint8_t { none, deleted, filtered, live };
+  Account account = Account::none;
+  const CollectionMapping* people = nullptr;  ///< that has it
+  /// By table: the rows that their erasure must remove.
+  std::map<std::string, std::int64_t> counts;
+  /// A table with rows that have their id, but are outside `where`. They may be another kind of owner's.
+  std::string filtered_table;
+  /// Other people's rows that may stay, but still have their id.
+  std::vector<ResidueMatch> references;
+
+  bool is_deleted() const { return account <= Account::deleted; }
+};
+
+/// Rows that were a person's through a join, by their ids in the state: the primary key, or if polled the subject and
+/// key.
+struct JoinedRows {
+  const CollectionMapping* mapped = nullptr;
+  bool is_polled = false;
+  std::vector<std::string> ids;
+};
+
+/// Why a file must stay. The later reason is the stronger.
+enum class Claim : std::uint8_t {
+  none,
+  of_nobody,  ///< a row names it that belongs to no known person
+  needed,     ///< by another person's row, or by a row that may stay
+};
+struct Claims {
+  std::map<std::string, Claim> paths, prefixes;  ///< a prefix has no final separator
+};
+
+/// It borrows its members. Errors: those of Connection and from_sql.
+struct LiveRows {
+  Connection& database;
+  const Mapping& mapping;
+  const Catalogue& catalogue;
+  const agreement::Plan* plan;  ///< without it, references and legal holds are unknown
+
+  /// Reads all tables in one snapshot, unless the connection is in a transaction already.
+  Result<std::vector<RowsOfPerson>> rows_of(const std::vector<std::string>& subjects, bool only_people = false) const;
+  Result<std::vector<JoinedRows>> joined_rows_of(const std::string& subject) const;
+  Result<void> add_orphans(const JoinedRows& rows, RowsOfPerson& out) const;
+  Result<std::vector<KnownFile>> files_of(const std::string& subject) const;
+  Result<std::vector<std::string>> values_of(const std::string& subject) const;
+  /// The claims on these files and their folders, other than by the rows that the erasure of `subject` must remove.
+  Result<Claims> claims_on(const std::string& store, const std::set<std::string>& paths,
+                           const std::string& subject) const;
+};
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,35 @@
+// Shows what the erasure of one person would do. It runs the statements of `erase`, and rolls them back.
+#pragma once
+
+#include <map>
+
+#include "mirror/erasure/file_sweep.h"
+
+namespace holdfast::mirror {
+
+/// Rows of one table that have the same owner and the same fate.
+struct PreviewedRows {
+  std::string table;
+  std::string action;  ///< "deleted", "changed" or "added"; without a primary key also "deleted or changed"
+  std::int64_t count = 0;
+  std::optional<std::string> owner{};  ///< empty for nobody; no value if the table is not mapped, or cannot be read
+  std::string columns{};               ///< that change
+  std::string keys{};                  ///< the first few
+};
+
+struct Preview {
+  bool is_predicted = false;  ///< false if the app or an administrator erases; `rows` are then those of `clean-up`
+  std::vector<PreviewedRows> rows;
+  /// The person's mapped rows that would stay, by table. Without a prediction, these are all their rows.
+  std::map<std::string, std::int64_t> remaining;
+  std::string obstacle;                     ///< why the erasure would fail or be rolled back
+  std::map<std::string, SweptFiles> files;  ///< that their rows name now, by store
+  std::set<std::string> mapped_tables;
+  std::vector<std::string> values;  ///< for a search for residue
+};
+
+/// Without `plan`, it knows no legal holds, references or distinctive values.
+/// Errors: those of Connection; not_found "mirror.preview.unknown"; unavailable "mirror.yielded".
+Result<Preview> preview_erasure(const Mapping& mapping, const agreement::Plan* plan, const std::string& subject);
+
+}  // namespace holdfast::mirror

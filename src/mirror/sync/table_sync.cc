@@ -1,0 +1,401 @@
+#include "mirror/sync/table_sync.h"
+
+#include <algorithm>
+#include <unordered_set>
+
+#include "mirror/state/traces.h"
+#include "mirror/sync/file_copies.h"
+#include "mirror/sync/identities.h"
+#include "mirror/sync/restoration.h"
+
+namespace holdfast::mirror {
+namespace {
+
+/// The server has lower limits, and names them. This one keeps a single row from failing a whole request.
+constexpr std::size_t kIdBytesMax = 4096;
+
+Rejection as_rejection(const Error& error) { return {std::string(error.slug), error.where, error.what}; }
+
+Rejection duplicate() {
+  return as_rejection(
+      {Code::conflict, "mirror.row.duplicate", "",
+       "another row has the same subject and key, or a join repeats this one; make them unique in the mapping"});
+}
+
+/// In order, so that neighbours in the state are read together.
+std::vector<std::string> ids_of(const ChangedRows& rows) {
+  std::vector<std::string> out;
+  out.reserve(rows.size());
+  for (const auto& [id, is_deleted] : rows) out.push_back(id);
+  std::ranges::sort(out);
+  return out;
+}
+
+}  // namespace
+
+void TableSync::begin(Cause cause) {
+  cause_ = cause;
+  is_first_copy_ = false;
+  reads_snapshot_ = Restoration(state_).is_from_snapshot() && !state_.setting("copying").is_null;
+  has_retries_ = !state_.value("SELECT 1 FROM retries WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
+  has_removals_ = !state_.value("SELECT 1 FROM removals LIMIT 1").is_null;
+}
+
+TableSync::Stored TableSync::find(const std::string& id) {
+  if (is_first_copy_) return {};
+  for (State::Row& row :
+       state_.rows("SELECT subject, key, hash FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id}))
+    return {true, !row[1].is_null, {std::move(row[0].text), std::move(row[1].text)}, row[2].number};
+  return {};
+}
+
+std::int64_t TableSync::take_attempts(const std::string& id) {
+  if (!has_retries_) return 0;
+  const State::Value attempts =
+      state_.value("SELECT attempts FROM retries WHERE collection = ? AND row = ?", {source_.tag(), id});
+  if (!attempts.is_null) state_.run("DELETE FROM retries WHERE collection = ? AND row = ?", {source_.tag(), id});
+  return cause_ == Cause::change ? 0 : attempts.number;
+}
+
+void TableSync::read_later(const std::string& id) {
+  state_.run("INSERT INTO retries VALUES (?, ?, 0, 0, NULL, NULL) ON CONFLICT DO UPDATE SET due = 0",
+             {source_.tag(), id});
+}
+
+void TableSync::release(const std::string& id, const Stored& stored, Loss loss) {
+  const bool is_people = source_.mapping().is_people, is_new = cause_ == Cause::new_copy;
+  // A poll cannot tell a deleted person from one whom a view now hides, unless it has seen the row as not live.
+  const bool has_vanished = cause_ == Cause::poll && is_people && loss == Loss::missing &&
+                            state_.value("SELECT 1 FROM seen WHERE row = ?", {id + '\t'}).is_null;
+  // What happens to a row says nothing about a person whose id is in doubt.
+  const bool is_doubted = state_.person(stored.record.subject).doubt != Person::Doubt::none;
+  const bool is_held =
+      has_vanished || is_doubted ||
+      (cause_ >= Cause::copy && (is_people || loss == Loss::missing || (is_new && loss == Loss::excluded)));
+  const State::Argument hold = or_null(is_held ? "missing" : "");
+  const std::string& subject = stored.record.subject;
+  if (stored.has_record) {
+    // An ordinary update of a row must not vouch for what a wrong mapping has done to it.
+    const State::Argument row = or_null(is_doubted || (is_new && loss != Loss::missing) ? "" : std::string_view(id));
+    state_.run("REPLACE INTO removals VALUES (?, ?, ?, ?, ?)", {subject, source_.tag(), stored.record.key, row, hold});
+    has_removals_ = true;
+  }
+  if (source_.tables().size() > 1 && !is_doubted &&
+      (loss == Loss::excluded || (source_.is_polled() && state_.person(subject).stage == Person::Stage::deleted)))
+    state_.run("INSERT OR IGNORE INTO joined_rows VALUES (?, ?, ?)", {subject, source_.tag(), id});
+  if (!is_people) return;
+  if (loss == Loss::missing || cause_ == Cause::change) {
+    state_.run("UPDATE people SET since = ? WHERE subject = ? AND stage = 'requested'", {now(), subject});
+    state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {subject});
+  }
+  state_.run(
+      "UPDATE people SET stage = 'deleted', hold = ?1 WHERE subject = ?2 AND collection = ?3 AND stage IS NULL AND NOT "
+      "EXISTS "
+      "(SELECT 1 FROM rows WHERE subject = ?2 AND collection = ?3 AND key = '' AND row <> ?4)",
+      {hold, subject, source_.tag(), id});
+  state_.person_changed(subject);
+}
+
+void TableSync::hold_erasure(const std::string& subject) {
+  state_.run("UPDATE people SET hold = 'missing' WHERE subject = ? AND stage = 'deleted' AND hold IS NULL", {subject});
+}
+
+/// A copy runs ahead of the stream, so it also finds ordinary deletions. They need no confirmation once they arrive.
+void TableSync::vouch_for(const std::string& id) {
+  if (cause_ != Cause::change || !has_removals_) return;
+  for (const std::string& subject : state_.texts(
+           "SELECT subject FROM removals WHERE hold = 'missing' AND collection = ? AND row = ?", {source_.tag(), id})) {
+    state_.run("UPDATE removals SET hold = NULL WHERE hold = 'missing' AND collection = ? AND row = ?",
+               {source_.tag(), id});
+    state_.run("UPDATE people SET hold = NULL WHERE subject = ? AND collection = ? AND hold = 'missing'",
+               {subject, source_.tag()});
+  }
+}
+
+void TableSync::drop(const std::string& id) {
+  vouch_for(id);
+  take_attempts(id);
+  const Stored stored = find(id);
+  if (stored.exists) release(id, stored, Loss::missing);
+  if (source_.mapping().is_people) Identities(state_).note_deleted_row(source_, id);
+  state_.run("DELETE FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id});
+  state_.run("DELETE FROM links WHERE collection = ? AND row = ?", {source_.tag(), id});
+}
+
+std::optional<Rejection> TableSync::take_person(SourceRow& row) {
+  if (!Identities(state_).recognise(source_, row)) {
+    return as_rejection({Code::conflict, "mirror.subject.reused", "",
+                         "the vault may have another person under this id; confirm 'same-people' or 'other-people'"});
+  }
+  if (!row.is_live) return std::nullopt;
+  auto rejection = admit_person(row.subject);
+  if (!rejection) Identities(state_).remember(row);
+  return rejection;
+}
+
+/// Only a live row in a table of people creates a person.
+std::optional<Rejection> TableSync::admit_person(const std::string& id) {
+  const Person person = state_.person(id);
+  if (person.stage != Person::Stage::unknown && person.collection == 0) {
+    state_.run("UPDATE people SET collection = ? WHERE subject = ?", {source_.tag(), id});
+    state_.person_changed(id);
+  }
+  if (person.stage == Person::Stage::erased) return std::nullopt;
+  if (person.stage == Person::Stage::live && person.collection != 0)
+    return person.collection == source_.tag() ? std::nullopt : std::optional(duplicate());
+  if (person.stage == Person::Stage::unknown) {
+    // The table may have been loaded from an old dump.
+    if (cause_ == Cause::new_copy) state_.run("UPDATE tombstones SET may_return = 0 WHERE hash = ?", {state_.hash(id)});
+    if (!state_.value("SELECT 1 FROM tombstones WHERE hash = ? AND NOT may_return", {state_.hash(id)}).is_null) {
+      return as_rejection(
+          {Code::conflict, "mirror.subject.erased", "",
+           "a person with this id was erased. Delete the row, or confirm 'returned' if they have signed up again"});
+    }
+    if (!state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null) {
+      state_.end_check(id, "not-checked");  // What the app has of them is a living person's again.
+      state_.run("DELETE FROM fingerprints WHERE person = ?", {state_.hash(id)});
+    }
+    state_.run("INSERT INTO people (subject, collection) VALUES (?, ?)", {id, source_.tag()});
+    state_.wake(id);
+  } else {
+    state_.run("UPDATE people SET stage = NULL, hold = NULL, collection = ? WHERE subject = ?", {source_.tag(), id});
+    state_.run("UPDATE removals SET hold = NULL WHERE subject = ? AND +hold = 'person'", {id});
+  }
+  state_.person_changed(id);
+  return std::nullopt;
+}
+
+/// Returns false if another row has the record. `after` then has none.
+bool TableSync::save(const std::string& id, const Stored& before, Stored& after) {
+  const RecordName& record = after.record;
+  if (before.exists && before.has_record == after.has_record && before.record.subject == record.subject &&
+      (!after.has_record || before.record.key == record.key)) {
+    if (before.hash != after.hash)
+      state_.run("UPDATE rows SET hash = ? WHERE collection = ? AND row = ?", {after.hash, source_.tag(), id});
+    return true;
+  }
+  if (before.has_record) release(id, before, after.has_record ? Loss::renamed : Loss::excluded);
+  if (before.exists) state_.run("DELETE FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id});
+  if (after.has_record && state_.run("INSERT OR IGNORE INTO rows VALUES (?, ?, ?, ?, ?)",
+                                     {source_.tag(), id, record.subject, record.key, after.hash}) > 0) {
+    if (has_removals_)
+      state_.run("DELETE FROM removals WHERE subject = ? AND collection = ? AND key = ?",
+                 {record.subject, source_.tag(), record.key});
+    return true;
+  }
+  state_.run("INSERT OR IGNORE INTO rows VALUES (?, ?, ?, NULL, 0)", {source_.tag(), id, or_null(record.subject)});
+  return !std::exchange(after.has_record, false);
+}
+
+void TableSync::remember_traces(const SourceRow& row) {
+  Traces traces(state_);
+  for (std::size_t i = 0; i < row.files.size(); ++i) {
+    if (!row.files[i].is_null) traces.add_file(row.subject, source_.mapping().files[i], row.files[i].text);
+  }
+  for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
+}
+
+void TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after) {
+  if (row.files.empty()) return;
+  const bool is_stored =
+      before.hash != 0 && before.hash != kStale && before.record.subject == row.subject && before.record.key == row.key;
+  const RowChange change = !is_stored                                           ? RowChange::new_record
+                           : cause_ == Cause::poll && before.hash == after.hash ? RowChange::none
+                                                                                : RowChange::updated;
+  for (std::size_t i = 0; i < row.files.size(); ++i) {
+    const FileMapping& file = source_.mapping().files[i];
+    if (source_.copies(file))
+      queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text, row.file_names[i].text, change);
+  }
+}
+
+Result<void> TableSync::take(SourceRow& row) {
+  vouch_for(row.id);
+  const Stored before = find(row.id);
+  OutgoingRow out{row.id, {row.subject, row.key}, {}, {}, take_attempts(row.id)};
+  if (row.subject.size() > kIdBytesMax || row.key.size() > kIdBytesMax) {
+    drop(row.id);
+    reject_row(state_, source_.tag(), row.id, out.attempts,
+               {"record.large", "", "the subject id or the key is too long"});
+    return {};
+  }
+  std::optional<Rejection> rejection;
+  const bool is_people = source_.mapping().is_people;
+  // A person's row has no record while it references somebody who is gone.
+  if (is_people && before.exists && !before.has_record && (!row.is_live || before.record.subject != row.subject))
+    release(row.id, before, Loss::excluded);
+  // Only a deletion erases without confirmation. Each deleted person is looked up before that, and so comes here.
+  if (is_people && row.is_filtered) hold_erasure(row.subject);
+  if (reads_snapshot_) Restoration(state_).erase_again(source_, row);
+  if (is_people && !row.subject.empty()) rejection = take_person(row);
+  remember_traces(row);
+  const Person& person = state_.person(row.subject);
+  const Person::Stage stage = person.stage_of_rows();
+  out.has_pseudonym = !person.pseudonym.empty();
+  if (is_people && !row.is_live && person.stage == Person::Stage::unknown && !before.has_record) {
+    drop(row.id);  // Its id is usually the person's, which must not stay.
+    return {};
+  }
+  Stored after{true, !rejection && row.is_live && (stage == Person::Stage::live || stage == Person::Stage::deleted),
+               out.record};
+  const bool is_settled =
+      stage == Person::Stage::erased && (row.is_anonymised || (source_.collection().legal_hold && !is_people));
+  std::vector<std::string>& links = row.joined;
+  if (stage == Person::Stage::unknown || is_settled) links.push_back(std::exchange(after.record.subject, {}));
+
+  bool references_erased = false;
+  const auto has_records = [&](const std::string& id) {
+    references_erased = references_erased || state_.person(id).stage_of_rows() == Person::Stage::erased;
+    links.push_back(id);
+    return state_.person(id).has_records() && (out.referenced.push_back(id), true);
+  };
+  const auto fate = after.has_record ? source_.resolve_references(row, has_records) : RowSource::Fate::removed;
+  after.has_record = fate != RowSource::Fate::removed;
+  if (fate == RowSource::Fate::stored) {
+    if (const Result<void> converted = source_.convert(row, out.line); !converted)
+      rejection = as_rejection(converted.error());
+    after.hash = (state_.hash(out.line) ^ format_) | 1;
+  }
+  if (fate == RowSource::Fate::frozen) {
+    // The vault keeps the stored record under its legal hold, and takes no new one.
+    after.hash = before.hash != 0 && before.record.subject == row.subject && before.record.key == row.key ? kStale : 0;
+    if (after.hash == 0)
+      rejection = {"vault.reference.unknown", "", "the row references somebody who is unknown or erased"};
+  }
+  if (!save(row.id, before, after)) rejection = duplicate();
+  // The vault has removed this record with the person whom it references, so there is nothing to confirm.
+  if (references_erased && fate == RowSource::Fate::removed) {
+    state_.run("UPDATE removals SET hold = NULL WHERE subject = ? AND collection = ? AND key = ?",
+               {row.subject, source_.tag(), row.key});
+  }
+
+  if (before.exists && (source_.has_links() || before.record.subject.empty()))
+    state_.run("DELETE FROM links WHERE collection = ? AND row = ?", {source_.tag(), row.id});
+  for (const std::string& target : links)
+    state_.run("INSERT OR IGNORE INTO links VALUES (?, ?, ?)", {source_.tag(), row.id, state_.hash(target)});
+  if (rejection) reject_row(state_, source_.tag(), row.id, out.attempts, *rejection);
+  if (!rejection && fate == RowSource::Fate::stored) queue_files(row, before, after);
+  const bool is_unchanged = before.hash == after.hash && before.record.subject == row.subject;
+  return rejection || fate != RowSource::Fate::stored || is_unchanged ? Result<void>()
+                                                                      : outbox_.add(source_, std::move(out));
+}
+
+Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen) {
+  Result<void> outcome = source_.read(reader_, selection, [&](SourceRow& row) -> Result<void> {
+    // A polled row that is filtered out can share its name with a live one.
+    if (source_.is_polled() && !row.is_live) row.id += '\t';
+    HF_TRY(const bool is_new, on_seen(row.id));
+    if (is_new) return take(row);
+    if (row.is_live) reject_row(state_, source_.tag(), row.id, 10, duplicate());
+    return {};
+  });
+  if (outcome && cause_ == Cause::change) return outbox_.flush();
+  if (outcome || is_bad_value(outcome) || is_interrupted(outcome)) HF_CHECK(outbox_.finish());
+  return outcome;
+}
+
+/// A missing row counts as deleted only if the stream says so. Otherwise a later event explains it, perhaps a TRUNCATE.
+Result<void> TableSync::read_rows(std::span<const std::string> ids, const ChangedRows* changed) {
+  std::unordered_set<std::string> seen;
+  const OnSeen on_seen = [&](const std::string& id) { return seen.insert(id).second; };
+  Selection selection = source_.by_rows(0, ids);
+  Result<void> outcome = read(selection, on_seen);
+  if (is_bad_value(outcome) && ids.size() == 1) {
+    // An erasure must wait for this row too, so the state needs its subject.
+    selection.failure = outcome.error().what;
+    outcome = read(selection, on_seen);
+  }
+  if (is_bad_value(outcome)) {
+    has_retries_ = true;
+    if (ids.size() > 1) {
+      HF_CHECK(read_rows(ids.first(ids.size() / 2), changed));
+      return read_rows(ids.subspan(ids.size() / 2), changed);
+    }
+    reject_row(state_, source_.tag(), ids.front(), take_attempts(ids.front()),
+               {"cli.postgres.value", "", outcome.error().what});
+    return {};
+  }
+  HF_CHECK(outcome);
+  for (const std::string& id : ids) {
+    if (seen.contains(id)) continue;
+    if (changed && changed->at(id)) {
+      drop(id);
+    } else {
+      take_attempts(id);
+    }
+  }
+  return {};
+}
+
+/// Finds the rows that joined these before, and those that join them now.
+Result<void> TableSync::read_joined(std::size_t table, const ChangedRows& changed) {
+  const std::vector<std::string> ids = ids_of(changed);
+  for (const std::string& id : ids) state_.wake(source_.link_to(table, id));
+  const auto note = [this](const std::string& id) { read_later(id); };
+  const Result<void> outcome = source_.read_ids(reader_, source_.by_rows(table, ids), note);
+  return is_bad_value(outcome) ? source_.read_ids(reader_, {}, note) : outcome;
+}
+
+Result<void> TableSync::apply(const Changes& changes) {
+  for (std::size_t table = source_.tables().size(); table-- > 0 && !source_.is_polled();) {
+    const auto found = changes.rows.find(source_.tables()[table]->oid);
+    if (found == changes.rows.end()) continue;
+    begin(Cause::change);
+    HF_CHECK(table == 0 ? read_rows(ids_of(found->second), &found->second) : read_joined(table, found->second));
+  }
+  return {};
+}
+
+Result<bool> TableSync::retry() {
+  if (source_.is_polled()) return false;
+  const auto ids = state_.texts("SELECT row FROM retries WHERE collection = ? AND due <= ? ORDER BY due LIMIT 8192",
+                                {source_.tag(), now()});
+  if (ids.empty()) return false;
+  begin(Cause::retry);
+  HF_CHECK(read_rows(ids, nullptr));
+  return true;
+}
+
+Result<void> TableSync::look_for(std::span<const std::string> subjects) {
+  begin(Cause::retry);
+  std::unordered_set<std::string> seen;
+  Result<void> outcome =
+      read(source_.by_subjects(subjects), [&](const std::string& id) { return seen.insert(id).second; });
+  if (!is_bad_value(outcome)) return outcome;
+  if (subjects.size() > 1) {
+    HF_CHECK(look_for(subjects.first(subjects.size() / 2)));
+    return look_for(subjects.subspan(subjects.size() / 2));
+  }
+  // Either the id cannot occur in this table, or its row cannot be read. Somebody must decide which.
+  hold_erasure(subjects.front());
+  return {};
+}
+
+Result<bool> TableSync::send_removals() {
+  const auto found = state_.rows("SELECT subject, key FROM removals WHERE hold IS NULL AND collection = ? LIMIT 32768",
+                                 {source_.tag()});
+  if (found.empty()) return false;
+  std::vector<RecordName> records;
+  for (const State::Row& row : found) {
+    // A legal hold keeps what a person has at their erasure, so their records wait for it.
+    if (state_.person(row[0].text).stage == Person::Stage::deleted) {
+      state_.run("UPDATE removals SET hold = 'person' WHERE subject = ? AND collection = ? AND key = ?",
+                 {row[0].text, source_.tag(), row[1].text});
+    } else {
+      records.push_back({row[0].text, row[1].text});
+    }
+  }
+  // The server rewrites a person's records once for all their removals in one request.
+  std::ranges::sort(records, {}, &RecordName::subject);
+  HF_CHECK(state_.commit());
+  HF_CHECK(vault_.remove(source_.collection(), records,
+                         source_.collection().key ? std::vector<std::string>() : source_.stored_fields()));
+  for (const RecordName& record : records) {
+    for (const char* const statement : {"DELETE FROM removals WHERE subject = ? AND collection = ? AND key = ?",
+                                        "DELETE FROM file_copies WHERE subject = ? AND collection = ? AND key = ?"})
+      state_.run(statement, {record.subject, source_.tag(), record.key});
+  }
+  return true;
+}
+
+}  // namespace holdfast::mirror
