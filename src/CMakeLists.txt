@@ -66,6 +66,8 @@ holdfast_room(page DIR audit/page USES findings analysis report verify ledger ag
 include(${CMAKE_CURRENT_SOURCE_DIR}/audit/page/files.cmake)
 # A table's rows on their way to an import.
 holdfast_room(importer_table DIR importer/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
+# Rows that wait until the people whom they reference are stored.
+holdfast_room(importer_deferred DIR importer/deferred USES importer_table vault base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 # A live PostgreSQL database as the source of an import or of a draft.
 holdfast_room(importer_postgres DIR importer/postgres USES importer_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
 # Proposes an agreement for existing tables.
@@ -125,7 +127,7 @@ holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_
 holdfast_room(succession USES provenance log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame workdir log_copy verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

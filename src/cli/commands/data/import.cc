@@ -19,7 +19,7 @@
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/data/import_database.h"
-#include "cli/commands/data/import_deferred.h"
+#include "importer/deferred/import_deferred.h"
 #include "cli/commands/data/import_dry_run.h"
 #include "cli/commands/data/import_sum.h"
 #include "cli/commands/groups.h"

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "cli/commands/modules/module.h"
-#include "cli/commands/modules/source_folder.h"
+#include "sealed/provenance/source_folder.h"
 #include "sealed/formats/module.h"
 
 namespace holdfast::cli {

@@ -1,10 +1,10 @@
-#include "cli/commands/data/import_graph.h"
+#include "importer/deferred/import_graph.h"
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
-#include "cli/commands/data/import_spool.h"
+#include "importer/deferred/import_spool.h"
 
 namespace holdfast::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/commands/data/import_deferred.h"
+#include "importer/deferred/import_deferred.h"
 
 #include <boost/json.hpp>
 #include <utility>

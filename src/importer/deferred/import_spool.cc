@@ -1,4 +1,4 @@
-#include "cli/commands/data/import_spool.h"
+#include "importer/deferred/import_spool.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -1,4 +1,4 @@
-#include "cli/commands/modules/source_folder.h"
+#include "sealed/provenance/source_folder.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/commands/data/import_graph.h"
-#include "cli/commands/data/import_spool.h"
+#include "importer/deferred/import_graph.h"
+#include "importer/deferred/import_spool.h"
 #include "importer/table/chunks.h"
 
 namespace holdfast::cli {
