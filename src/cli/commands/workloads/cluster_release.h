@@ -1,7 +1,7 @@
 // Builds and prints a release for a Kubernetes cluster.
 #pragma once
 
-#include "cli/commands/workloads/workload_file.h"
+#include "workload/client/workload_file.h"
 #include "workload/manifests/release.h"
 
 namespace holdfast::cli {

@@ -7,9 +7,9 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload.h"
 #include "workdir/config/config.h"
+#include "workload/client/server_control.h"
 
 namespace holdfast::cli {
 namespace {

@@ -1,14 +1,13 @@
 #include "cli/commands/workloads/workload.h"
 
-#include <boost/json.hpp>
+#include <fmt/format.h>
 
 #include "agreement/syntax/spelling.h"
-#include "base/json_access.h"
-#include "base/near.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/modules/withdrawal.h"
 #include "sealed/provenance/workload_spec.h"
+#include "workload/image/stop_signal.h"
 
 namespace holdfast::cli {
 
@@ -40,23 +39,25 @@ Result<void> check_workload_name(const std::string& name) {
               "expected a workload's name, as listed in the agreement under 'workloads'");
 }
 
-Result<boost::json::value> parse_response(const Result<fetch::Response>& response) {
-  HF_CHECK(response);
-  boost::system::error_code error;
-  boost::json::value out = boost::json::parse(response->body, error);
-  if (!error && out.is_object()) return out;
-  return fail(Code::corrupt, "cli.answer", "", "the server's response cannot be read; is this a Holdfast server?");
+Result<WorkloadFile> read_workload_file(const std::string& path) {
+  HF_CHECK(require_input(path));
+  return parse_workload_file(path, print_warning);
 }
 
-Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name) {
-  std::vector<std::string> names;
-  for (const boost::json::value& each : json_items(listed, "workloads")) {
-    names.push_back(json_text(each, "workload"));
-    if (names.back() == name) return each;
+Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {
+  HF_CHECK(workload::parse_stop_signal(image.stop_signal, container.name));
+  std::vector<std::string> writable = container.tmpfs;
+  writable.insert(writable.end(), {"/tmp", "/run", "/var/run"});
+  for (const auto& volume : container.volumes) writable.push_back(volume.first);
+  for (const std::string& path : image.volumes) {
+    const auto overlaps = [&path](const std::string& each) {
+      return (path + "/").starts_with(each + "/") || each.starts_with(path + "/");
+    };
+    if (std::ranges::any_of(writable, overlaps)) continue;
+    print_warning(fmt::format("container '{}': the image keeps data in {}, which is read-only; add it to 'volumes'",
+                              container.name, to_plain(path.substr(0, 200))));
   }
-  const std::vector<std::string_view> known(names.begin(), names.end());
-  return fail(Code::not_found, "workload.undeclared", to_plain(name),
-              "the agreement in force declares no such workload" + did_you_mean(name, known));
+  return {};
 }
 
 }  // namespace holdfast::cli

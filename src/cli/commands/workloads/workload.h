@@ -7,11 +7,13 @@
 
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "workload/client/responses.h"
+#include "workload/client/workload_file.h"
+#include "workload/image/archive.h"
 
 namespace holdfast::cli {
 
 inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workloads";
-inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
 
 void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release
 void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
@@ -33,9 +35,10 @@ Result<std::uint64_t> parse_image_limit(const std::string& limit);
 /// The name is part of paths. Errors: invalid "cli.usage".
 Result<void> check_workload_name(const std::string& name);
 
-/// Errors: corrupt "cli.answer".
-Result<boost::json::value> parse_response(const Result<fetch::Response>& response);
-/// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
-Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
+/// Prints the warnings of parse_workload_file.
+Result<WorkloadFile> read_workload_file(const std::string& path);
+/// Warns about each path at which the image expects a volume and the container has nothing writable. Errors: invalid
+/// "workload.image.signal".
+Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image);
 
 }  // namespace holdfast::cli

@@ -9,9 +9,9 @@
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
-#include "cli/commands/workloads/workload_file.h"
-#include "cli/commands/workloads/workload_settings.h"
 #include "cli/frame/interruption.h"
+#include "workload/client/workload_file.h"
+#include "workload/client/workload_settings.h"
 #include "workload/runner.h"
 
 namespace holdfast::cli {

@@ -1,4 +1,4 @@
-#include "cli/commands/workloads/workload_settings.h"
+#include "workload/client/workload_settings.h"
 
 #include "base/plain.h"
 #include "workdir/config/config.h"

@@ -1,4 +1,4 @@
-#include "cli/commands/workloads/workload_file.h"
+#include "workload/client/workload_file.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,7 @@
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 #include "base/file.h"
-#include "base/plain.h"
-#include "cli/frame/command.h"
-#include "workload/image/stop_signal.h"
+#include "base/of_file.h"
 
 namespace holdfast::cli {
 namespace {
@@ -18,8 +16,8 @@ using agreement::Node;
 
 class WorkloadFileReader {
  public:
-  WorkloadFileReader(const std::string& path, agreement::Findings& findings)
-      : folder_(std::filesystem::path(path).parent_path()), findings_(findings) {}
+  WorkloadFileReader(const std::string& path, agreement::Findings& findings, std::function<void(std::string_view)> warn)
+      : folder_(std::filesystem::path(path).parent_path()), findings_(findings), warn_(std::move(warn)) {}
 
   WorkloadFile read(const Node& root) {
     const bool has_manifests = root.find("manifests") != nullptr;
@@ -169,7 +167,7 @@ class WorkloadFileReader {
     if (!environment) return;
     for (const Node::Member& variable : environment->value.members) {
       if (variable.value.text.find("${") == std::string::npos) continue;
-      print_warning(
+      warn_(
           fmt::format("line {}: the value of {} is used as written, without substitution, and is public once "
                       "submitted; use 'secrets' for passwords",
                       variable.at.line, agreement::quoted(variable.key)));
@@ -209,19 +207,19 @@ class WorkloadFileReader {
 
   std::filesystem::path folder_;
   agreement::Findings& findings_;
+  std::function<void(std::string_view)> warn_;
   WorkloadFile out_;
 };
 
 }  // namespace
 
-Result<WorkloadFile> read_workload_file(const std::string& path) {
-  HF_CHECK(require_input(path));
+Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn) {
   HF_TRY(std::string document, read_input(path, agreement::kDocumentBytesMax));
   // The statement is signed, and not this file, so the way in which an editor saved it does not matter.
   agreement::normalise_saved_text(document);
   agreement::Findings findings;
   const std::optional<Node> root = agreement::read_yaml(document, findings);
-  WorkloadFile out = root ? WorkloadFileReader(path, findings).read(*root) : WorkloadFile{};
+  WorkloadFile out = root ? WorkloadFileReader(path, findings, warn).read(*root) : WorkloadFile{};
   if (!findings.empty()) {
     const std::vector<agreement::Finding> all = findings.take(document);
     std::string message = all.front().message;
@@ -233,22 +231,6 @@ Result<WorkloadFile> read_workload_file(const std::string& path) {
   }
   HF_CHECK(of_file(sealed::check_spec(out.spec), path));
   return out;
-}
-
-Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {
-  HF_CHECK(workload::parse_stop_signal(image.stop_signal, container.name));
-  std::vector<std::string> writable = container.tmpfs;
-  writable.insert(writable.end(), {"/tmp", "/run", "/var/run"});
-  for (const auto& volume : container.volumes) writable.push_back(volume.first);
-  for (const std::string& path : image.volumes) {
-    const auto overlaps = [&path](const std::string& each) {
-      return (path + "/").starts_with(each + "/") || each.starts_with(path + "/");
-    };
-    if (std::ranges::any_of(writable, overlaps)) continue;
-    print_warning(fmt::format("container '{}': the image keeps data in {}, which is read-only; add it to 'volumes'",
-                              container.name, to_plain(path.substr(0, 200))));
-  }
-  return {};
 }
 
 }  // namespace holdfast::cli

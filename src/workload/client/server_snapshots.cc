@@ -1,4 +1,4 @@
-#include "cli/commands/workloads/server_snapshots.h"
+#include "workload/client/server_snapshots.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include "base/gateway_proof.h"
 #include "base/hash.h"
 #include "base/json_access.h"
-#include "cli/commands/workloads/workload.h"
+#include "workload/client/responses.h"
 #include "workload/filter/chunker.h"
 
 namespace holdfast::cli {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands/workloads/server_snapshots.h"
-#include "cli/commands/workloads/workload.h"
 #include "sealed/provenance/statement.h"
+#include "workload/client/responses.h"
+#include "workload/client/server_snapshots.h"
 #include "workload/gateway/control.h"
 
 namespace holdfast::cli {

@@ -2,13 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "sealed/provenance/workload_spec.h"
-#include "workload/image/archive.h"
 
 namespace holdfast::cli {
 
@@ -32,10 +32,6 @@ struct WorkloadFile {
 
 /// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;
 /// "workload.spec.malformed"; those of read_input.
-Result<WorkloadFile> read_workload_file(const std::string& path);
-
-/// Warns about each path at which the image expects a volume and the container has nothing writable. Errors: invalid
-/// "workload.image.signal".
-Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image);
+Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn);
 
 }  // namespace holdfast::cli

@@ -1,4 +1,4 @@
-#include "cli/commands/workloads/server_control.h"
+#include "workload/client/server_control.h"
 
 #include <fmt/format.h>
 

@@ -1,0 +1,18 @@
+// Reads the server's responses about workloads.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <string>
+
+#include "workdir/client.h"
+
+namespace holdfast::cli {
+
+inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
+
+/// Errors: corrupt "cli.answer".
+Result<boost::json::value> parse_response(const Result<fetch::Response>& response);
+/// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
+Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
+
+}  // namespace holdfast::cli
