@@ -42,7 +42,7 @@ holdfast_precompile(ledger OPTIONS ${for_speed} HEADERS ${ledger_headers}
   FOR agreement ledger findings disclosure written sealed_formats trustee_modules verify report importer_table importer_postgres ingest mirror)
 holdfast_precompile(server OPTIONS ${for_speed}
   HEADERS ${ledger_headers} boost/asio/co_spawn.hpp boost/asio/steady_timer.hpp trustee/loops/await.h trustee/state.h trustee/trustee.h
-  FOR trustee server workload workload_client)
+  FOR trustee server server_lifecycle workload workload_client)
 
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 holdfast_precompile(tools OPTIONS -Os HEADERS ${common_headers} agreement/agreement.h

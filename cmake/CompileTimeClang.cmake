@@ -32,7 +32,7 @@ set(common_headers algorithm array atomic charconv chrono condition_variable deq
   base/bytes.h base/clock.h base/file.h base/hash.h base/note.h base/secret.h ../cmake/common_templates.h)
 set(plan_headers ${common_headers} agreement/agreement.h ledger/ledger.h)
 
-set(server_libraries trustee server workload workload_client)
+set(server_libraries trustee server server_lifecycle workload workload_client)
 set(cli_libraries cli cli_commands cli_evidence cli_frame)
 get_property(libraries GLOBAL PROPERTY HOLDFAST_ROOMS)
 list(REMOVE_ITEM libraries ${server_libraries} ${cli_libraries})

@@ -28,7 +28,7 @@ ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
 NOT_OVER_HTTP = re.compile(
-    r"src/(analysis|cli|server/doctor|fetch|importer(?!/ingest)|audit(?!/witness)|succession|workdir(?!/pki)|workload(?!/manifests))/"
+    r"src/(analysis|cli|server/(doctor|lifecycle)|fetch|importer(?!/ingest)|audit(?!/witness)|succession|workdir(?!/pki)|workload(?!/manifests))/"
     r"|src/base/(clock|cosignature|file|gateway_proof|key|process|secret|stream)\.cc|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"

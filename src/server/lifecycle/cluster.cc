@@ -1,4 +1,4 @@
-#include "cli/commands/admin/cluster.h"
+#include "server/lifecycle/cluster.h"
 
 #include "base/pause.h"
 #include "trustee/trustee.h"

@@ -1,4 +1,4 @@
-#include "cli/commands/custody/retirement.h"
+#include "server/lifecycle/retirement.h"
 
 #include <fcntl.h>
 

@@ -1,4 +1,4 @@
-#include "cli/commands/admin/allocator.h"
+#include "server/lifecycle/allocator.h"
 
 #include <malloc.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "cli/commands/admin/serve_keys.h"
+#include "server/lifecycle/serve_keys.h"
 
 #include <fmt/format.h>
 #include <systemd/sd-daemon.h>
@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <thread>
-
-#include "cli/frame/passphrase.h"
 
 namespace holdfast::cli {
 namespace {
@@ -25,7 +23,8 @@ boost::json::object key_report_json(const keys::ServerReport& report) {
 
 }  // namespace
 
-Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config& config, const server::AccessLog& log) {
+Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config& config, const server::AccessLog& log,
+                                                           const KeyLoader& load_key) {
   const keys::ServerKeysOptions options{config.root_keys, config.log_key, load_key,
                                         [&log](std::string_view event, const std::string& what, bool is_urgent) {
                                           log.event(is_urgent ? server::LogLevel::error : server::LogLevel::warn, event,

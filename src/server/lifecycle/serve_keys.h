@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "keys/server_keys.h"
@@ -10,9 +11,13 @@
 // How `holdfast serve` opens its keys and reports on them.
 namespace holdfast::cli {
 
+/// Loads a private key, and asks for its passphrase if the file needs one.
+using KeyLoader = std::function<Result<SigningKey>(const std::string& path)>;
+
 /// Under systemd it waits for a token that is unavailable, because the unit would give up after five starts.
 /// Borrows `log`. Errors: those of ServerKeys::open; invalid "cli.serve.origin".
-Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config& config, const server::AccessLog& log);
+Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config& config, const server::AccessLog& log,
+                                                           const KeyLoader& load_key);
 
 class ServerKeyMonitor final : public trustee::KeyMonitor {
  public:

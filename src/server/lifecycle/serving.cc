@@ -1,0 +1,353 @@
+#include "server/lifecycle/serving.h"
+
+#include <fmt/format.h>
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+
+#include "base/build_kind.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/machine_time.h"
+#include "base/pause.h"
+#include "base/retry.h"
+#include "server/lifecycle/cluster.h"
+#include "server/lifecycle/serve_keys.h"
+#include "server/lifecycle/retirement.h"
+#include "workdir/config/rules_folder.h"
+#include "evidence/formats/checkpoint.h"
+#include "evidence/names.h"
+#include "sealed/own_jail.h"
+#include "sealed/pool.h"
+#include "sealed/worker_process.h"
+#include "server/access_log.h"
+#include "server/http/listen.h"
+#include "server/http/tls.h"
+#include "server/server.h"
+#include "server/signals.h"
+#include "storage/memory.h"
+#include "trustee/handover.h"
+#include "trustee/trustee.h"
+#include "vault/keys/root_keys.h"
+#include "audit/witness/rounds/rounds.h"
+#include "trustee/workloads/snapshots.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
+
+namespace holdfast::cli {
+namespace {
+
+/// So that the evidence says which program served. It is read in pieces: memory for all of it took half of a start.
+Result<Hash> own_digest() {
+  constexpr const char* kProgram = "/proc/self/exe";
+  std::ifstream program(kProgram, std::ios::binary);
+  std::string piece(std::size_t{64} << 10, '\0');
+  Sha256 digest;
+  while (program) {
+    program.read(piece.data(), std::ssize(piece));
+    digest.add(ByteView(piece.data(), static_cast<std::size_t>(program.gcount())));
+  }
+  if (program.bad() || !program.eof()) {
+    return fail(Code::unavailable, "file.io", kProgram,
+                "the program cannot read itself; mount /proc, and let this user read the program's file");
+  }
+  return digest.finish();
+}
+
+void mark_used(const server::Config& config, trustee::Trustee& trustee) {
+  std::error_code unknown;
+  if (trustee.log().size() == 0 || std::filesystem::exists(mark_of(config), unknown)) return;
+  // One that cannot be written is missed when the store is, and no reason not to serve.
+  static_cast<void>(
+      write_file(mark_of(config), "This key has signed a log; holdfast serve begins no other with it.\n"));
+}
+
+/// A root key file of another store is the configuration's fault, which no other start mends.
+Result<std::unique_ptr<trustee::Trustee>> open_trustee(const server::Config& config, storage::Store& store,
+                                                       keys::ServerKeys& keys, const Clock& clock,
+                                                       const trustee::TrusteeOptions& options) {
+  auto out = trustee::Trustee::open(store, keys.root_keys(), keys.signer(), clock, options);
+  if (!out && vault::is_missing_root_key(out.error())) {
+    Error error = std::move(out).error();
+    error.code = Code::invalid;
+    error.where = config.root_keys;
+    return tl::unexpected(std::move(error));
+  }
+  if (!out && evidence::is_unsigned(out.error()))
+    out.error().what += " Put the key of this store back, or see \"Change the log's key\" in succession.md.";
+  return out;
+}
+
+/// What a new store takes in is dated by the clock, and one of long ago ends its keep too early. Later starts hold the
+/// clock against the evidence.
+Result<void> require_clock_of_today(const Clock& clock, bool is_new) {
+  constexpr std::chrono::hours kBehind{72};  // a clock in another zone, or off by a day, is no reason
+  std::error_code unknown;
+  const auto made = std::filesystem::last_write_time("/proc/self/exe", unknown);
+  if (!is_new || unknown) return {};
+  const auto made_at = std::chrono::file_clock::to_sys(made).time_since_epoch();
+  const std::chrono::milliseconds shown(clock.now());
+  if (shown + kBehind >= made_at) return {};
+  return fail(Code::unavailable, "clock.behind", "",
+              fmt::format("the clock shows {}, which is before this program was built. Data deposited now would be "
+                          "removed too early; correct the clock and start again",
+                          to_rfc3339(clock.now())),
+              kRetryNever);
+}
+
+Ready ready_of(const server::Config& config, const server::Server::Ports& ports, const std::string& console_url) {
+  Ready ready;
+  ready.pid = ::getpid();
+  ready.url = "https://" + server::authority_of({config.listen.host, ports.main});
+  if (config.evidence_listen && ports.evidence) {
+    ready.evidence_url =
+        fmt::format("http://{}/log", server::authority_of({config.evidence_listen->host, *ports.evidence}));
+  }
+  ready.console_url = console_url;
+  return ready;
+}
+
+/// How sealed modules are run; says at the start what would only be found when somebody asks for a run.
+std::optional<sealed::Options> sealed_options(const server::Config& config, const ServerTerminal& terminal) {
+  const auto& warn = terminal.warn;
+  auto program = sealed::find_worker_program();
+  if (!program) return warn(program.error()), std::nullopt;
+  sealed::Options out = config.sealed;
+  out.pool.program = *std::move(program);
+  const auto& layers = sealed::own_jail_layers(out.pool.program);
+  if (!layers) {
+    warn(layers.error());
+  } else if (const std::uint32_t missing = out.pool.required_layers & ~*layers; missing != 0) {
+    warn({Code::refused, "sealed.jail.weak", "",
+          "no sealed module will run: this machine does not provide " + sealed::layer_names(missing) +
+              ", which 'sealed: jail' in the configuration requires"});
+  }
+  return out;
+}
+
+/// Borrows all but `terminal`.
+Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config, const server::AccessLog& log,
+                                                   const Clock& clock, const Clock& running, const ServerTerminal& terminal) {
+  trustee::TrusteeOptions trustee_options;
+  trustee_options.software = "holdfast " HOLDFAST_VERSION;
+  trustee_options.packs = server::packs_in(config.rules);
+  trustee_options.sealed = sealed_options(config, terminal);
+  trustee_options.running = &running;
+  trustee_options.is_synchronised = is_synchronised;
+  trustee_options.notice = [&log](const trustee::ClockNotice& notice) {
+    log.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.name, notice.what);
+  };
+  if (!config.witnesses.empty()) {
+    trustee_options.witnesses = [&](evidence::Log& evidence, evidence::LineageSource lineage) {
+      return std::make_unique<witness::Rounds>(
+          evidence, config.witnesses, clock,
+          [&log](const std::string& what, bool urgent) {
+            log.event(urgent ? server::LogLevel::error : server::LogLevel::warn, "witness", what);
+          },
+          witness::RoundsOptions{.intervals = config.witness_intervals, .lineage = std::move(lineage)});
+    };
+  }
+  HF_TRY(trustee_options.binary, own_digest());
+  return trustee_options;
+}
+
+/// A server from its start to its stop.
+class Serving {
+ public:
+  Serving(server::Config config, server::Signals& signals, const server::AccessLog& log, std::string ready_file,
+          const ServerTerminal& terminal)
+      : config_(std::move(config)), signals_(signals), ready_file_(std::move(ready_file)), terminal_(terminal), log_(log) {
+    store_options_.notice = [this](const storage::Notice& notice) {
+      log_.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.event, notice.what);
+    };
+  }
+
+  Result<void> run() {
+    Result<void> served = is_retired() ? Result<void>() : serve_store();
+    keys_.reset();
+    if (served && is_retired()) served = serve_successor_address();
+    withdraw();
+    return served;
+  }
+
+ private:
+  bool is_retired() const { return !successor_address(config_).empty(); }
+
+  Result<void> serve_store() {
+    HF_TRY(keys_, open_server_keys(config_, log_, terminal_.load_key));
+    HF_CHECK(find_store(config_));
+    HF_CHECK(require_owner(config_.data, "holdfast serve …"));
+    HF_CHECK(reserve_ports());
+    return config_.rados ? among_others() : alone();
+  }
+
+  Result<void> serve_successor_address() {
+    HF_CHECK(destroy_key_files(config_));
+    trustee::TrusteeOptions options;
+    options.moved_to = successor_address(config_);
+    const std::string successor = successor_party(config_);
+    log_.event(server::LogLevel::warn, "handover.done",
+               "this server has destroyed its keys; delete its backups, and any keys in a token");
+    config_.root_keys = config_.log_key = "";
+    const auto store = storage::open_memory();
+    TemporaryRootKeys roots;
+    HF_TRY(SigningKey unused, SigningKey::generate(config_.origin));
+    HF_TRY(const auto trustee, trustee::Trustee::open(*store, roots, std::move(unused), clock_, std::move(options)));
+    trustee->workloads().snapshots().set_successor(successor);
+    HF_TRY(const auto server, server::Server::create(config_, *trustee, {.signals = &signals_}));
+    HF_CHECK(say_ready(server->ports(), server->console_url(), true));
+    return server->run();
+  }
+
+  /// The server closes its sockets between the steps of a handover, and callers must find it again afterwards.
+  Result<void> reserve_ports() {
+    HF_TRY(main_port_, server::reserve_port(config_.listen));
+    if (!config_.evidence_listen) return {};
+    HF_TRY(evidence_port_, server::reserve_port(*config_.evidence_listen));
+    return {};
+  }
+
+  Result<void> alone() {
+    HF_TRY(const auto store, open_store(config_, store_options_));
+    HF_CHECK(require_files_disk(*store, config_.data));
+    HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, terminal_));
+    do {
+      HF_CHECK(lead(*store, nullptr));
+    } while (!is_retired() && !signals_.stop_token().stop_requested());
+    return {};
+  }
+
+  /// Follows and leads in turn. Each turn opens everything anew, so nothing that a deposed leader knew decides again.
+  Result<void> among_others() {
+    HF_CHECK(server::make_tls(config_.tls));  // a takeover would be too late to find it wrong
+    HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, terminal_));
+    HF_TRY(const auto relay, server::Relay::create(config_, signals_.stop_token()));
+    Result<void> done = take_turn(*relay);
+    while (!relay->is_stopping() && !is_retired() && (done || (is_announced_ && done.error().code == Code::unavailable))) {
+      relay->follow({}, "");
+      if (!done) {
+        log_.event(server::LogLevel::error, "cluster.retry", done.error().text());
+        if (!pause_for(std::chrono::seconds(1), signals_.stop_token())) {
+          done = {};
+          break;
+        }
+      }
+      done = take_turn(*relay);
+    }
+    return done;
+  }
+
+  Result<void> take_turn(server::Relay& relay) {
+    HF_TRY(const auto store, join_store(config_, store_options_));
+    storage::SharedStore& shared = *storage::shared(*store);
+    const SharedKeys sharing(*keys_, shared);
+    HF_TRY(const std::uint64_t entries_before, store->end(evidence::kJournal));
+    const auto on_ready = [&]() -> Result<void> {
+      if (!is_announced_) HF_CHECK(require_root_keys(*store));
+      return say_ready(relay.ports(), config_.console ? config_.console->url : "", true);
+    };
+    trustee_options_.handover = std::make_shared<trustee::LedgerHandover>();
+    const auto open = [&](trustee::LeaderLink& leader) {
+      return trustee::Trustee::open_follower(*store, keys_->root_keys(), leader, trustee_options_.sealed,
+                                             trustee_options_.handover);
+    };
+    signals_.defer_stop();  // a server that is elected has to hand over, or the others wait for a failover
+    HF_TRY(auto follower, server::Follower::create(config_, shared, relay, signals_, log_, open));
+    HF_TRY(const bool is_elected, follow_leaders(shared, relay, *follower, log_, on_ready));
+    // Replacing a leader that never passed the rollback check is a start, and not a failover.
+    bool& is_failover = trustee_options_.is_failover;
+    is_failover = is_failover || follower->has_followed();
+    follower.reset();
+    if (!is_elected) return {};
+    is_failover = is_failover || store->end(evidence::kJournal).value_or(0) > entries_before;
+    if (auto current = keys_->catch_up(); !current) {
+      // A running server that lacks the newest root key leaves the lead to another, and stays a follower.
+      if (is_announced_) current.error().code = Code::unavailable;
+      return current;
+    }
+    return lead(*store, &relay);
+  }
+
+  /// A takeover would be too late to find that a follower's file missed a rotation.
+  Result<void> require_root_keys(storage::Store& store) const {
+    HF_CHECK(keys_->catch_up());
+    const auto opened = vault::Vault::create(store, keys_->root_keys(), clock_);
+    if (opened || !vault::is_missing_root_key(opened.error())) return {};
+    return fail(Code::invalid, "vault.root_key.missing", config_.root_keys,
+                "this file lacks the store's root key, so this server could not take over; copy it from the leader");
+  }
+
+  Result<void> lead(storage::Store& store, server::Relay* relay) {
+    HF_TRY(const bool has_retired, retire_if_confirmed(config_, store));
+    if (has_retired) return {};
+    const ServerKeyMonitor key_monitor(*keys_);
+    server::Server* running = nullptr;
+    trustee_options_.keys = &key_monitor;
+    trustee_options_.stop = signals_.stop_token();
+    trustee_options_.reopen = [&running] { running->stop(); };
+    auto opened = open_trustee(config_, store, *keys_, clock_, trustee_options_);
+    if (!opened && opened.error().slug == "server.stopping") return {};
+    HF_TRY(const auto trustee, std::move(opened));
+    trustee_options_.is_failover = true;
+    HF_CHECK(require_clock_of_today(clock_, !trustee->has_agreement()));
+    const ByteView cluster_key = relay ? storage::shared(store)->cluster_key() : ByteView();
+    HF_TRY(
+        const auto server,
+        server::Server::create(config_, *trustee, {.signals = &signals_, .relay = relay, .cluster_key = cluster_key}));
+    running = server.get();
+    mark_used(config_, *trustee);
+    HF_CHECK(say_ready(server->ports(), server->console_url(), trustee->has_agreement()));
+    const auto watch = relay ? watch_term(*storage::shared(store), *trustee, *server, log_) : std::jthread();
+    auto served = server->run();
+    mark_used(config_, *trustee);
+    return served;
+  }
+
+  Result<void> say_ready(const server::Server::Ports& ports, const std::string& console_url, bool has_agreement) {
+    if (is_announced_) return {};
+    const Ready ready = ready_of(config_, ports, console_url);
+    // A stop has to remove a ready file. A pipe needs no removal, and its reader may never come.
+    if (std::error_code unknown; !std::filesystem::is_other(ready_file_, unknown)) signals_.defer_stop();
+    if (const auto warning = quick_build_warning()) log_.event(server::LogLevel::warn, "unoptimised-build", *warning);
+    terminal_.announce(ready, has_agreement);
+    HF_CHECK(write_ready(ready_file_, ready));  // to a pipe, once somebody reads it
+    signals_.defer_stop();
+    ::sd_notify(0, "READY=1");
+    is_announced_ = true;
+    return {};
+  }
+
+  /// Removes the ready file, unless it is a device or a pipe, which was written to as it is.
+  void withdraw() const {
+    std::error_code ignored;
+    const bool is_ours = std::filesystem::is_regular_file(std::filesystem::symlink_status(ready_file_, ignored));
+    if (is_announced_ && is_ours) std::filesystem::remove(ready_file_, ignored);
+  }
+
+  server::Config config_;
+  server::Signals& signals_;
+  const std::string ready_file_;
+  const ServerTerminal& terminal_;
+  const server::AccessLog& log_;
+  std::unique_ptr<keys::ServerKeys> keys_;
+  Descriptor main_port_, evidence_port_;
+  SystemClock clock_;
+  RunningTime running_;
+  storage::RocksOptions store_options_;
+  trustee::TrusteeOptions trustee_options_;
+  bool is_announced_ = false;
+};
+
+}  // namespace
+
+Result<void> run_server(const server::Config& config, server::Signals& signals, const server::AccessLog& log,
+                        const std::string& ready_file, const ServerTerminal& terminal) {
+  return Serving(config, signals, log, ready_file, terminal).run();
+}
+
+}  // namespace holdfast::cli
