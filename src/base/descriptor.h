@@ -1,7 +1,9 @@
 #pragma once
 
+#include <sys/file.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <utility>
 
 namespace holdfast {
@@ -25,5 +27,12 @@ class Descriptor {
  private:
   int number_;
 };
+
+enum class IfLocked : std::uint8_t { fail, wait };
+
+/// Locks an open file or folder against other processes, until it is closed. On failure, errno has the cause.
+inline bool lock_exclusively(int descriptor, IfLocked if_locked) {
+  return ::flock(descriptor, if_locked == IfLocked::wait ? LOCK_EX : LOCK_EX | LOCK_NB) == 0;
+}
 
 }  // namespace holdfast

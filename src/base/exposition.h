@@ -21,10 +21,12 @@ inline std::string metric_label(std::string_view name, std::string_view value) {
 struct Exposition {
   void family(std::string_view suffix, std::string_view help) {
     name = fmt::format("{}_{}", prefix, suffix);
-    text += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, name.ends_with("_total") ? "counter" : "gauge");
+    if (!help.empty()) text += fmt::format("# HELP {} {}\n", name, help);
+    text += fmt::format("# TYPE {} {}\n", name, name.ends_with("_total") ? "counter" : "gauge");
   }
   void sample(auto value, const std::string& labels = {}) {
-    text += fmt::format("{}{{{}{}{}}} {}\n", name, common_label, labels.empty() ? "" : ",", labels, value);
+    const std::string all = common_label + (common_label.empty() || labels.empty() ? "" : ",") + labels;
+    text += fmt::format("{}{} {}\n", name, all.empty() ? all : "{" + all + "}", value);
   }
   void single(std::string_view suffix, std::string_view help, auto value) {
     family(suffix, help);

@@ -1,7 +1,6 @@
 #include "escrow/copy.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 
 #include <algorithm>
 #include <fstream>
@@ -84,7 +83,7 @@ Result<Descriptor> lock_copy(const fs::path& folder) {
   }
   Descriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) HF_CHECK(require_done({errno, std::generic_category()}, path));
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  if (lock_exclusively(lock.get(), IfLocked::fail)) return lock;
   return fail(Code::unavailable, "escrow.folder.busy", folder, "another fetch is writing this copy; wait for it");
 }
 

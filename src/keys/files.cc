@@ -1,7 +1,6 @@
 #include "keys/files.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -18,7 +17,7 @@ std::string folder_of(const std::string& path) {
 Result<Descriptor> lock_root_key_file(const std::string& path) {
   const std::string folder = folder_of(path);
   Descriptor held(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (held && ::flock(held.get(), LOCK_EX) == 0) return held;
+  if (held && lock_exclusively(held.get(), IfLocked::wait)) return held;
   return fail(Code::unavailable, "file.io", folder, std::string("cannot be locked: ") + std::strerror(errno));
 }
 

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/exposition.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "mirror/erasure/erasure_status.h"
@@ -124,15 +125,15 @@ Result<void> replace_file(const std::string& path, std::string_view content, mod
   return is_written && ::rename(beside.c_str(), path.c_str()) == 0 ? Result<void>() : file_error(path);
 }
 
-flock whole_file() {
-  flock out{};
+struct flock whole_file() {
+  struct flock out{};
   out.l_type = F_WRLCK;
   return out;
 }
 
 bool is_running(const std::string& folder) {
   const Descriptor file = open_plain(folder + "/lock", O_RDONLY);
-  flock lock = whole_file();
+  struct flock lock = whole_file();
   return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
@@ -197,7 +198,7 @@ Result<Descriptor> lock_folder(const std::string& folder) {
   std::filesystem::create_directories(folder, ignored);
   Descriptor file = open_plain(folder + "/lock", O_RDWR | O_CREAT);
   if (!file) return file_error(folder);
-  flock lock = whole_file();
+  struct flock lock = whole_file();
   if (::fcntl(file.get(), F_OFD_SETLK, &lock) != 0)
     return fail(Code::conflict, "mirror.running", folder, "another mirror is using this state; stop it first");
   for (const Pause& pause : kPauses) take_request(folder, pause.name);
@@ -223,11 +224,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
       {"rows_without_person",
        state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number}};
   for (const auto& count : erasure_counts(state)) status[count.key()] = count.value();
-  std::string metrics;
-  const auto gauge = [&](std::string_view name, auto value) {
-    metrics += fmt::format("# TYPE holdfast_mirror_{0} gauge\nholdfast_mirror_{0}{{mirror=\"{1}\"}} {2}\n", name,
-                           mapping.name, value);
-  };
+  Exposition metrics{"holdfast_mirror", metric_label("mirror", mapping.name)};
+  const auto gauge = [&](std::string_view name, auto value) { metrics.single(name, "", value); };
   for (const auto& member : status) gauge(member.key(), member.value().as_int64());
   gauge("current_timestamp_seconds", health.current_at / 1000);
   gauge("attention", health.attention.size());
@@ -261,7 +259,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"rejected", rejected},
                  {"tables_without_person", without_person}});
   for (const auto& detail : erasure_details(state, mapping)) status[detail.key()] = detail.value();
-  HF_CHECK(replace_file(folder + "/metrics.prom", metrics, 0644));
+  HF_CHECK(replace_file(folder + "/metrics.prom", metrics.text, 0644));
   HF_CHECK(replace_file(folder + "/status.json", json::serialize(status), 0600));
   return paused;
 }

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 
 #include <algorithm>
 #include <ctime>
@@ -50,7 +49,7 @@ Result<Descriptor> lock_folder(const std::string& folder) {
   Descriptor lock(::open((folder + "/lock").c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600));
   if (!lock)
     return fail(Code::invalid, "watch.state.folder", folder, "give --state a folder that this user can write to");
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  if (lock_exclusively(lock.get(), IfLocked::fail)) return lock;
   return fail(Code::unavailable, "watch.state.locked", folder,
               "another watcher uses this folder; stop it, or give --state another folder");
 }

@@ -1,13 +1,13 @@
 #include "audit/witness/witness.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 
+#include "base/descriptor.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "evidence/formats/add_checkpoint.h"
@@ -51,7 +51,7 @@ Result<std::unique_ptr<Witness>> Witness::open(const std::string& folder, Signin
   if (lock < 0) return fail(Code::unavailable, "file.io", path, std::string("cannot open: ") + std::strerror(errno));
   std::unique_ptr<Witness> out(new Witness(lock, std::move(key), clock, std::move(notice)));
   // Two that did not know of each other would sign two histories.
-  if (::flock(lock, LOCK_EX | LOCK_NB) != 0) {
+  if (!lock_exclusively(lock, IfLocked::fail)) {
     return fail(Code::conflict, "witness.running", folder,
                 "another witness is running in this folder; each witness needs its own folder and its own key");
   }

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sodium.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -57,9 +56,9 @@ Result<Descriptor> lock_folder(const std::string& folder, const std::function<vo
   HF_CHECK(sync_folder_of(folder));
   Descriptor lock(::open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return state_error(folder, errno);
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  if (lock_exclusively(lock.get(), IfLocked::fail)) return lock;
   if (errno == EWOULDBLOCK) on_wait();
-  if (::flock(lock.get(), LOCK_EX) != 0) return state_error(folder, errno);
+  if (!lock_exclusively(lock.get(), IfLocked::wait)) return state_error(folder, errno);
   return lock;
 }
 

@@ -1,7 +1,6 @@
 #include "keys/pkcs11/login_record.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -27,7 +26,7 @@ tl::unexpected<Error> unwritable_record(const std::string& path) {
 
 Result<LoginRecord> LoginRecord::open(const std::string& path) {
   Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!file || ::flock(file.get(), LOCK_EX) != 0) return unwritable_record(path);
+  if (!file || !lock_exclusively(file.get(), IfLocked::wait)) return unwritable_record(path);
   std::string before(sizeof kAccepted, '\0');
   const ssize_t size = ::pread(file.get(), before.data(), before.size(), 0);
   if (size < 0) return unwritable_record(path);

@@ -37,8 +37,6 @@ std::string line_of(const boost::json::value& finding) {
 
 }  // namespace
 
-std::string to_line(const Finding& finding) { return line_of(to_json(std::span(&finding, 1)).front()); }
-
 std::string summary(const boost::json::array& findings) {
   std::uint64_t all = 0, critical = 0;
   for (const boost::json::value& each : findings) {

@@ -8,8 +8,6 @@
 
 namespace holdfast::findings {
 
-/// Severity, first entry, sentence, who should act, and kind.
-std::string to_line(const Finding& finding);
 /// A heading and one indented line for each of the first findings. `findings` is what to_json returns.
 std::vector<std::string> to_lines(const boost::json::array& findings);
 /// "2 findings need attention (1 critical)"; empty if all are only information.

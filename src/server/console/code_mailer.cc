@@ -8,6 +8,7 @@
 #include <exception>
 #include <utility>
 
+#include "base/exposition.h"
 #include "base/file.h"
 #include "fetch/http_client.h"
 #include "fetch/mail.h"
@@ -112,15 +113,12 @@ Result<Grant> CodeMailer::redeem(std::string_view address, std::string_view brow
 }
 
 std::string CodeMailer::metrics() const {
-  return fmt::format(
-      "# HELP holdfast_sign_in_mails_total Mails with a sign-in code, by result.\n"
-      "# TYPE holdfast_sign_in_mails_total counter\n"
-      "holdfast_sign_in_mails_total{{result=\"sent\"}} {}\n"
-      "holdfast_sign_in_mails_total{{result=\"failed\"}} {}\n"
-      "# HELP holdfast_sign_in_mails_failing Failures since the last mail that the relay accepted.\n"
-      "# TYPE holdfast_sign_in_mails_failing gauge\n"
-      "holdfast_sign_in_mails_failing {}\n",
-      sent_.load(), failed_.load(), failed_in_a_row_.load());
+  Exposition out{"holdfast_sign_in_mails", ""};
+  out.family("total", "Mails with a sign-in code, by result.");
+  out.sample(sent_.load(), metric_label("result", "sent"));
+  out.sample(failed_.load(), metric_label("result", "failed"));
+  out.single("failing", "Failures since the last mail that the relay accepted.", failed_in_a_row_.load());
+  return out.text;
 }
 
 }  // namespace holdfast::server

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/process.h"
 #include "cli/commands/modules/module.h"
 #include "sealed/provenance/source_folder.h"
 #include "sealed/formats/module.h"
@@ -137,28 +138,17 @@ Result<int> check_file(const ModuleSourceOptions& options, bool as_json) {
 }
 
 /// A copy of the source that goes when it is dropped.
-class Scratch {
- public:
-  static Result<Scratch> copy_of(const std::string& source) {
-    std::error_code wrong;
-    std::string name = (fs::temp_directory_path(wrong) / "holdfast-build-XXXXXX").string();
-    if (wrong || !::mkdtemp(name.data())) return fail(Code::unavailable, "file.write", name, "cannot create this folder");
-    Scratch out(name);
-    fs::copy(source, out.source(), fs::copy_options::recursive | fs::copy_options::copy_symlinks, wrong);
-    if (wrong) return fail(Code::unavailable, "file.write", out.source(), "cannot copy the source here: " + wrong.message());
-    return out;
-  }
-  Scratch(Scratch&& from) noexcept : path_(std::exchange(from.path_, {})) {}
-  ~Scratch() {
-    std::error_code ignored;
-    if (!path_.empty()) fs::remove_all(path_, ignored);
-  }
-  std::string source() const { return path_ + "/source"; }
-
- private:
-  explicit Scratch(std::string path) : path_(std::move(path)) {}
-  std::string path_;
-};
+Result<workload::TemporaryFolder> scratch_copy(const std::string& source) {
+  std::error_code wrong;
+  const std::string parent = fs::temp_directory_path(wrong);
+  if (wrong) return fail(Code::unavailable, "file.write", "$TMPDIR", "cannot create a folder here");
+  auto out = workload::TemporaryFolder::create(parent);
+  if (!out) return fail(Code::unavailable, "file.write", parent, "cannot create a folder here");
+  const std::string copy = out->path() + "/source";
+  fs::copy(source, copy, fs::copy_options::recursive | fs::copy_options::copy_symlinks, wrong);
+  if (wrong) return fail(Code::unavailable, "file.write", copy, "cannot copy the source here: " + wrong.message());
+  return out;
+}
 
 /// Runs the auditor's own command there; what it prints goes to standard error.
 Result<void> build(const std::string& folder, const std::string& command) {
@@ -201,9 +191,9 @@ void print_comparison(const ModuleSourceOptions& options, const Comparison& foun
 /// Builds in a copy of the source, and looks at what came of it.
 Result<void> build_anew(const ModuleSourceOptions& options, const sealed::ModuleStatement& statement,
                         Comparison& found) {
-  HF_TRY(const Scratch scratch, Scratch::copy_of(options.source));
-  HF_CHECK(build(scratch.source(), options.build));
-  const auto built = read_file(scratch.source() + "/" + options.built);
+  HF_TRY(const auto scratch, scratch_copy(options.source));
+  HF_CHECK(build(scratch.path() + "/source", options.build));
+  const auto built = read_file(scratch.path() + "/source/" + options.built);
   if (!built && built.error().code == Code::not_found) return {};
   HF_CHECK(built);
   found.built = true;

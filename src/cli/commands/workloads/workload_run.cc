@@ -1,7 +1,6 @@
 // holdfast workload run
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <sys/prctl.h>
 
 #include <boost/asio/ip/host_name.hpp>
@@ -132,7 +131,7 @@ Result<void> check_gateway_names(const workload::GatewayOptions& gateway, const 
 Result<Descriptor> lock_workload(const std::string& folder) {
   HF_CHECK(workload::make_folder(folder));
   Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock || flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+  if (!lock || !lock_exclusively(lock.get(), IfLocked::fail)) {
     return fail(Code::conflict, "workload.running", folder,
                 "another process runs this workload on this machine; stop it with 'holdfast workload stop'");
   }
