@@ -2,14 +2,20 @@
 add_custom_target(unit_tests)
 # What `make test-more` needs besides `all`.
 add_custom_target(more_tests)
-# tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
+# tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their
+# own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
-  evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc trustee/read/exit.cc vault/keys/cipher.cc
-  vault/keys/key_tree_shred.cc vault/records/reading.cc vault/lifecycle/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
+  evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc
+  trustee/read/exit.cc vault/keys/cipher.cc
+  vault/keys/key_tree_shred.cc vault/records/reading.cc vault/lifecycle/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION
+  ON)
+set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON)
+# The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers
+# define
 # names of everybody's.
-set_source_files_properties(base/priority.cc disclosure/phone.cc audit/page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(base/priority.cc disclosure/phone.cc audit/page/report_page.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(base/priority.cc disclosure/phone.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 holdfast_room(base LIBS Boost::json OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
 holdfast_room(storage USES base LIBS fmt::fmt)
@@ -21,7 +27,11 @@ if(TEST storage_journal)
   set_property(TEST storage_journal APPEND PROPERTY ENVIRONMENT TMPDIR=/var/tmp)
 endif()
 # The engine of one machine, held against the suite that every engine must pass.
-holdfast_room(storage_rocksdb DIR storage/rocksdb SHARDS 4 USES storage_journal storage_local storage base LIBS PkgConfig::rocksdb fmt::fmt SUITES storage/conformance_test.cc storage/conformance_log_test.cc storage/conformance_shared_test.cc storage/conformance_copy_test.cc)
+holdfast_room(storage_rocksdb DIR storage/rocksdb SHARDS 4
+  USES storage_journal storage_local storage base
+  LIBS PkgConfig::rocksdb fmt::fmt
+  SUITES storage/conformance_test.cc storage/conformance_log_test.cc storage/conformance_shared_test.cc
+    storage/conformance_copy_test.cc)
 # The engine of a Ceph cluster is a library that is loaded when it is asked for; this asks.
 holdfast_room(storage_rados_library DIR storage/rados/library USES storage base LIBS ${CMAKE_DL_LIBS})
 holdfast_room(agreement FOLDERS syntax sections checks rules signing USES base LIBS yaml-cpp Boost::json fmt::fmt)
@@ -35,70 +45,120 @@ holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(ledger FOLDERS limits subjects governance modules USES agreement provenance evidence_formats base)
 # What needs a party's attention.
-holdfast_room(findings DIR ledger/findings USES ledger agreement base LIBS Boost::json fmt::fmt TESTS_USE provenance evidence_formats)
-holdfast_room(vault FOLDERS keys records index files lifecycle USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
+holdfast_room(findings DIR ledger/findings
+  USES ledger agreement base
+  LIBS Boost::json fmt::fmt
+  TESTS_USE provenance evidence_formats)
+holdfast_room(vault FOLDERS keys records index files lifecycle
+  USES storage base
+  LIBS OpenSSL::Crypto Boost::json
+  TESTS_USE storage_rocksdb)
 holdfast_room(pkcs11 DIR keys/pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
 holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads)
-holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
+holdfast_room(disclosure
+  USES agreement base
+  LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
 holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
 # Parses incoming JSON, NDJSON and CSV into records.
 holdfast_room(ingest DIR importer/ingest USES disclosure vault agreement base LIBS Boost::json csv)
 holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
-holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
-holdfast_room(evidence FOLDERS subjects USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
+holdfast_room(sealed_formats DIR sealed/formats
+  USES sealed_ring evidence_formats disclosure agreement base
+  LIBS Boost::json fmt::fmt)
+holdfast_room(evidence FOLDERS subjects
+  USES evidence_formats storage base
+  LIBS PkgConfig::zstd
+  TESTS_USE storage_rocksdb)
 # Encrypted, incremental copies of a store, for keyholders and for a successor.
-holdfast_room(escrow USES agreement evidence vault storage base LIBS PkgConfig::sodium PkgConfig::gfshare Boost::json fmt::fmt TESTS_USE storage_rocksdb)
+holdfast_room(escrow
+  USES agreement evidence vault storage base
+  LIBS PkgConfig::sodium PkgConfig::gfshare Boost::json fmt::fmt
+  TESTS_USE storage_rocksdb)
 # Its workers live under limits that no sanitizer fits in.
 holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.
-holdfast_room(trustee_modules DIR trustee/modules USES sealed sealed_ring sealed_formats agreement disclosure vault storage base LIBS Boost::json fmt::fmt)
+holdfast_room(trustee_modules DIR trustee/modules
+  USES sealed sealed_ring sealed_formats agreement disclosure vault storage base
+  LIBS Boost::json fmt::fmt)
 # The server's configuration file, which the command line reads too.
 holdfast_room(config DIR workdir/config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
 holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json fmt::fmt)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid DIR server/openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
-holdfast_room(verify DIR audit/verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
-holdfast_room(report DIR audit/report USES findings analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
-holdfast_room(page DIR audit/page USES findings analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(verify DIR audit/verify
+  USES ledger agreement evidence_formats fetch base
+  LIBS Threads::Threads Boost::json fmt::fmt)
+holdfast_room(report DIR audit/report
+  USES findings analysis verify ledger agreement provenance evidence_formats base
+  LIBS Boost::json fmt::fmt)
+holdfast_room(page DIR audit/page
+  USES findings analysis report verify ledger agreement evidence_formats base
+  LIBS Boost::json fmt::fmt)
 include(${CMAKE_CURRENT_SOURCE_DIR}/audit/page/files.cmake)
 # A table's rows on their way to an import.
-holdfast_room(importer_table DIR importer/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
+holdfast_room(importer_table DIR importer/table
+  USES written disclosure agreement base
+  LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
 # Rows that wait until the people whom they reference are stored.
-holdfast_room(importer_deferred DIR importer/deferred USES importer_table vault base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
+holdfast_room(importer_deferred DIR importer/deferred
+  USES importer_table vault base
+  LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 # A live PostgreSQL database as the source of an import or of a draft.
-holdfast_room(importer_postgres DIR importer/postgres USES importer_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
+holdfast_room(importer_postgres DIR importer/postgres
+  USES importer_table written disclosure agreement base
+  LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
 # Proposes an agreement for existing tables.
-holdfast_room(importer_draft DIR importer/draft USES importer_postgres importer_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
+holdfast_room(importer_draft DIR importer/draft
+  USES importer_postgres importer_table written disclosure agreement base
+  LIBS PkgConfig::utf8proc fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
 holdfast_headers(workload_host DIR workload/host USES base)
-holdfast_room(workload_image DIR workload/image USES provenance base LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
+holdfast_room(workload_image DIR workload/image
+  USES provenance base
+  LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
 if(NOT HOLDFAST_FUZZ)
   # holdfast_program(sealed_worker DIR sealed/worker USES sealed_ring sealed_formats)
   add_subdirectory(sealed/worker)
   # g++ 12 does not see that Asio's coroutine frames come from Asio's own allocator.
   add_compile_options(-Wno-mismatched-new-delete)
   if(RADOS_LIBRARY AND RADOS_INCLUDE)
-    holdfast_room(storage_rados PLAIN DIR storage/rados USES storage_rados_library storage base LIBS rados PkgConfig::sodium Boost::json fmt::fmt TESTS_USE storage_rocksdb SUITES storage/conformance_test.cc storage/conformance_log_test.cc storage/conformance_shared_test.cc storage/conformance_copy_test.cc)
+    holdfast_room(storage_rados PLAIN DIR storage/rados
+      USES storage_rados_library storage base
+      LIBS rados PkgConfig::sodium Boost::json fmt::fmt
+      TESTS_USE storage_rocksdb
+      SUITES storage/conformance_test.cc storage/conformance_log_test.cc storage/conformance_shared_test.cc
+        storage/conformance_copy_test.cc)
     include(${CMAKE_CURRENT_SOURCE_DIR}/storage/rados/library.cmake)
   endif()
 else()
   # No fuzzer links the libraries below, and without optimisation they compile in much less time.
   add_compile_options(-O0 -fno-sanitize-coverage=${HOLDFAST_COVERAGE})
 endif()
-holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES findings escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
+holdfast_room(trustee_loops DIR trustee/loops
+  USES sealed sealed_ring evidence evidence_formats vault storage base
+  LIBS Boost::headers Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody
+  USES findings escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats
+    provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base
+  LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
-holdfast_room(mirror FOLDERS source residue state sync erasure USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+holdfast_room(mirror FOLDERS source residue state sync erasure
+  USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base
+  LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
-holdfast_room(server FOLDERS http routes files console cluster USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(server FOLDERS http routes files console cluster
+  USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence
+    evidence_formats storage base
+  LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core
+    spdlog::spdlog fmt::fmt Threads::Threads)
 if(TARGET server)
   if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
     # In Boost 1.83, Beast's field.hpp uses std::uint32_t without including <cstdint>.
@@ -108,40 +168,81 @@ if(TARGET server)
   include(${CMAKE_CURRENT_SOURCE_DIR}/server/console/console.cmake)
 endif()
 # Has a server's checkpoints cosigned by them.
-holdfast_room(witness_rounds DIR audit/witness/rounds USES evidence evidence_formats fetch base LIBS Threads::Threads TESTS_USE witness storage)
+holdfast_room(witness_rounds DIR audit/witness/rounds
+  USES evidence evidence_formats fetch base
+  LIBS Threads::Threads
+  TESTS_USE witness storage)
 # What strangers run, who see to it that a log shows one history: small, so that an overseer can read it.
-holdfast_room(witness DIR audit/witness USES ledger agreement evidence_formats base LIBS Boost::headers Threads::Threads)
-holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
-holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
-holdfast_room(workload_https DIR workload/https USES workload_sandbox workload_host agreement base LIBS OpenSSL::Crypto fmt::fmt)
-holdfast_room(workload FOLDERS gateway snapshots USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
+holdfast_room(witness DIR audit/witness
+  USES ledger agreement evidence_formats base
+  LIBS Boost::headers Threads::Threads)
+holdfast_room(workload_sandbox DIR workload/sandbox
+  USES workload_image workload_host provenance base
+  LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(workload_cluster DIR workload/cluster
+  USES workload_manifests workload_image workload_host provenance base
+  LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(workload_https DIR workload/https
+  USES workload_sandbox workload_host agreement base
+  LIBS OpenSSL::Crypto fmt::fmt)
+holdfast_room(workload FOLDERS gateway snapshots
+  USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
+    ledger agreement provenance base
+  LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
-holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)
+holdfast_room(workdir_store DIR workdir/store
+  USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base
+  LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
-holdfast_room(workload_client DIR workload/client USES workload workload_host workload_filter workdir config fetch agreement provenance base LIBS Boost::headers Boost::json fmt::fmt)
+holdfast_room(workload_client DIR workload/client
+  USES workload workload_host workload_filter workdir config fetch agreement provenance base
+  LIBS Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
-holdfast_room(server_lifecycle DIR server/lifecycle USES server trustee workdir_store workdir config witness_rounds keys pkcs11 escrow sealed vault evidence evidence_formats storage base LIBS PkgConfig::systemd OpenSSL::SSL Boost::headers Boost::json fmt::fmt Threads::Threads)
-holdfast_room(doctor DIR server/doctor USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence evidence_formats agreement storage_local storage base LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
+holdfast_room(server_lifecycle DIR server/lifecycle
+  USES server trustee workdir_store workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
+    evidence_formats storage base
+  LIBS PkgConfig::systemd OpenSSL::SSL Boost::headers Boost::json fmt::fmt Threads::Threads)
+holdfast_room(doctor DIR server/doctor
+  USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence
+    evidence_formats agreement storage_local storage base
+  LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
 # The overseer's monitor.
-holdfast_room(watch DIR audit/watch USES findings report verify fetch ledger agreement evidence_formats base LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(watch DIR audit/watch
+  USES findings report verify fetch ledger agreement evidence_formats base
+  LIBS Boost::json fmt::fmt Threads::Threads)
 # Checked copies of a log.
 holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.
-holdfast_room(succession USES provenance log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
+holdfast_room(succession
+  USES provenance log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
+    evidence evidence_formats agreement storage_rocksdb storage base
+  LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
-holdfast_room(cli_evidence DIR cli/evidence USES cli_frame workdir log_copy verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_client workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_evidence DIR cli/evidence
+  USES cli_frame workdir log_copy verify ledger agreement evidence_formats base
+  LIBS CLI11::CLI11 fmt::fmt)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
+  USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
+    workload_client workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
+    config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
+    importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee
+    trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement
+    storage_rados_library storage_rocksdb storage_local storage base
+  LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog
+    fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)
   target_link_libraries(holdfast PRIVATE cli)
-  # The linker keeps the first copy of an inline function, so the request path comes before the libraries that are built for size.
+  # The linker keeps the first copy of an inline function, so the request path comes before the libraries that are built
+  # for size.
   foreach(library server trustee vault evidence ledger disclosure)
     target_link_options(holdfast PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive")
   endforeach()
   set_target_properties(holdfast PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-  # Each start hashes the program's file, and debug information is four fifths of it. Function names stay in the program.
+  # Each start hashes the program's file, and debug information is four fifths of it. Function names stay in the
+  # program.
   if(HOLDFAST_HARDEN)
     add_custom_command(TARGET holdfast POST_BUILD
       COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:holdfast> ${CMAKE_BINARY_DIR}/holdfast.debug
@@ -155,8 +256,10 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   endif()
 endif()
 if(HOLDFAST_FUZZ)
-  # These libraries parse nothing from the network, and their tests take longest under sanitizers. There, they wait for `make test-full`.
-  set_property(TEST analysis evidence report storage_rocksdb_0 storage_rocksdb_1 storage_rocksdb_2 storage_rocksdb_3 APPEND PROPERTY LABELS full)
+  # These libraries parse nothing from the network, and their tests take longest under sanitizers. There, they wait for
+  # `make test-full`.
+  set_property(TEST analysis evidence report storage_rocksdb_0 storage_rocksdb_1 storage_rocksdb_2 storage_rocksdb_3
+    APPEND PROPERTY LABELS full)
 endif()
 if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITIZE)
   include(CompileTime)

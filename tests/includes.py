@@ -14,9 +14,9 @@ ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": 
 
 def rooms():
     found = {}
-    for line in (SOURCE / "CMakeLists.txt").read_text().splitlines():
-        match = re.match(r"[\s#]*holdfast_(?:room|headers|program)\((\w+)(?: PLAIN)?(?: DIR (\S+))?(?: SHARDS \d+)?"
-                         r"(?: FOLDERS ([a-z ]+))?(?: USES ([^)]*?))?(?: LIBS .*)?\)", line)
+    for call in re.findall(r"holdfast_\w+\([^)]*\)", (SOURCE / "CMakeLists.txt").read_text()):
+        match = re.match(r"holdfast_(?:room|headers|program)\((\w+)(?: PLAIN)?(?: DIR (\S+))?(?: SHARDS \d+)?"
+                         r"(?: FOLDERS ([a-z ]+))?(?: USES ([^)]*?))?(?: LIBS .*)?\)", " ".join(call.split()))
         if match:
             name, folder, subfolders, uses = match.groups()
             found[name] = (folder or name, set((uses or "").split()), (subfolders or "").split())
