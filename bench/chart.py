@@ -1,4 +1,4 @@
-"""Draws the chart of docs/performance.md: Holdfast's rates as multiples of their baselines'."""
+"""Draws the chart of docs/reference/performance.md: Holdfast's rates as multiples of their baselines'."""
 from typing import Any
 
 from table import number

@@ -1,4 +1,4 @@
-"""`make bench PUBLISH=1`: writes a run's figures into the tables of docs/performance.md.
+"""`make bench PUBLISH=1`: writes a run's figures into the tables of docs/reference/performance.md.
 
 A table row names its bench row in a comment after its label. The page and its chart change only if the run measured all of those rows, so they
 never mix two runs.
@@ -22,7 +22,7 @@ def format_row(label: str, row: dict[str, Any]) -> str:
 
 def publish(docs: pathlib.Path, rows: list[dict[str, Any]], conditions: str) -> str:
     """Returns a line that says what was written, or which rows are missing."""
-    path, image = docs / "performance.md", docs / "images/performance.svg"
+    path, image = docs / "reference/performance.md", docs / "images/performance.svg"
     page, measured = path.read_text(), {row["id"]: row for row in rows}
     missing = [row["id"] for row in ROW.finditer(page) if row["id"] not in measured]
     if missing:

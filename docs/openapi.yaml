@@ -13,12 +13,12 @@ info:
     A party that a confined workload runs as can call only with a gateway certificate, `spiffe://<trust-domain>/gateway/<party>`. Its other
     certificates get 403 `caller.confined` on every route. The workload's own requests reach flows, collections, uploads, subject requests,
     notices, receipts, entries, `GET /v1/agreement` and the public GET routes. Other routes, and links to files and archives, return 403
-    `caller.workload`. See docs/workloads.md.
+    `caller.workload`. See docs/move-in/workloads.md.
 
     A receipt number is the index of the log entry that records an operation. The API returns it in the `Holdfast-Receipt` header or a
     `receipt` field. `GET /v1/receipts/{index}` returns the receipt, which is a `.tlog-proof` inclusion proof.
 
-    Errors are RFC 9457 problem documents. `code` is stable and intended for programs, and docs/errors.md lists all codes. Every response
+    Errors are RFC 9457 problem documents. `code` is stable and intended for programs, and docs/reference/errors.md lists all codes. Every response
     has a `traceparent` header (W3C Trace Context) that continues the caller's trace or starts a new one. Query strings are refused on
     operations that define no query parameters. Compressed request bodies are refused. HEAD is supported on routes that need no certificate.
     A request that two servers could parse differently is refused, and its connection is closed. Examples are two lengths, a length with
@@ -1195,7 +1195,7 @@ paths:
       description: |
         The body is the whole file, of up to 5 GiB, with its media type as `Content-Type`. Forms, ranges and compressed bodies are refused.
         When the last byte is on disk, the file replaces the field's value and the record's other fields stay. The record is created if there
-        is none. See docs/files.md.
+        is none. See docs/develop/files.md.
       parameters:
         - {$ref: '#/components/parameters/fileName'}
         - {$ref: '#/components/parameters/IfMatch'}
@@ -1781,7 +1781,7 @@ paths:
       summary: Object or consent to a use (GDPR Art. 21 and 7)
       description: |
         Flows for this use and all narrower uses refuse subjects who objected. Some flows are exempt because of their lawful basis or
-        because they go to the subject (see docs/agreement.md). Flows whose `basis` is `consent` include only subjects who consented. An
+        because they go to the subject (see docs/reference/agreement.md). Flows whose `basis` is `consent` include only subjects who consented. An
         objection cancels earlier choices for narrower uses.
       requestBody:
         required: true
@@ -2083,7 +2083,7 @@ paths:
                       properties: {line: {type: integer}, text: {type: string}}
                   ways:
                     type: array
-                    description: Each way in which the data reaches the parties in question. docs/ask.md describes the members.
+                    description: Each way in which the data reaches the parties in question. docs/oversee/ask.md describes the members.
                     items: {type: object, required: [to, flow, needs_ticket, line, text, carries]}
                   notes: {type: array, items: {type: string}}
                   detail_notes:
@@ -2402,7 +2402,7 @@ paths:
       summary: Get the status of a rollout on Kubernetes (operators, auditors and the trustee only)
       responses:
         '200':
-          description: One fixed word. See docs/kubernetes.md.
+          description: One fixed word. See docs/move-in/kubernetes.md.
           content:
             application/json:
               schema:
@@ -3095,7 +3095,7 @@ paths:
       operationId: reportOutcome
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: State the outcome of some notices, and leave the others pending
-      description: Each outcome except `incomplete` acknowledges the listed notices. See docs/notices.md.
+      description: Each outcome except `incomplete` acknowledges the listed notices. See docs/develop/notices.md.
       requestBody:
         required: true
         content:
@@ -3128,7 +3128,7 @@ paths:
       operationId: erasureProgress
       security: []
       summary: See whether the app and each recipient have finished an erasure (no client certificate required)
-      description: If a restore has lost the erasure's entry, the response is 409 `erasure.token.restored`. See docs/subject-requests.md.
+      description: If a restore has lost the erasure's entry, the response is 409 `erasure.token.restored`. See docs/operate/subject-requests.md.
       responses:
         '200':
           description: The parties that were notified. Others may hold a copy too.
@@ -3165,7 +3165,7 @@ paths:
       security: []
       summary: Redeem an invitation for a client certificate (no client certificate required)
       description: |
-        `holdfast enrol` calls this route; see docs/enrolment.md. An invitation works once. Until it expires, a repeat with the same keys
+        `holdfast enrol` calls this route; see docs/operate/production.md. An invitation works once. Until it expires, a repeat with the same keys
         returns the same certificate, with or without `Idempotency-Key`. Other keys get 409 `invitation.used`. A server without the
         `enrolment` section returns 403 `enrolment.off`.
       requestBody:
@@ -3600,7 +3600,7 @@ paths:
       summary: Get the exact bytes of a log entry
       responses:
         '200':
-          description: Canonical JSON (RFC 8785). docs/evidence.md lists the kinds of entries and their members.
+          description: Canonical JSON (RFC 8785). docs/reference/evidence.md lists the kinds of entries and their members.
           content:
             application/json:
               schema:
@@ -4055,7 +4055,7 @@ components:
       example: {url: 'https://console.example/#/enter/q7mP…', until: '2026-11-23T22:52:00.000Z'}
     Envelope:
       type: object
-      description: A DSSE envelope that contains an in-toto statement v1. See docs/sealed-modules.md and docs/workloads.md
+      description: A DSSE envelope that contains an in-toto statement v1. See docs/develop/sealed-modules.md and docs/move-in/workloads.md
       required: [payloadType, payload, signatures]
       properties:
         payloadType: {const: application/vnd.in-toto+json}

@@ -79,7 +79,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
-# Reproducible packages: see docs/packages.md.
+# Reproducible packages: see docs/operate/install.md.
 set(CPACK_HOLDFAST_CHANGELOG ${CMAKE_CURRENT_BINARY_DIR}/changelog)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/reproducible.cmake)
 include(CPack)

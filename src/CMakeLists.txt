@@ -1,4 +1,4 @@
-# The rooms, from the bottom up. Arrows point down only; see docs/architecture.md.
+# The rooms, from the bottom up. Arrows point down only; see docs/internals/architecture.md.
 add_custom_target(unit_tests)
 # What `make test-more` needs besides `all`.
 add_custom_target(more_tests)

@@ -1,4 +1,4 @@
-"""docs/errors.md: every error code that the sources can answer with, what it says, and which file says it. What stands above
+"""docs/reference/errors.md: every error code that the sources can answer with, what it says, and which file says it. What stands above
 the page's mark is written by hand, and may name only codes that there are; what is below is made from the sources with
 --write. Without --write the page must be what the sources say now."""
 import collections
@@ -7,7 +7,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-PAGE = ROOT / "docs/errors.md"
+PAGE = ROOT / "docs/reference/errors.md"
 MARK = "<!-- Below this line: tests/error_codes.py --write -->\n"
 # What a failure's kind becomes: src/server/http/problem.cc, src/cli/frame/command.cc.
 KINDS = {
@@ -23,7 +23,7 @@ NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(bucket\.vpce-|subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|resources\.(limits|requests)|service\.(name|port\.name|port\.number)"
-                            r"|border\.failed|changes\.trustee|escrow\.lock|next\.signed|succession\.md)$")
+                            r"|border\.failed|changes\.trustee|escrow\.lock|next\.signed)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
@@ -78,7 +78,7 @@ SAYS = {
     "analysis.joint": "one party can combine fields that together identify people",
     "choice.value": "the choice must be an objection or a consent; DELETE withdraws either",
     "cli.usage": "the command line is invalid; the message names the problem",
-    "config.value": "expected a value of the kind and range that the key takes (configuration.md)",
+    "config.value": "expected a value of the kind and range that the key takes (reference/configuration.md)",
     "draft.question": "the question is missing, or cannot be read",
     "evidence.checkpoint.malformed": "the checkpoint is malformed; the message says why",
     "evidence.journal.broken": "the journal of the newest entries is incomplete, or does not continue from the log's tiles",
@@ -196,7 +196,7 @@ def codes():
     for path in sorted((ROOT / "src").rglob("*")):
         if path.suffix not in (".h", ".cc") or re.search(r"_(test|fuzz|bench)\.", path.name) or path.name == "taxonomy_terms.cc":
             continue
-        if path.parent.name == "findings":  # It has no errors, and docs/findings.md lists its kinds.
+        if path.parent.name == "findings":  # It has no errors, and docs/oversee/watch.md lists its kinds.
             continue
         text, source = path.read_text(), str(path.relative_to(ROOT))
         helpers = kind_of_helpers(path, text)

@@ -1,5 +1,5 @@
 """Links between the documents lead somewhere: to a file that is there, and to a heading that it has. docs/README.md leads to each
-page beside it."""
+page of the manual."""
 import pathlib
 import re
 import sys
@@ -28,7 +28,8 @@ def main():
             elif anchor and anchor not in anchors(texts.get(target, "")):
                 wrong.append(f"{path.relative_to(ROOT)}: {link}: it has no such heading")
     listed = texts[ROOT / "docs/README.md"] + "](README.md)"
-    wrong += [f"docs/README.md: lacks {path.name}" for path in sorted((ROOT / "docs").glob("*.*")) if f"]({path.name})" not in listed]
+    names = [path.relative_to(ROOT / "docs") for path in sorted((ROOT / "docs").rglob("*.*")) if path.parent.name != "images"]
+    wrong += [f"docs/README.md: lacks {name}" for name in names if f"]({name})" not in listed]
     print("\n".join(wrong), end="\n" if wrong else "")
     return 1 if wrong else 0
 

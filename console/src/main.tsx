@@ -35,7 +35,7 @@ function Foot(): VNode {
   const { t } = useWords();
   const log = useLog();
   const trustee = log.phase === "open" ? log.adoptions[0]?.plan.parties.find(({ role }) => role === "trustee")?.name : undefined;
-  return <>{t.footer(plain(trustee ?? ""))} <HowTo page="verify" line={`holdfast verify ${new URL("./log", document.baseURI).href} --party KEY …`} /></>;
+  return <>{t.footer(plain(trustee ?? ""))} <HowTo page="oversee/verify" line={`holdfast verify ${new URL("./log", document.baseURI).href} --party KEY …`} /></>;
 }
 
 void refresh();

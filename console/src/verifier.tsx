@@ -57,7 +57,7 @@ function AtAddress({ open }: { open: Open }): VNode {
       {state === "none" && (
         <div class="verdict bad" role="alert">
           <p><b>{t.none}</b></p>
-          <p>{t.noneText} <Manual page="console" /></p>
+          <p>{t.noneText} <Manual page="oversee/console" /></p>
         </div>
       )}
     </section>
@@ -113,7 +113,7 @@ function Kept(): VNode {
     location.hash = linkTo("evidence", { check: 1 });
     void openLog(source);
   };
-  const foot = <>{t.kept.foot} <Manual page="verify" /></>;
+  const foot = <>{t.kept.foot} <Manual page="oversee/verify" /></>;
   const start = useMemo(() => ({ front: () => <Start open={open} /> }), []);
   if (!chosen) return <App pages={start} corner={null} foot={foot} isClosed />;
   // Loading the page anew is the one way to forget all that was read of a log.

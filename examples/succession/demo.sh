@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A refused rollback, a planned handover, a rehearsal and a succession from escrow, in one log. docs/succession.md explains the commands.
+# A refused rollback, a planned handover, a rehearsal and a succession from escrow, in one log. docs/operate/succession.md explains the commands.
 #   examples/succession/demo.sh build/quick        leaves its files in build/quick/demo-succession
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

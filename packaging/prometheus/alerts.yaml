@@ -1,4 +1,4 @@
-# Prometheus alert rules for Holdfast. docs/monitoring.md says of each what it means and what to do.
+# Prometheus alert rules for Holdfast. docs/operate/monitoring.md says of each what it means and what to do.
 # Scrape https://HOST:8443/metrics with the directory's tls/ca.crt as ca_file, under the job name holdfast.
 groups:
   - name: holdfast
@@ -54,7 +54,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} uploaded files are missing or truncated"
-          action: "mount their disk, or follow 'Missing files' in backup.md"
+          action: "mount their disk, or follow 'Missing files' in operate/backup.md"
       - alert: HoldfastFilesPutBack
         expr: increase(holdfast_statistic{name="files_put_back"}[1h]) > 0
         labels: {severity: ticket}

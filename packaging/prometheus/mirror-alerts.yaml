@@ -1,4 +1,4 @@
-# For the file metrics.prom in a mirror's state folder, which node_exporter's textfile collector reads. docs/mirror.md explains them.
+# For the file metrics.prom in a mirror's state folder, which node_exporter's textfile collector reads. docs/move-in/mirror.md explains them.
 groups:
   - name: holdfast-mirror
     rules:

@@ -1,4 +1,4 @@
-# For the watcher's metrics.prom, which node_exporter's textfile collector reads. docs/watch.md explains them.
+# For the watcher's metrics.prom, which node_exporter's textfile collector reads. docs/oversee/watch.md explains them.
 groups:
   - name: holdfast-watch
     rules:

@@ -1,4 +1,4 @@
-# For the file of 'workload run --metrics', which node_exporter's textfile collector reads. docs/workload-monitoring.md explains them.
+# For the file of 'workload run --metrics', which node_exporter's textfile collector reads. docs/operate/monitoring.md explains them.
 groups:
   - name: holdfast-workload
     rules:

@@ -1,5 +1,5 @@
 /* Reading records, and writing an answer, in a sealed module; C99 with the compiler's usual extensions, header-only.
- * The layout and what a module may do: docs/sealed-modules.md. What the trustee sends is well-formed, so only the
+ * The layout and what a module may do: docs/develop/sealed-modules.md. What the trustee sends is well-formed, so only the
  * frame's mark and length are looked at here. Memory that is asked for is not given back: a module runs once. */
 #ifndef HOLDFAST_H
 #define HOLDFAST_H

@@ -1,5 +1,5 @@
 // Reading records, and writing an answer, in a sealed module; C++20, header-only.
-// The layout and what a module may do: docs/sealed-modules.md. What the trustee sends is well-formed, so only the
+// The layout and what a module may do: docs/develop/sealed-modules.md. What the trustee sends is well-formed, so only the
 // frame's mark and length are looked at here.
 #pragma once
 

@@ -1,5 +1,5 @@
 //! Reading records, and writing an answer, in a sealed module; one file, no crates: `mod holdfast;` takes it in.
-//! The layout and what a module may do: docs/sealed-modules.md. What the trustee sends is well-formed, so only the
+//! The layout and what a module may do: docs/develop/sealed-modules.md. What the trustee sends is well-formed, so only the
 //! frame's mark is looked at here; whatever else is wrong panics, and the module's log says why.
 #![allow(dead_code)]
 

@@ -104,7 +104,7 @@ struct Party {
   std::uint32_t delegable_line = 0;
 };
 
-/// How people are found by a field of theirs: its value as people type it (docs/agreement.md).
+/// How people are found by a field of theirs: its value as people type it (docs/reference/agreement.md).
 struct FindBy {
   enum class As : std::uint8_t { email, name, phone, exact } as = As::name;
   bool unique = false;  ///< no two people may have the same
@@ -590,7 +590,7 @@ struct Channel {
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry
-/// is judged under the revision of its time (docs/evidence.md).
+/// is judged under the revision of its time (docs/reference/evidence.md).
 inline constexpr std::uint32_t kRulesRevision = 3;
 
 /// A finding of a check that was corrected after agreements had been adopted without it.

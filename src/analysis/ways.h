@@ -35,7 +35,7 @@ struct Way {
 /// Uncategorised keys and ids are included, because they may contain anything.
 std::vector<Way> list_ways(const Asked& asked, const Reach& reach);
 
-/// docs/ask.md lists the members.
+/// docs/oversee/ask.md lists the members.
 boost::json::array ways_json(const std::vector<Way>& ways);
 
 }  // namespace holdfast::analysis

@@ -140,7 +140,7 @@ TEST(Manual, has_a_page_for_every_command_with_its_options_and_examples) {
 }
 
 TEST(Manual, says_of_exit_codes_what_the_documents_say) {
-  const auto manual = read_file(HOLDFAST_SOURCE_DIR "/docs/cli.md");
+  const auto manual = read_file(HOLDFAST_SOURCE_DIR "/docs/reference/cli.md");
   ASSERT_TRUE(manual);
   for (const auto meanings : {exit_meanings(), verify_exit_meanings()}) {
     for (const ExitMeaning& meaning : meanings) {

@@ -9,7 +9,7 @@
 namespace holdfast::disclosure {
 
 /// The normal form of a value: equal for texts that are the same address, name, telephone number or token
-/// (docs/lookups.md). Empty for a text that is no such value.
+/// (docs/reference/data-model.md). Empty for a text that is no such value.
 std::string comparable_as(const agreement::FindBy& by, std::string_view text);
 
 /// Are two names equal under the case rules of Turkish, Azeri, Lithuanian or Greek? Unlike equality this is not

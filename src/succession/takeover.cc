@@ -201,7 +201,7 @@ void warn_of_other_address(const TakeoverOptions& options, const std::string& an
   if (options.address.empty() || options.address == announced) return;
   options.reporter.warn(
       fmt::format("--address was ignored: the old server has stopped, and refers its callers to {}. "
-                  "'Planned handover' in succession.md says how to correct that",
+                  "'Planned handover' in operate/succession.md says how to correct that",
                   to_plain(announced)));
 }
 

@@ -1,4 +1,4 @@
-// An instance's metrics, which docs/workload-monitoring.md lists. They go to a file, so the sandbox cannot reach them.
+// An instance's metrics, which docs/operate/monitoring.md lists. They go to a file, so the sandbox cannot reach them.
 #pragma once
 
 #include <boost/json/array.hpp>

@@ -8,7 +8,7 @@
 //   failures    a byte for each wrong PIN since the last right one; the third locks the token
 //   calls       the shim appends the name of each call
 //
-// These make it follow a vendor's documents (docs/hsm.md, "Devices"):
+// These make it follow a vendor's documents (docs/operate/hsm.md, "Devices"):
 //
 //   zeroed-iv   AES-GCM encryption needs 12 zero bytes as its IV, and overwrites them (AWS CloudHSM)
 //   unfilled-iv with zeroed-iv: the zeros are used as they are, as by a faulty token

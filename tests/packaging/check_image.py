@@ -88,8 +88,8 @@ def container(bundle, tmp_path):
 
 
 def documented_init():
-    """The arguments of `init` in docs/packages.md."""
-    return re.search(r"localhost/holdfast:\S+ (init .*)", (ROOT / "docs/packages.md").read_text().replace("\\\n", ""))[1].split()
+    """The arguments of `init` in docs/operate/install.md."""
+    return re.search(r"localhost/holdfast:\S+ (init .*)", (ROOT / "docs/operate/install.md").read_text().replace("\\\n", ""))[1].split()
 
 
 def serve_two_people(container):

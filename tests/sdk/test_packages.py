@@ -1,4 +1,4 @@
-"""The clients out of packed files, and the examples of docs/clients.md as they stand."""
+"""The clients out of packed files, and the examples of docs/develop/clients.md as they stand."""
 import json
 import re
 import subprocess
@@ -9,7 +9,7 @@ import tools
 
 from conftest import ROOT, harness
 
-PAGE = (ROOT / "docs/clients.md").read_text()
+PAGE = (ROOT / "docs/develop/clients.md").read_text()
 
 
 def example(language):

@@ -1,4 +1,4 @@
-// The collections of an agreement, with their references, parents, indexes, withheld fields and legal holds (docs/data-model.md).
+// The collections of an agreement, with their references, parents, indexes, withheld fields and legal holds (docs/reference/data-model.md).
 import { hoursOf } from "./span";
 import { at, listAt, membersAt, type Node, textAt } from "./yaml";
 

@@ -2,7 +2,7 @@ import { type Kind, KINDS } from "./kinds";
 
 export type { Kind };
 
-/** One entry of the evidence (docs/evidence.md). The members that not every kind has may be missing. */
+/** One entry of the evidence (docs/reference/evidence.md). The members that not every kind has may be missing. */
 export interface Entry {
   agreement: number;
   at: string;

@@ -18,7 +18,7 @@ import { replacedKeys } from "./replaced-keys";
 import { answersTicket, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
 
 /**
- * What the entries say of a period, in the members of `holdfast report --json` (docs/report.md). How far limits were spent
+ * What the entries say of a period, in the members of `holdfast report --json` (docs/oversee/report.md). How far limits were spent
  * needs the state before each entry, and is left to the program; so is whether each entry was right.
  */
 

@@ -119,7 +119,7 @@ export default function Versions({ adoptions, before, after }: { adoptions: Adop
       {refusal && (
         <section class="panel off">
           <h2>{t.none}</h2>
-          <p>{t.noneText} <HowTo page="agreement-changes" line="holdfast agreement diff before.yaml after.yaml" /></p>
+          <p>{t.noneText} <HowTo page="oversee/agreement-changes" line="holdfast agreement diff before.yaml after.yaml" /></p>
         </section>
       )}
       <h2>{t.lines}</h2>

@@ -11,7 +11,7 @@ export function PartlyChecked({ count }: { count: number }): VNode {
     <>
       <p><b>{t.title}</b> · {t.text(count, number(count))}</p>
       <ul class="unchecked">{PRIVATE_CHECKS.map((name) => <li key={name}>{t.checks[name]}</li>)}</ul>
-      <p>{t.how} {t.commandOnly} <HowTo page="verify" line="holdfast verify --as AUDITOR" /></p>
+      <p>{t.how} {t.commandOnly} <HowTo page="oversee/verify" line="holdfast verify --as AUDITOR" /></p>
     </>
   );
 }

@@ -1,4 +1,4 @@
-/** What the server refused, or could not do. The codes are those of docs/errors.md. */
+/** What the server refused, or could not do. The codes are those of docs/reference/errors.md. */
 export class Refusal extends Error {
   constructor(
     readonly code: string,

@@ -99,7 +99,7 @@ export function KeyForm({ label, act, only, instead }: Properties): VNode {
   const isBusy = done !== undefined;
   return (
     <form class="sign-in-form" onSubmit={(event) => { event.preventDefault(); if (file && !isBusy) void run(() => openKeyFile(file, passphrase, setDone)); }}>
-      <p class="aside small">{t.trust(plain(parties?.find(({ role }) => role === "trustee")?.name ?? ""))} <HowTo page="console" line={instead} /></p>
+      <p class="aside small">{t.trust(plain(parties?.find(({ role }) => role === "trustee")?.name ?? ""))} <HowTo page="oversee/console" line={instead} /></p>
       {own.length > 0 && !file && (
         <ul class="kept" aria-label={t.party.kept}>
           {own.map((key) => (

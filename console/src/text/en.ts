@@ -1164,7 +1164,7 @@ export const en = {
     unset: {
       title: "Sign-in is not set up here",
       text: "The public pages are available. To enable sign-in, the trustee adds an address to holdfast.yaml and restarts the server:",
-      more: "See docs/console.md for other settings.",
+      more: "See docs/oversee/console.md for other settings.",
       party: "Until then, parties can use the command line, and people can make requests through their app.",
     },
     mirror: "This is a copy of the evidence. To sign in, go to the trustee’s own address.",

@@ -1150,7 +1150,7 @@ const texts: Texts = {
     unset: {
       title: "La connexion n’est pas installée ici",
       text: "Toutes les pages publiques fonctionnent. Pour la connexion, le tiers de confiance ajoute une adresse à holdfast.yaml et redémarre le serveur :",
-      more: "docs/console.md dit ce qui peut encore être réglé.",
+      more: "docs/oversee/console.md dit ce qui peut encore être réglé.",
       party: "D’ici là, les parties utilisent la ligne de commande, et les personnes passent par leur application.",
     },
     mirror: "Ceci est une copie des preuves. Personne ne s’y connecte ; allez à l’adresse du tiers de confiance.",

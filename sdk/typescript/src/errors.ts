@@ -2,7 +2,7 @@
 export interface Problem {
   /** HTTP status; 0 where no answer came. */
   status: number;
-  /** Stable, and meant for programs: docs/errors.md lists the server's; this client's own begin with `client.`. */
+  /** Stable, and meant for programs: docs/reference/errors.md lists the server's; this client's own begin with `client.`. */
   code: string;
   /** What is wrong and what to do about it, for people. */
   detail: string;

@@ -32,7 +32,7 @@ export interface Notice {
   private?: string;
 }
 
-/** What the evidence says of one operation; docs/evidence.md lists the kinds and their members. */
+/** What the evidence says of one operation; docs/reference/evidence.md lists the kinds and their members. */
 export interface Entry {
   kind: string;
   /** RFC 3339, in UTC. */

@@ -13,7 +13,7 @@
 namespace holdfast::agreement {
 
 /// What a law says of flows, as far as it can be said in this language: read from a document of its own, which an
-/// agreement adopts by name, version and hash. A pack only forbids. The language is in docs/rule-packs.md.
+/// agreement adopts by name, version and hash. A pack only forbids. The language is in docs/reference/rule-packs.md.
 struct RulePack {
   /// One rule, of one kind.
   struct Rule {

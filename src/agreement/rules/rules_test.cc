@@ -68,10 +68,10 @@ TEST(RulePack, ThoseReleasedStayByteForByte) {
 }
 
 TEST(RulePack, TheOneThatTheDocumentsTeachReads) {
-  const std::string page = slurp(kSource / "docs/rule-packs.md"), mark = "```yaml\n";
+  const std::string page = slurp(kSource / "docs/reference/rule-packs.md"), mark = "```yaml\n";
   const auto start = page.find(mark) + mark.size();
   const CheckedPack checked = check_rule_pack(page.substr(start, page.find("```", start) - start));
-  for (const Finding& finding : checked.findings) ADD_FAILURE() << "docs/rule-packs.md: " << finding.text();
+  for (const Finding& finding : checked.findings) ADD_FAILURE() << "docs/reference/rule-packs.md: " << finding.text();
   EXPECT_TRUE(checked.pack.has_value());
 }
 

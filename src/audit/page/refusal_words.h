@@ -7,7 +7,7 @@
 
 namespace holdfast::page {
 
-/// A refusal's code in words; empty for what is rare, whose code docs/errors.md has.
+/// A refusal's code in words; empty for what is rare, whose code docs/reference/errors.md has.
 inline std::string_view because(std::string_view reason) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 42> words{{
       {"agreement.ended", "the agreement's last day had passed"},

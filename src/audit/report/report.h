@@ -410,7 +410,7 @@ struct Options {
 /// (Verdict::inconsistent) holds no figures. Errors: those of verify(); invalid ("report.period.empty").
 Result<Report> make(Options options);
 
-/// The whole report as one JSON object; docs/report.md lists the members.
+/// The whole report as one JSON object; docs/oversee/report.md lists the members.
 std::string to_json(const Report& report);
 
 }  // namespace holdfast::report

@@ -20,7 +20,7 @@ struct ClientOptions;
 
 namespace holdfast::cli {
 
-/// What the process answers to whoever called it; docs/cli.md lists them. `verify` has its own meaning of 1.
+/// What the process answers to whoever called it; docs/reference/cli.md lists them. `verify` has its own meaning of 1.
 enum ExitCode : int {
   exit_ok = 0,
   exit_error = 1,        ///< it failed, and the same call will fail again
@@ -31,7 +31,7 @@ enum ExitCode : int {
 };
 int exit_code_of(const Error& error);
 
-/// What the manual says of an exit code; docs/cli.md has the same lines.
+/// What the manual says of an exit code; docs/reference/cli.md has the same lines.
 struct ExitMeaning {
   int code;
   std::string_view what;

@@ -13,7 +13,7 @@
 
 namespace holdfast::evidence {
 
-// What stands in the log. One struct a kind; docs/evidence.md lists them for readers. In JSON: hashes and
+// What stands in the log. One struct a kind; docs/reference/evidence.md lists them for readers. In JSON: hashes and
 // pseudonyms as base64url, times as RFC 3339, numbers as integers below 2^53. No entry holds a value from a record: a
 // subject is a pseudonym, a payload a salted digest, a name is a party's, a flow's, a collection's.
 

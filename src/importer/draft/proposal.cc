@@ -15,7 +15,7 @@ namespace {
 
 using agreement::OnErasure;
 
-// The limits of the agreement language (docs/agreement.md).
+// The limits of the agreement language (docs/reference/agreement.md).
 constexpr std::size_t kCollectionsMax = 200, kFieldsMax = 200;
 constexpr std::ptrdiff_t kReferencesMax = 8;
 

@@ -1,4 +1,4 @@
-// Powers that parties have delegated to the personal keys of their staff (docs/staff.md).
+// Powers that parties have delegated to the personal keys of their staff (docs/oversee/orders.md).
 #pragma once
 
 #include <optional>

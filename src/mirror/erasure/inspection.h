@@ -47,7 +47,7 @@ struct InspectedPerson {
   std::string doubt;    ///< an administrator must decide
 
   bool has_remains() const;
-  /// The word for the log (docs/mirror-erasure.md); empty while the erasure is pending.
+  /// The word for the log (docs/move-in/mirror-erasure.md); empty while the erasure is pending.
   std::string_view outcome() const;
 };
 

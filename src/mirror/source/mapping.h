@@ -1,4 +1,4 @@
-// The mapping file: which rows become which records. docs/mirror.md describes its terms.
+// The mapping file: which rows become which records. docs/move-in/mirror.md describes its terms.
 #pragma once
 
 #include <chrono>

@@ -5,7 +5,7 @@
 
 namespace holdfast::sealed::layout {
 
-// The structures of docs/sealed-modules.md, as they lie in memory.
+// The structures of docs/develop/sealed-modules.md, as they lie in memory.
 static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
               "frames are little-endian, and so is every machine we build for");
 

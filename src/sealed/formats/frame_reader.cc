@@ -268,7 +268,7 @@ Result<FrameView> read_frame(ByteView frame) {
   if (auto out = reader.read()) return std::move(*out);
   if (!reader.why().empty()) return fail(Code::invalid, "sealed.frame.malformed", reader.where(), reader.why());
   return fail(Code::invalid, "sealed.frame.malformed", reader.where(),
-              "the bytes are not a frame of records as described in docs/sealed-modules.md");
+              "the bytes are not a frame of records as described in docs/develop/sealed-modules.md");
 }
 
 }  // namespace holdfast::sealed

@@ -13,7 +13,7 @@
 namespace holdfast::sealed {
 
 // How records reach a sealed module and how its answer comes back: one layout, described byte for byte in
-// docs/sealed-modules.md. Columns at aligned offsets, so that a module reads them where they lie.
+// docs/develop/sealed-modules.md. Columns at aligned offsets, so that a module reads them where they lie.
 
 inline constexpr std::size_t kFrameTablesMax = 64;
 inline constexpr std::size_t kFrameColumnsMax = 1024;  ///< of one table
@@ -112,7 +112,7 @@ struct FrameView {
 /// Errors: invalid "sealed.frame.malformed"; `where` is the table and column, where that much is known.
 Result<FrameView> read_frame(ByteView frame);
 
-/// Appends {"table":[{"column":value,…},…],…}, values as docs/agreement.md's types are spelt in JSON.
+/// Appends {"table":[{"column":value,…},…],…}, values as docs/reference/agreement.md's types are spelt in JSON.
 void append_json(std::string& out, const FrameView& frame);
 
 }  // namespace holdfast::sealed

@@ -11,7 +11,7 @@
 namespace holdfast::sealed {
 
 // What an operator promises about its source before anybody sees it: a Merkle tree over the files, of which each can be
-// opened by itself, and of which nothing can be guessed, not even the name of a file. docs/sealed-modules.md.
+// opened by itself, and of which nothing can be guessed, not even the name of a file. docs/develop/sealed-modules.md.
 
 inline constexpr std::string_view kSourceAlgorithm = "holdfast-source-v1";
 inline constexpr std::size_t kSourceFilesMax = 1'000'000;

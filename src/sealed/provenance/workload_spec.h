@@ -46,7 +46,7 @@ struct ClusterSpec {
   bool operator==(const ClusterSpec&) const = default;
 };
 
-/// How a volume, or a cluster's claim, is saved and restored (docs/snapshots.md).
+/// How a volume, or a cluster's claim, is saved and restored (docs/move-in/snapshots.md).
 struct VolumeSpec {
   enum class Method : std::uint8_t { none, files, command };
   std::string name;

@@ -60,8 +60,8 @@ constexpr std::uint64_t kDiskLowBytes = 2ull << 30, kDiskFullBytes = 200ull << 2
 constexpr double kLogAheadSeconds = 60, kWitnessBehindSeconds = 60;
 constexpr std::uint64_t kFilesBeside = 1024;  ///< what the engine opens beside the connections
 
-constexpr const char* kFilesMend = "mount their disk, or follow 'Missing files' in backup.md";
-constexpr const char* kTokenMend = "follow the advice in the message; hsm.md explains each error";
+constexpr const char* kFilesMend = "mount their disk, or follow 'Missing files' in operate/backup.md";
+constexpr const char* kTokenMend = "follow the advice in the message; operate/hsm.md explains each error";
 
 class Doctor {
  public:
@@ -164,7 +164,7 @@ bool Doctor::examine_config() {
       mend = "name the working directory, which is a folder, with --dir";
     } else if (is_missing_file(loaded.error())) {
       mend = fs::exists(dir_.authority_certificate(), ignored) || fs::exists(dir_.path() + "/keys", ignored)
-                 ? "restore holdfast.yaml, or recreate it as described in configuration.md; do not change keys/, tls/ "
+                 ? "restore holdfast.yaml, or recreate it as described in reference/configuration.md; do not change keys/, tls/ "
                    "or data/"
                  : "run 'holdfast init " + dir_.path() + "', or name the working directory with --dir";
     } else if (loaded.error().code == Code::unavailable) {
@@ -243,7 +243,7 @@ void Doctor::examine_tls() {
 
 void Doctor::examine_log_key() {
   if (!examine_private("log key", config_.log_key,
-                       "restore the file from your copy; a different key needs a signed version (succession.md)"))
+                       "restore the file from your copy; a different key needs a signed version (operate/succession.md)"))
     return;
   const auto encrypted = SigningKey::is_encrypted(config_.log_key);
   if (encrypted && *encrypted && !std::getenv("HOLDFAST_PASSPHRASE")) {
@@ -430,7 +430,7 @@ double statistic_in(const std::string& metrics, std::string_view name) {
 void Doctor::examine_jail() {
   constexpr const char* kServiceMend =
       "the start of the server's log names the cause (sealed.jail.weak, sealed.worker.…). Grant the missing "
-      "permission in its unit or container, and restart it; see 'The sandbox' in sealed-modules.md";
+      "permission in its unit or container, and restart it; see 'The sandbox' in develop/sealed-modules.md";
   if (statistic_in(server_metrics_, "sealed_unavailable") > 0) {
     return warn("sealed modules", "the running server cannot run them", kServiceMend);
   }
@@ -441,7 +441,7 @@ void Doctor::examine_jail() {
   const std::uint32_t missing = sealed::ring::kAllLayers & ~*layers;
   if (missing != 0) {
     return warn("sealed modules", "their sandbox would lack: " + sealed::layer_names(missing),
-                "use a kernel with unprivileged user namespaces, seccomp and Landlock; see docs/sealed-modules.md");
+                "use a kernel with unprivileged user namespaces, seccomp and Landlock; see docs/develop/sealed-modules.md");
   }
   if (const double lacking = statistic_in(server_metrics_, "sealed_layers_missing"); lacking > 0) {
     return warn("sealed modules", fmt::format("the running server's sandbox lacks {:.0f} of its layers", lacking),
@@ -566,7 +566,7 @@ void Doctor::examine_mail(const agreement::Plan* plan) {
   constexpr std::string_view kFailing = "\nholdfast_sign_in_mails_failing ";
   const bool is_granted = plan && plan->mail_sign_in;
   if (!config_.console || !config_.console->mail) {
-    if (is_granted) warn(kName, "the agreement grants it, but it is off", "add 'mail' under 'console'; see sign-in.md");
+    if (is_granted) warn(kName, "the agreement grants it, but it is off", "add 'mail' under 'console'; see operate/sign-in.md");
     return;
   }
   if (!is_granted) return warn(kName, "the agreement does not grant it", "adopt a version with 'mail-sign-in'");
@@ -710,7 +710,7 @@ std::string Doctor::mend_of(const Error& of_store) const {
   if (evidence::is_unsigned(of_store)) {
     return config_.log_key +
            " did not sign this log's checkpoints; restore the original key, or change the key as described in "
-           "succession.md";
+           "operate/succession.md";
   }
   if (storage::is_other_format(of_store)) return "run the version of holdfast that wrote it, or restore a backup";
   if (storage::is_mixed(of_store)) return "put back the matching parts, or restore a backup";

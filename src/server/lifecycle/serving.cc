@@ -79,7 +79,7 @@ Result<std::unique_ptr<trustee::Trustee>> open_trustee(const server::Config& con
     return tl::unexpected(std::move(error));
   }
   if (!out && evidence::is_unsigned(out.error()))
-    out.error().what += " Put the key of this store back, or see \"Change the log's key\" in succession.md.";
+    out.error().what += " Put the key of this store back, or see \"Change the log's key\" in operate/succession.md.";
   return out;
 }
 

@@ -44,7 +44,7 @@ Result<void> rolled_back(const Trustee::Impl& self, const std::string& witness, 
   return fail(Code::corrupt, "evidence.rollback", witness,
               fmt::format("this witness has seen {} entries, and this log of {} does not extend them, so the store is "
                           "an old copy. Put the newest one back, or append the missing entries with 'holdfast store "
-                          "mark-restored --log COPY'.{} See 'Rollback check' in backup.md",
+                          "mark-restored --log COPY'.{} See 'Rollback check' in operate/backup.md",
                           seen, size,
                           seen < size ? ""
                                       : fmt::format(" If they are lost, the parties sign 'holdfast store declare-gap "

@@ -10,7 +10,7 @@ namespace holdfast::trustee {
 
 class Snapshots;
 
-/// Backups for keyholders, and the handover to a successor (docs/succession.md).
+/// Backups for keyholders, and the handover to a successor (docs/operate/succession.md).
 class Succession {
  public:
   enum class Recipient : std::uint8_t { keyholder, successor };

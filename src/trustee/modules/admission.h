@@ -39,7 +39,7 @@ struct Admission {
 /// `module`, on synthetic records: none, one, fifty, a thousand rows; a job on a few frames of some subjects;
 /// a flow that runs with a product, without it. Blocks
 /// for as long as that takes: compiling up to PoolOptions::start_max, a run up to a second; a flow in which one
-/// overstays is not tried further. Errors: invalid sealed.module.* (what cannot be admitted, docs/sealed-modules.md),
+/// overstays is not tried further. Errors: invalid sealed.module.* (what cannot be admitted, docs/develop/sealed-modules.md),
 /// sealed.module.rejected (the engine does not compile it); refused sealed.jail.weak; unavailable sealed.worker.start.
 Result<Admission> admit_module(ByteView file, const agreement::Plan& plan, std::string_view module,
                                sealed::PoolOptions pool, std::chrono::microseconds run_max);

@@ -116,7 +116,7 @@ Result<void> recover_from_restore(Trustee::Impl& self) {
       self.options.notice(
           {"store.restored",
            fmt::format("first start after a restore. Tickets and emergencies ended: {}. Subjects removed "
-                       "because their key is gone: {}. Continue with 'After a restore' in backup.md",
+                       "because their key is gone: {}. Continue with 'After a restore' in operate/backup.md",
                        ended, removed)});
     }
   }

@@ -61,7 +61,7 @@ Result<void> restore_holds(Trustee::Impl& self) {
         {"store.holds.lost",
          fmt::format("legal holds that were placed after the backup of the records have lost records: {} of {}. A "
                      "hold has an erased person's own records only in later backups. To keep them, restore the "
-                     "records that were backed up with these keys. See 'Legal holds' in backup.md",
+                     "records that were backed up with these keys. See 'Legal holds' in operate/backup.md",
                      incomplete, unlogged.size()),
          true});
   }

@@ -10,7 +10,7 @@
 
 namespace holdfast::trustee {
 
-/// The server's side of workloads' snapshots (docs/snapshots.md). Thread-safe.
+/// The server's side of workloads' snapshots (docs/move-in/snapshots.md). Thread-safe.
 class Snapshots {
  public:
   Snapshots(Trustee::Impl& impl, const Workloads& workloads);

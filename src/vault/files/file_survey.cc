@@ -86,7 +86,7 @@ Result<void> require_complete(const FileSurvey& survey, std::string_view consequ
                   std::to_string(survey.held) + ", such as " + to_hex(survey.missing.front().view()) + ". " +
                   std::string(consequence) +
                   " Mount their disk, or copy them back from a backup. If they are lost for good, run 'holdfast "
-                  "repair'. See 'Missing files' in backup.md");
+                  "repair'. See 'Missing files' in operate/backup.md");
 }
 
 Result<bool> is_loss_accepted(const storage::Store& store, const StoredFileId& id) {

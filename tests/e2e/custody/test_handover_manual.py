@@ -1,4 +1,4 @@
-"""Runs the commands of "Planned handover" in docs/succession.md as they are written."""
+"""Runs the commands of "Planned handover" in docs/operate/succession.md as they are written."""
 import pathlib
 import re
 import shlex
@@ -9,7 +9,7 @@ from custody.rig import Incumbent, Successor
 from enrolling import invite, turn_on_enrolment
 from holdfast import free_port, run
 
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/succession.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/operate/succession.md"
 
 
 def steps():

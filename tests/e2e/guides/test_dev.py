@@ -537,7 +537,7 @@ def rustc():
 
 @pytest.mark.skipif(not rustc(), reason="there is no Rust for WebAssembly")
 def test_the_example_in_rust(folder):
-    page = (ROOT / "docs/sealed-modules.md").read_text()
+    page = (ROOT / "docs/develop/sealed-modules.md").read_text()
     command = re.search(r"^    (rustc .*\\\n.*)$", page, re.M)[1].replace("rustc", rustc(), 1).replace("examples/", f"{ROOT}/examples/")
     subprocess.run(["bash", "-c", command], cwd=folder, check=True)
     done = trying(folder, folder / "seen.wasm")

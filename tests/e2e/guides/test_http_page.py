@@ -1,4 +1,4 @@
-"""The examples of docs/http.md, as they stand, against a server that was set up as docs/getting-started.md says."""
+"""The examples of docs/develop/http.md, as they stand, against a server that was set up as docs/getting-started.md says."""
 import os
 import re
 import subprocess
@@ -11,7 +11,7 @@ from holdfast import BINARY, HANG_SECONDS, ROOT, Holdfast
 sys.path.append(str(ROOT / "tests/node"))
 import tools  # noqa: E402
 
-PAGE = (ROOT / "docs/http.md").read_text()
+PAGE = (ROOT / "docs/develop/http.md").read_text()
 URL = "https://127.0.0.1:8443"
 CHECKED = "the evidence is about this answer: True"
 

@@ -1,4 +1,4 @@
-"""The agreement and the commands in docs/modelling.md work as printed."""
+"""The agreement and the commands in docs/develop/modelling.md work as printed."""
 import json
 import os
 import pathlib
@@ -8,7 +8,7 @@ import subprocess
 from holdfast import BINARY, HANG_SECONDS, ROOT, run
 from test_dev import ANY_PORT, Dev
 
-PAGE = (ROOT / "docs/modelling.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/develop/modelling.md").read_text(encoding="utf-8")
 
 
 def blocks(language: str, heading: str = "The agreement") -> list[str]:

@@ -1,4 +1,4 @@
-"""The HLS recipe of docs/modelling.md works as printed, and its link ends when the page says so."""
+"""The HLS recipe of docs/develop/modelling.md works as printed, and its link ends when the page says so."""
 import pathlib
 import re
 import shutil

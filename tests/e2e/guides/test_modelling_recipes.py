@@ -1,4 +1,4 @@
-"""Each recipe of docs/modelling.md, on that page's agreement, while either person is restricted, has objected or is erased."""
+"""Each recipe of docs/develop/modelling.md, on that page's agreement, while either person is restricted, has objected or is erased."""
 import shlex
 import ssl
 import uuid

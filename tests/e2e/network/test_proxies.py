@@ -1,4 +1,4 @@
-"""A real nginx before each port, set up as docs/install.md says."""
+"""A real nginx before each port, set up as docs/operate/install.md says."""
 import json
 import os
 import pathlib
@@ -78,7 +78,7 @@ def test_the_api_behind_a_proxy_that_passes_connections_on_knows_its_callers(sha
 
 
 def test_where_tls_ends_at_the_proxy_everybody_is_the_proxy(shared, nginx):
-    """Why docs/install.md has no such proxy before the API."""
+    """Why docs/operate/install.md has no such proxy before the API."""
     app = shared.client("app-us")
     shared.deposit(app, "p3")
     upstream = urllib.parse.urlsplit(shared.url)

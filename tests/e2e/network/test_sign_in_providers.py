@@ -1,4 +1,4 @@
-"""The configurations of docs/sign-in.md against mocks of their providers, and what a wrong one does."""
+"""The configurations of docs/operate/sign-in.md against mocks of their providers, and what a wrong one does."""
 import concurrent.futures
 import contextlib
 import html
@@ -38,7 +38,7 @@ def configure(server, section):
 @contextlib.contextmanager
 def serving(server, provider, secret=None, **changes):
     """Runs the server with the manual's configuration. Only the issuer's host is replaced."""
-    page = (ROOT / "docs/sign-in.md").read_text().split(f"\n### {HEADINGS[provider]}\n")[1]
+    page = (ROOT / "docs/operate/sign-in.md").read_text().split(f"\n### {HEADINGS[provider]}\n")[1]
     section = yaml.safe_load(page.split("```")[1].removeprefix("yaml"))["sign-in"]
     issuer = provider(urllib.parse.urlsplit(section["issuer"]).path, section["client-id"])
     file = server.dir / section.get("client-secret", section.get("client-key"))

@@ -1,4 +1,4 @@
-"""docs/configuration.md names each key that the server knows, with its default and its range."""
+"""docs/reference/configuration.md names each key that the server knows, with its default and its range."""
 import os
 import re
 
@@ -15,7 +15,7 @@ UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), 
 def on_the_page():
     """(section, key) -> (default, range), as they stand in the page's tables."""
     keys, section = {}, None
-    for line in (ROOT / "docs/configuration.md").read_text().splitlines():
+    for line in (ROOT / "docs/reference/configuration.md").read_text().splitlines():
         if line.startswith("## "):
             section = {"The server": ""}.get(line[3:], line[3:])
         cells = [cell.strip().strip("`") for cell in line.split("|")[1:-1]]

@@ -63,6 +63,6 @@ def test_each_kind_reaches_every_output(tmp_path):
 
 def test_the_manual_lists_every_kind():
     sources = "".join(file.read_text() for file in (ROOT / "src/ledger/findings").glob("*.cc") if not file.stem.endswith("_test"))
-    manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", (ROOT / "docs/findings.md").read_text(), re.M))
+    manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", (ROOT / "docs/oversee/watch.md").read_text(), re.M))
     assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
     assert {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")} == {"erasure.unfinished"}

@@ -1,4 +1,4 @@
-/** An item of `attention` in `GET /v1/status`. The server's library has the rules, and docs/findings.md lists the kinds. */
+/** An item of `attention` in `GET /v1/status`. The server's library has the rules, and docs/oversee/watch.md lists the kinds. */
 export interface Finding {
   kind: string;
   id: string;

@@ -4,7 +4,7 @@ import { parseKey } from "../../log/note";
 import { tab } from "../../parts/tab";
 import type { Signer } from "../../session/key-file";
 
-/** A DSSE envelope around an in-toto statement, as docs/sealed-modules.md has it. */
+/** A DSSE envelope around an in-toto statement, as docs/develop/sealed-modules.md has it. */
 export interface Envelope {
   payloadType: string;
   payload: string;

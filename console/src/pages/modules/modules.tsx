@@ -48,7 +48,7 @@ function List(): VNode {
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
       {!value && !refusal && <Busy text="…" />}
       {value?.length === 0 && (
-        <section class="panel empty"><h2>{t.none}</h2><p>{t.noneText} <Manual page="sealed-modules" /></p></section>
+        <section class="panel empty"><h2>{t.none}</h2><p>{t.noneText} <Manual page="develop/sealed-modules" /></p></section>
       )}
       {value && value.length > 0 && (
         <>

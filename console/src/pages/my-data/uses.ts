@@ -47,7 +47,7 @@ function whyStays(flow: Flow, use: string, choices: Choice[]): Stay | undefined 
   return nearest?.choice === "consented" && nearest.use !== use && isBeneath(nearest.use, use) ? "consent" : undefined;
 }
 
-/** As docs/agreement.md says what an objection and a consent do. A flow that has expired by `at` uses no data. */
+/** As docs/reference/agreement.md says what an objection and a consent do. A flow that has expired by `at` uses no data. */
 export function usesOf(plan: Plan, choices: Choice[], at = Date.now()): Use[] {
   const { servedBy } = plan, flows = plan.flows.filter((flow) => !hasEnded(lastDayOf(plan, flow), at));
   // What goes to people themselves goes on for those who objected, unless it needs their consent or is marketing.

@@ -303,7 +303,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
         <div><dt>{t.root}</dt><dd><code>{log.opened.root}</code> {t.size(number(log.opened.size))}</dd></div>
         <div><dt>{t.key}</dt><dd><code>{plain(log.opened.key)}</code></dd></div>
       </dl>
-      <p class="soft">{t.left} <HowTo page="report" line={`holdfast report ${new URL("./log", document.baseURI).href} --from ${isoDay(since)} --to ${isoDay(until - 1)} --party KEY …`} /></p>
+      <p class="soft">{t.left} <HowTo page="oversee/report" line={`holdfast report ${new URL("./log", document.baseURI).href} --from ${isoDay(since)} --to ${isoDay(until - 1)} --party KEY …`} /></p>
     </>
   );
 }

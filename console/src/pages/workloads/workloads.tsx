@@ -85,7 +85,7 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
             <Cards modules={releases} Heading="h4" />
           ) : (
             <p>
-              {t.noReleases} <Manual page="workloads" />
+              {t.noReleases} <Manual page="move-in/workloads" />
             </p>
           )}
           {releases.length > 0 && <p class="soft small">{t.review.openText}</p>}

@@ -8,7 +8,7 @@ class HoldfastError(Exception):
     """Every error of this client is of this class.
 
     status: of HTTP; 0 where no answer came.
-    code: stable, and meant for programs. docs/errors.md lists the server's; this client's own begin with `client.`.
+    code: stable, and meant for programs. docs/reference/errors.md lists the server's; this client's own begin with `client.`.
     detail: what is wrong and what to do about it, for people.
     where: the field, line or resource at fault.
     traceparent: names the request in the server's log (W3C Trace Context). Tell it to the trustee.

@@ -58,7 +58,7 @@ Result<void> check_restored(const std::string& data) {
   if (holds > 0) {
     print_warning(fmt::format(
         "the keys are newer than the records, and the erased people's own records in {} cannot be restored. To keep "
-        "them, restore the records that were backed up with these keys. See 'Legal holds' in backup.md",
+        "them, restore the records that were backed up with these keys. See 'Legal holds' in operate/backup.md",
         counted(holds, "legal hold", "legal holds")));
   }
   return require_uploaded_files(*store, data, "The backup did not contain them. Everything else was restored.");
@@ -85,7 +85,7 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
     print_line(fmt::format(
         "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml, and use the "
         "root key file from the time of the backup. All changes after the backup are lost, including orders that "
-        "suspended a party or revoked a certificate. See 'After a restore' in backup.md for what to repeat.",
+        "suspended a party or revoked a certificate. See 'After a restore' in operate/backup.md for what to repeat.",
         absolute(options.to)));
   }
   return exit_ok;

@@ -237,7 +237,7 @@ Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, const
   result["invitations"] = std::move(files);
   if (in_force && !as_json) {
     print_line(fmt::format("{}\nThe next version is {}/next.yaml. If others own or control {}, add that to its entry.\n"
-                           "Have the parties sign it, and then run 'holdfast takeover'; see succession.md.",
+                           "Have the parties sign it, and then run 'holdfast takeover'; see operate/succession.md.",
                            text, dir.path(), options.trustee));
     return exit_ok;
   }
@@ -312,7 +312,7 @@ std::string configuration_of(const InitOptions& options) {
       "listen: \"{}\"            # HTTPS, client certificates\n"
       "# The evidence is also public over plain HTTP: it is signed, and contains no personal data.\n"
       "{}# The web console with sign-in. For other machines, use an HTTPS proxy or set 'tls' here; see "
-      "docs/configuration.md.\n"
+      "docs/reference/configuration.md.\n"
       "{}tls: {{certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}}\n"
       "{}data: data\n"
       "root-keys: keys/root.keys   # without this file nothing in data/ can be read: keep a copy apart from its "

@@ -100,7 +100,7 @@ Result<KeyStatus> await_server(const keys::TokenMove& move, Client& client, cons
     HF_TRY(const std::vector<std::string> restored, move.undo_pending(in_use));
     return fail(Code::unavailable, "cli.token.server", client.server(),
                 fmt::format("the server did not start to use the token, so the move of {} was undone. {}. See 'The "
-                            "systemd unit' in hsm.md",
+                            "systemd unit' in operate/hsm.md",
                             fmt::join(restored, " and "),
                             problem.empty() ? "Is it this directory's server?" : "It reports: " + problem));
   }
@@ -119,7 +119,7 @@ void print_move(const keys::TokenMove& move, bool is_rotated, const std::string&
   if (is_rotated) print_line("The root key was rotated, and the new one has never been stored without the token.");
   print_line(
       "Back up the token and the key files. Earlier copies of the key files still hold the keys unprotected: "
-      "see 'After the move' in hsm.md.");
+      "see 'After the move' in operate/hsm.md.");
   if (!next.empty()) print_line("Not finished yet: " + next);
 }
 

@@ -114,7 +114,7 @@ Result<int> mark_configured_store(const RestoredOptions& options, bool as_json) 
     print_missing_writes(json_items(result, "missing_writes"));
   print_line(
       "marked as restored: the next start ends all tickets and emergencies, and old ETags stop applying to later "
-      "writes. Continue with 'After a restore' in backup.md");
+      "writes. Continue with 'After a restore' in operate/backup.md");
   return exit_ok;
 }
 

@@ -153,7 +153,8 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
 
 std::string offline_step(bool is_succession, const std::string& file) {
   if (is_succession)
-    return fmt::format("holdfast takeover {}, run by the successor; succession.md has the options", shell_word(file));
+    return fmt::format("holdfast takeover {}, run by the successor; operate/succession.md has the options",
+                       shell_word(file));
   return fmt::format("stop all servers, replace the log's key, and run: holdfast agreement adopt {} --offline",
                      shell_word(file));
 }

@@ -49,7 +49,7 @@ void warn_of_local_link(std::string_view link, const ConsoleOptions& options, co
   if (!is_local || (ready && ready->url == server)) return;
   print_warning(fmt::format(
       "this link opens only on the server's own machine, or through a tunnel (ssh -L {0}:{1}:{0}). For other machines, "
-      "the trustee must give the console a public address: see 'Access from other machines' in console.md",
+      "the trustee must give the console a public address: see 'Access from other machines' in oversee/console.md",
       url->has_port() ? url->port_number() : 80, host));
 }
 

@@ -33,7 +33,7 @@ void print_missing_writes(const boost::json::array& writes) {
 void warn_of_gap(const agreement::Gap& gap) {
   print_warning(
       fmt::format("the gap loses up to {}, with all their writes, erasures, restrictions and suspensions. "
-                  "Keep callers away from the server until you have done 'After a restore' in backup.md",
+                  "Keep callers away from the server until you have done 'After a restore' in operate/backup.md",
                   counted(gap.to - gap.from, "log entry", "log entries")));
 }
 

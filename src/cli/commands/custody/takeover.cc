@@ -96,8 +96,9 @@ void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, c
   print_line(fmt::format(
       "version {} is in force, and {} is the trustee. {}.", own.plan->version,
       own.plan->parties[own.plan->trustee()].name,
-      options.copy.empty() ? "Start the server now, and then run this command with --confirm"
-                           : "Continue with 'After a restore' in backup.md, and then run 'holdfast key rotate-root'"));
+      options.copy.empty()
+          ? "Start the server now, and then run this command with --confirm"
+          : "Continue with 'After a restore' in operate/backup.md, and then run 'holdfast key rotate-root'"));
   for (const agreement::Workload& workload : own.plan->workloads) {
     if (workload.snapshots)
       print_line(fmt::format("'holdfast workload run {}' restores that workload's newest snapshot.", workload.name));
