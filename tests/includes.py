@@ -26,7 +26,12 @@ def rooms():
 def main():
     declared = rooms()
     folder_of = {str(pathlib.PurePath(folder, sub)): name for name, (folder, _, subs) in declared.items() for sub in ["", *subs]}
-    problems = []
+    order = re.findall(r"^\| \[(\w+)\]", (SOURCE / "README.md").read_text(), re.M)
+    top = {name: folder.split("/")[0] for name, (folder, _, _) in declared.items()}
+    if unlisted := set(order) ^ set(top.values()):
+        sys.exit(f"src/README.md and src/CMakeLists.txt disagree about these folders: {' '.join(unlisted)}")
+    problems = [f"{name} uses {other}, but src/README.md lists {top[other]} after {top[name]}"
+                for name, (_, uses, _) in declared.items() for other in uses if order.index(top[other]) > order.index(top[name])]
     for path in sorted(SOURCE.rglob("*")):
         if path.suffix not in (".h", ".cc"):
             continue
