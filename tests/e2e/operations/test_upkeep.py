@@ -221,7 +221,7 @@ def test_a_file_that_this_user_may_not_read_is_named_with_what_to_do(service):
         os.chmod(service / name, 0o700)
         told = run("doctor", "--dir", service, user=NOBODY, check=False)
         assert f"{service / name}" in told.stdout and re.search("run this as|as the server's user", told.stdout), told
-        assert "stop what has it open" not in told.stdout and "correct that line" not in told.stdout
+        assert "has it open" not in told.stdout and "correct that line" not in told.stdout
         os.chown(service / name, NOBODY, NOBODY)
     rows = service / "rows.csv"
     rows.touch(mode=0o600)
