@@ -158,7 +158,7 @@ def test_under_another_prefix_all_lies_below_it_and_names_it(packaged, tmp_path)
 
 def test_the_manual_comes_with_it(tree):
     manual = tree / "usr/share/doc/holdfast"
-    assert {path.name for path in (ROOT / "docs").iterdir()} == {path.name for path in (manual / "docs").iterdir()}
+    assert files_below(ROOT / "docs") == files_below(manual / "docs")
     assert (manual / "README.md").exists()
 
 

@@ -15,7 +15,7 @@ from holdfast import BINARY, HANG_SECONDS, ROOT, free_port
 sys.path.insert(0, str(ROOT / "tests/node"))
 import tools  # noqa: E402
 
-PAGE = (ROOT / "docs/operate/production.md").read_text()
+PAGE = (ROOT / "docs/operate/production.md").read_text().partition("\n## Enrolment\n")[0]
 USERS = {"Trustee": 61001, "Operator": 61002, "Overseer": 61003}
 FINGERPRINT = r"((?:[0-9a-f]{4} ){7}[0-9a-f]{4})"
 #: The trustee's shell already runs as the service's user, and the unit's command stands in for systemd. tests/packaging tests the unit itself.

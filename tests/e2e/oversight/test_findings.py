@@ -63,6 +63,7 @@ def test_each_kind_reaches_every_output(tmp_path):
 
 def test_the_manual_lists_every_kind():
     sources = "".join(file.read_text() for file in (ROOT / "src/ledger/findings").glob("*.cc") if not file.stem.endswith("_test"))
-    manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", (ROOT / "docs/oversee/watch.md").read_text(), re.M))
+    section = (ROOT / "docs/oversee/watch.md").read_text().split("\n## Findings\n")[1]
+    manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", section, re.M))
     assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
     assert {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")} == {"erasure.unfinished"}

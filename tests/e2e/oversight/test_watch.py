@@ -74,7 +74,8 @@ def test_a_program_is_told_of_an_outage_until_it_accepts(holdfast, tmp_path):
     names = {name.split()[0] for name in watcher.metrics()}
     rules = yaml.safe_load((ROOT / "packaging/prometheus/watch-alerts.yaml").read_text())["groups"][0]["rules"]
     assert {re.search(r"holdfast_watch_(\w+)", rule["expr"])[1] for rule in rules} <= names
-    assert [name for name in names if f"`{name}" not in (ROOT / "docs/oversee/watch.md").read_text()] == []
+    manual, _ = (ROOT / "docs/oversee/watch.md").read_text().split("\n## Findings\n")
+    assert [name for name in names if f"`{name}" not in manual] == []
 
 
 def test_the_test_message_checks_the_login(shared, tmp_path):

@@ -11,7 +11,7 @@ from holdfast import BINARY, ROOT
 from test_workload_upgrades import container, mock, site  # noqa: F401
 from workload_rig import Image, needs_root, wait_until
 
-MANUAL = (ROOT / "docs/operate/monitoring.md").read_text()
+MANUAL = (ROOT / "docs/operate/monitoring.md").read_text().split("\n## Monitoring a workload\n")[1]
 
 
 @needs_root
