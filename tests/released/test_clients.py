@@ -148,6 +148,7 @@ def tickets_and_aggregates(operator, server):
 
 
 def rights_and_changes(app, operator):
+    """Returns the result of the erasure."""
     (begin,) = app.changes("contact", 1)
     pseudonym = operator.get("billing", "ada")["pseudonym"]
     assert ADA["email"] in app.export("ada")["body"] and "/#/" in app.link("ada")["url"]
@@ -158,7 +159,8 @@ def rights_and_changes(app, operator):
     assert refusal(app.get, "offers", "ada") == ("Refused", "subject.restricted")
     app.unrestrict("ada")
     assert app.get("offers", "ada")["data"] == {"contact": {"email": ADA["email"]}}
-    done = app.erase("ada")["done"]
+    erasure = app.erase("ada")
+    done = erasure["done"]
     assert refusal(app.get, "card", "ada") == ("NotFound", "vault.subject.unknown")
     assert [(each["notice"], each["pseudonym"]) for each in operator.notices()] == [(done, pseudonym)] and operator.acknowledge(done) == 1
     kinds, cursor = [], begin["cursor"]
@@ -167,6 +169,7 @@ def rights_and_changes(app, operator):
         assert not more["missed"]
         kinds, cursor = kinds + [change["kind"] for change in more["changes"]], more["cursor"]
     assert [kind for kind in kinds if kind in ("restricted", "unrestricted", "erased")] == ["restricted", "unrestricted", "erased"]
+    return erasure
 
 
 @pytest.mark.parametrize("language", ["typescript", "python"])
@@ -186,7 +189,10 @@ def test_every_call(installed, server, language, request):
         references_and_indexes(app, server)
         files(app, server)
     tickets_and_aggregates(operator, server)
-    rights_and_changes(app, operator)
+    erasure = rights_and_changes(app, operator)
+    if "/v1/erasures/" in (installed / "python/holdfast/client.py").read_text():
+        receipt = server.client("app-us").call("GET", f"/v1/erasures/{erasure['token']}").json()
+        assert "bytedance" in [each["party"] for each in receipt["recipients"]]
     if (installed / "python/holdfast/writer.py").exists():
         batching_writer(app)
         assert app.log_key().strip() == (server.dir / "keys/log.vkey").read_text().strip()
