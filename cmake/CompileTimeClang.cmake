@@ -57,3 +57,14 @@ target_link_libraries(precompiled_tests PRIVATE GTest::gmock)  # Its macros must
 foreach(test ${tests})
   target_compile_options(${test} PRIVATE -Wno-sign-conversion)  # Tests count with plain ints.
 endforeach()
+
+# The tests start the program tens of thousands of times.
+add_library(optimised_options OBJECT ${CMAKE_CURRENT_LIST_DIR}/optimised_options.cc)
+target_compile_options(optimised_options PRIVATE -O2)
+target_link_libraries(optimised_options PRIVATE CLI11::CLI11)
+target_link_libraries(cli INTERFACE $<TARGET_OBJECTS:optimised_options>)
+add_dependencies(cli optimised_options)
+if(NOT HOLDFAST_FUZZ)
+  # The loader searches 76 libraries in order, and these define most of the symbols that it looks for.
+  target_link_options(cli INTERFACE -no-pie LINKER:--icf=safe -lc -lstdc++ -lrocksdb -lcrypto -lprotobuf)
+endif()

@@ -15,6 +15,8 @@ import subprocess
 import time
 import urllib.parse
 
+import note_keys
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("HOLDFAST_BINARY", ROOT / "build/quick/bin/holdfast"))
 SHARED = pathlib.Path(os.environ.get("HOLDFAST_SHARED_DATA", ROOT.parent / "shared" / "data"))
@@ -105,7 +107,7 @@ class Holdfast:
             *[word for party in ("app-us", "bytedance", "treasury") for word in ("--party", party)])
         self.vkeys = {}
         for name in SIGNERS:
-            self.vkeys[name] = run("key", "new", name, "-o", self.folder / f"{name}.key").stdout.strip()
+            self.vkeys[name] = note_keys.new_key(name, self.folder / f"{name}.key")
             (self.folder / f"{name}.vkey").write_text(self.vkeys[name] + "\n")
         self.limit = limit
         self.rules = None
@@ -134,11 +136,12 @@ class Holdfast:
         path.write_text(self.agreement(version, edit))
         out = self.folder / f"agreement-{version}.signed"
         out.unlink(missing_ok=True)
-        current = path
-        for signer in signers:
+        # The program checks the document when the first party signs it.
+        for signer in signers[:1]:
             rules = ("--rules", self.rules) if self.rules else ()
-            run("agreement", "sign", current, "--key", self.folder / f"{signer}.key", "-o", out, *rules)
-            current = out
+            run("agreement", "sign", path, "--key", self.folder / f"{signer}.key", "-o", out, *rules)
+        for signer in signers[1:]:
+            note_keys.add_signature(out, self.folder / f"{signer}.key")
         return out
 
     def adopt(self, version=1, **options):

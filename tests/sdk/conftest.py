@@ -17,7 +17,9 @@ def _load_harness():
     spec = importlib.util.spec_from_file_location("harness", ROOT / "tests/e2e/holdfast.py")
     module = importlib.util.module_from_spec(spec)
     sys.modules["harness"] = module
+    sys.path.append(str(ROOT / "tests/e2e"))
     spec.loader.exec_module(module)
+    sys.path.pop()
     return module
 
 

@@ -603,7 +603,7 @@ def test_dashboard_and_alerts_use_metrics_that_the_server_has(holdfast):
         for one in re.findall(r'holdfast_statistic\{[^}]*name="([^"]+)"', query):
             assert one in statistics, f"{query}: no statistic is called {one}"
     # Each alert says what it means and what to do, and the monitoring page has it.
-    manual = (ROOT / "docs/operate/monitoring.md").read_text()
+    manual = (ROOT / "docs/operate/monitoring.md").read_text().partition("\n## Monitoring a workload\n")[0]
     for rule in alerts:
         assert rule["annotations"]["summary"] and rule["annotations"]["action"], rule["alert"]
         assert rule["labels"]["severity"] in ("page", "ticket"), rule["alert"]
