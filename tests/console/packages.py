@@ -32,6 +32,11 @@ needs_node = pytest.mark.skipif(() < version() < OLDEST, reason="the console's t
 
 
 def copy() -> None:
+    """Leaves an up-to-date copy alone, because other suites may be reading it."""
+    paths = [path for folder in (SOURCES, ROOT / CLIENT) for top in folder.iterdir() if top.name not in LEFT_OUT for path in (top, *top.rglob("*"))]
+    state, copied = repr([(path, path.stat().st_ctime_ns) for path in sorted(paths)]), FOLDER / ".copied"
+    if copied.exists() and copied.read_text() == state:
+        return
     shutil.rmtree(FOLDER / "src", ignore_errors=True)
     shutil.copytree(ROOT / CLIENT, FOLDER.parent / CLIENT, ignore=shutil.ignore_patterns(*LEFT_OUT), dirs_exist_ok=True)
     for path in SOURCES.iterdir():
@@ -41,6 +46,7 @@ def copy() -> None:
             shutil.copytree(path, FOLDER / path.name, dirs_exist_ok=True)
         else:
             shutil.copy(path, FOLDER)
+    copied.write_text(state)
 
 
 def install() -> pathlib.Path:
