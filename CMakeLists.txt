@@ -40,7 +40,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     add_compile_options(-Wno-subobject-linkage)
   endif()
 else()
-  # libstdc++ 12's stable_sort calls a deprecated function, and designated initializers may omit members. g++ checks the same files.
+  # libstdc++ 12's stable_sort calls a deprecated function, and designated initializers may omit members.
+  # `make test-warnings` has g++ check the same files.
   add_compile_options(-Wno-deprecated-declarations -Wno-missing-designated-field-initializers -Wno-unknown-warning-option)
   if(HOLDFAST_UNITY)
     # Names of two files meet here that never do otherwise. g++ looks at the same files, and has no such doubt.

@@ -4,7 +4,7 @@ SHELL := /bin/bash
 JOBS ?= $(shell nproc)
 MINUTES ?= 10
 RUNS ?= 10000
-FUZZ_SECONDS ?= 3
+FUZZ_SECONDS ?= 0
 SLOW_SYNC_MS ?=
 # The releases name some libraries otherwise; on another system the list is empty, and `deps` says so.
 DEBIAN := $(shell . /etc/os-release && echo "$$ID-$$VERSION_ID")
@@ -20,7 +20,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -32,11 +32,12 @@ help:
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make test              the unit tests, and one end-to-end path through each capability that needs neither Ceph nor a cluster'
 	@echo 'make test-more         the other end-to-end tests, Ceph, fault campaigns and planted bugs'
-	@echo 'make test-sanitized    the unit tests and network tests under sanitizers, and each fuzzer briefly'
+	@echo 'make test-sanitized    the unit tests and network tests under sanitizers, and each fuzzer on its corpus'
 	@echo '                       These three take ONLY=AREA (a library such as ledger, or a folder such as imports), and FAILED=1 to repeat failures.'
 	@echo 'make check             the unit tests and the tutorial'
 	@echo 'make test-full         all of these, the optimised build with large sizes, long campaigns, packages and fresh Debian systems; resumes after a failure; as root'
 	@echo 'make test-release      every test on the optimised build, and those of the Debian packages'
+	@echo 'make test-warnings     compiles the program and its tests with g++, and fails on a warning'
 	@echo 'make test-kubernetes   the Kubernetes demo, a Helm chart, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
@@ -55,7 +56,7 @@ help:
 	@echo 'make bench AGAINST=COMMIT ONLY=read   those rows as ratios to the program of an earlier commit, which is built once'
 	@echo 'make soak RUNS=10000    the server under faults of disk, power, clock, memory and clients; SEED=n plays it again'
 	@echo 'make soak-cluster RUNS=200   three servers on Ceph, killed, stalled and cut off; as root'
-	@echo 'make lint              linters and format checks on new code (CI runs it too); ALL=1 includes C++ that has passed before'
+	@echo 'make lint              linters and format checks on new code (CI runs it too); clang-tidy takes recent changes, or with ALL=1 every file'
 	@echo 'make format tidy clean'
 
 # Asks dpkg, so that a machine that has everything needs neither root nor a network.
@@ -125,7 +126,7 @@ everything: deps
 
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
-	  'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
+	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
 	  'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
@@ -159,6 +160,10 @@ test-sanitized: deps-more build/sanitized/build.ninja $(SLOW_SYNC)
 # Every test, on the programs as they are shipped. Only this build has the packages' tests.
 test-release: deps-more build/release/build.ninja $(SLOW_SYNC)
 	$(call RUN_TESTS,release,all)
+
+# clang's builds leave four warnings to g++. An object that is up to date prints none, so each one is fetched from the cache again.
+test-warnings: deps-more build/release/build.ninja
+	tests/no_warnings.sh build/warnings.log cmake --build --preset release --clean-first --target all more_tests unit_tests
 
 # The tests' harness uses the quick build unless it is told otherwise.
 ON_RELEASE := test-kubernetes test-image demo-workload demo-kubernetes demo-cluster soak soak-cluster
@@ -298,7 +303,7 @@ format:
 lint: deps
 	@$(call INSTALL,$(LINT_PACKAGES))
 	cmake --preset dev
-	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(PYTHON) tests/lint.py build/dev $(if $(ALL),--all)
+	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(PYTHON) tests/lint.py build/dev $(if $(ALL),--all) $(if $(TIDY_SECONDS),--seconds $(TIDY_SECONDS))
 
 tidy: deps
 	@$(call INSTALL,$(LINT_PACKAGES))

@@ -1,23 +1,27 @@
 #!/usr/bin/env python3
 """Linters and format checks on new code.
 
-lint.py BUILD [--all]: BUILD is a configured build folder whose compile_commands.json names each file by itself.
+lint.py BUILD [--all] [--seconds N]: BUILD is a configured build folder whose compile_commands.json names each file by itself.
 
 Files are exempt from checks that were added after them. Files in lint-before.txt are not checked at all. Files in
 lint-basic.txt get flake8, mypy, eslint and the clang-tidy checks in BASIC_CHECKS. Every other file gets all checks of
 .clang-tidy, clang-format, prettier and shellcheck too.
 
-clang-tidy takes about ten seconds a run, most of it for the headers, so it checks the files of one folder together. This
-script records each file that passes in lint-clean.txt, by content. Without --all it skips the files that are recorded.
+clang-tidy takes about ten seconds a run, most of it for the headers, so it checks the files of one folder together.
+Without --all it takes uncommitted files and those of the latest commits, newest first, and starts no folder after N seconds.
+BUILD/tidy-passed.txt records the files that passed, by content, so the next run continues with the others.
 """
+import argparse
 import collections
 import hashlib
+import math
 import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
@@ -26,14 +30,25 @@ import tools  # noqa: E402
 
 BASIC_CHECKS = "-*,bugprone-use-after-move,bugprone-dangling-handle,readability-function-size"
 ALIAS = re.compile(r"\bnamespace (\w+) = [\w:]+;|^using [\w:]*::(\w+);", re.MULTILINE)
-CLEAN = ROOT / "tests/lint-clean.txt"
+RECENT_COMMITS = 100
 FINDING = re.compile(r"^(?P<path>.+?):\d+:\d+: (?:fatal )?error: .*\[(?P<check>[^][,]+)[^][]*\]$", re.MULTILINE)
+
+
+def git(*arguments: str) -> list[str]:
+    return subprocess.run(["git", *arguments], cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines()
+
+
+def recently_changed(names: list[str]) -> list[str]:
+    """The newest change comes first. A file that was only moved has not changed."""
+    changes = ("--name-only", "--find-renames=100%", "--diff-filter=AM")
+    changed = git("ls-files", "--others", "--exclude-standard") + git("diff", *changes, "HEAD")
+    changed += git("log", *changes, "--format=", f"--max-count={RECENT_COMMITS}")
+    return [name for name in dict.fromkeys(changed) if name in names]
 
 
 def new_files() -> list[str]:
     before = set((ROOT / "tests/lint-before.txt").read_text().splitlines())
-    listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard"],
-                            cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines()
+    listed = git("ls-files", "--cached", "--others", "--exclude-standard")
     return [name for name in listed if name not in before and (ROOT / name).exists()]
 
 
@@ -86,10 +101,11 @@ def suspects(names: list[str], build: str, basic: set[str]) -> list[str]:
             if any(path.endswith(name) and (name not in basic or check in BASIC_CHECKS.split(",")) for path, check in findings)]
 
 
-def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> list[bool]:
-    """Returns a result for each file that had to be checked."""
+def tidy(sources: list[str], build: str, basic: set[str], check_all: bool, seconds: float) -> list[bool]:
+    """Returns a result for each file that it checked."""
     digests = {name: digest(name, name in basic) for name in sources}
-    recorded = set() if check_all else set(CLEAN.read_text().split())
+    record, deadline = ROOT / build / "tidy-passed.txt", time.monotonic() + (math.inf if check_all else seconds)
+    recorded = set(record.read_text().split()) if record.exists() and not check_all else set()
     clean = {name for name in sources if digests[name] in recorded}
     groups = collections.defaultdict(list)
     for name in sources:
@@ -98,6 +114,8 @@ def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> li
             groups[os.path.dirname(name) if is_library else name].append(name)
 
     def check(names: list[str]) -> list[bool]:
+        if time.monotonic() >= deadline:
+            return []
         # Only a file's own run can fail it, because files that are joined can disturb each other.
         alone = suspects(names, build, basic) if len(names) > 1 else names
         alone = alone + [name for name in names if may_have_unused_alias((ROOT / name).read_text())]
@@ -108,11 +126,15 @@ def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> li
         started = {pool.submit(check, names): folder for folder, names in groups.items()}
         for count, finished in enumerate(as_completed(started), 1):
             names, good = groups[started[finished]], finished.result()
+            if not good:
+                continue
             print(f"[{count}/{len(groups)}] clang-tidy {started[finished]}", flush=True)
             results += good
             clean.update(name for name, is_good in zip(names, good) if is_good)
             # An interrupted run keeps what it has found.
-            CLEAN.write_text("".join(sorted({digests[name] + "\n" for name in clean})))
+            record.write_text("".join(sorted({digests[name] + "\n" for name in clean})))
+    if left := sum(map(len, groups.values())) - len(results):
+        print(f"clang-tidy left out {left} files with older changes, after {seconds:g} s. Run it again to continue, or set TIDY_SECONDS.")
     return results
 
 
@@ -121,12 +143,16 @@ def ending(names: list[str], *suffixes: str) -> list[str]:
 
 
 def main() -> int:
-    build = sys.argv[1]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build")
+    parser.add_argument("--all", action="store_true")
+    parser.add_argument("--seconds", type=float, default=120)
+    options = parser.parse_args()
     files = new_files()
     basic = set((ROOT / "tests/lint-basic.txt").read_text().splitlines())
     strict = [name for name in files if name not in basic]
     sources = ending(files, ".cc") + ending(strict, ".h")
-    good = tidy(sources, build, basic, "--all" in sys.argv)
+    good = tidy(sources if options.all else recently_changed(sources), options.build, basic, options.all, options.seconds)
     tidied = len(good)
 
     home = tools.install()

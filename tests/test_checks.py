@@ -92,6 +92,32 @@ def test_a_file_with_an_unused_alias_is_linted_alone(text, is_suspect):
     assert may_have_unused_alias(text) == is_suspect
 
 
+def test_clang_tidy_takes_the_newest_changes_and_says_what_it_left_out(monkeypatch, tmp_path, capsys):
+    import lint
+
+    monkeypatch.setattr(lint, "ROOT", tmp_path)
+    lint.git("init")
+    for name in ".clang-tidy", "a.cc", "exempt.cc", "b.cc":
+        (tmp_path / name).write_text(name)
+        lint.git("add", name)
+        lint.git("-c", "user.name=test", "-c", "user.email=test@example.org", "commit", "-m", name)
+    (tmp_path / "c.cc").write_text("uncommitted")
+    names = lint.recently_changed(["a.cc", "b.cc", "c.cc"])
+    assert names == ["c.cc", "b.cc", "a.cc"]
+
+    monkeypatch.setattr(lint, "run", lambda command: "b.cc" not in command)
+    assert lint.tidy(names, ".", set(), False, 0) == [] and "left out 3 files" in capsys.readouterr().out
+    assert sorted(lint.tidy(names, ".", set(), False, 60)) == [False, True, True]
+    assert lint.tidy(names, ".", set(), False, 60) == [False]
+    assert len(lint.tidy(names, ".", set(), True, 0)) == 3
+
+
+@pytest.mark.parametrize("body, passes", [("return a;", True), ("{ int a = 1; return a; }", False), ("return b;", False)])
+def test_a_warning_of_the_compiler_fails_the_check(tmp_path, body, passes):
+    command = [SKIPS.with_name("no_warnings.sh"), tmp_path / "log", "g++", "-Wshadow", "-fsyntax-only", "-xc++", "-"]
+    assert (subprocess.run(command, input=f"int f(int a) {{ {body} }}", text=True, capture_output=True).returncode == 0) == passes
+
+
 def test_the_manual_takes_its_figures_and_its_chart_from_one_run(monkeypatch, tmp_path):
     monkeypatch.syspath_prepend(SKIPS.parents[1] / "bench")
     from manual import ROW, publish
