@@ -18,6 +18,14 @@ Result<void> run_session(Mirror& mirror) {
   return tl::unexpected(watchdog->explain(std::move(ended).error()));
 }
 
+/// An error that repeats, and is no outage, lasts until an administrator acts. It must not stop the app's snapshots.
+void note_failure(Mirror& mirror, const Error& error) {
+  mirror.health.problems = {to_plain(error.text(), "\n")};
+  if (std::exchange(mirror.last_failure, error.slug) != error.slug || error.code == Code::unavailable) return;
+  if (const Result<void> saved = save_state_if_asked(mirror.folder, mirror.state, now()); !saved)
+    mirror.log("error: " + saved.error().text());
+}
+
 }  // namespace
 
 Result<void> Mirror::report() {
@@ -56,12 +64,13 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
     const Error& error = ended.error();
     if (mirror.health.current_at != before || has_yielded(error)) delay = kDelayMin;
     mirror.health.activity = "reconnecting";
+    mirror.health.may_open_app = false;
     if (has_yielded(error)) {
       log("gave way to a statement that waits for a lock, such as a migration");
     } else if (is_restart(error)) {
       log(error.what);
     } else {
-      mirror.health.problems = {to_plain(error.text(), "\n")};
+      note_failure(mirror, error);
       const bool is_hopeless = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign" ||
                                error.slug == "caller.mirror" || error.slug == "collection.party";
       if (is_hopeless && error.code != Code::unavailable) {

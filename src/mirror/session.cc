@@ -83,6 +83,18 @@ Result<void> Session::poll_tables() {
   return {};
 }
 
+Result<void> Session::advance_checks() {
+  Health& health = mirror_.health;
+  const bool lacks_only_rows = !broken_.empty() && health.problems.size() == broken_.size() &&
+                               std::ranges::none_of(broken_, &CollectionMapping::is_people);
+  health.may_open_app = has_caught_up_ && lacks_only_rows && Restoration(state_).open_early();
+  // A snapshot may have just captured an erased person's files. The saved state must still know where they are.
+  if (!has_caught_up_ || !health.problems.empty() || is_save_asked(mirror_.folder)) return {};
+  HF_CHECK(mirror_.checks.advance(plan_, health.current_at));
+  Restoration(state_).end_if_done();
+  return {};
+}
+
 Result<void> Session::check_everything() {
   const UnixMillis time = now();
   const auto begun = Clock::now();
@@ -100,10 +112,7 @@ Result<void> Session::check_everything() {
   for (const TableSync& table : tables_) {
     if (table.source().mapping().is_people) Identities(state_).advance(table.source());
   }
-  if (mirror_.health.problems.empty() && has_caught_up_) {
-    HF_CHECK(mirror_.checks.advance(plan_, mirror_.health.current_at));
-    Restoration(state_).end_if_done();
-  }
+  HF_CHECK(advance_checks());
   std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
   // The slot must never be ahead of the state, or the next start would take it for another mirror's.
   if (applied_ > state_.setting("position").number) state_.set("position", applied_);
@@ -198,10 +207,12 @@ Result<void> Session::note_position() {
     markers_.clear();
     return {};
   }
-  for (; !markers_.empty() && markers_.front().first <= applied_; markers_.pop_front()) {
-    if (mirror_.health.problems.empty()) mirror_.health.current_at = markers_.front().second;
-  }
+  UnixMillis followed_at = 0;
+  for (; !markers_.empty() && markers_.front().first <= applied_; markers_.pop_front())
+    followed_at = markers_.front().second;
+  if (mirror_.health.problems.empty()) mirror_.health.current_at = followed_at;
   if (!std::exchange(has_caught_up_, true)) {
+    mirror_.last_failure.clear();
     state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing'");
     state_.set("copying", {});
     for (const TableSync& table : tables_) {
@@ -211,7 +222,7 @@ Result<void> Session::note_position() {
         mirror_.health.warnings.push_back(std::move(warning));
     }
   }
-  HF_CHECK(save_state_if_asked(mirror_.folder, state_));
+  HF_CHECK(save_state_if_asked(mirror_.folder, state_, followed_at));
   return mirror_.report();
 }
 

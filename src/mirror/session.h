@@ -23,6 +23,7 @@ struct Mirror {
   FileCopies file_copies{state, mapping, file_transport};
   Health health{};
   std::set<std::string> logged{};
+  std::string last_failure{};  ///< the slug of the error that ended a session, until another session catches up
 
   /// Writes the status, and logs what is new in it.
   Result<void> report();
@@ -73,6 +74,7 @@ class Session {
   Result<void> poll_tables();
   Result<void> check_catalogue();
   Result<void> check_vault();
+  Result<void> advance_checks();
   Result<void> check_everything();
   Result<void> note_position();
   Result<void> run_hooks();

@@ -126,7 +126,7 @@ Result<void> replace_file(const std::string& path, std::string_view content, mod
 }
 
 struct flock whole_file() {
-  struct flock out{};
+  struct flock out {};
   out.l_type = F_WRLCK;
   return out;
 }
@@ -253,6 +253,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"attention", json::value_from(health.attention)},
                  {"copying", is_copying},
                  {"restoring", Restoration(state).is_running()},
+                 {"may_open_app", health.may_open_app},
                  {"restore_waits_for", json::value_from(Restoration(state).obstacles())},
                  {"warnings", json::value_from(health.warnings)},
                  {"pauses", pauses},
@@ -280,10 +281,18 @@ Result<bool> take_requests(const std::string& folder, State& state) {
   return true;
 }
 
-Result<void> save_state_if_asked(const std::string& folder, State& state) {
+bool is_save_asked(const std::string& folder) { return ::access(request_path(folder, "save").c_str(), F_OK) == 0; }
+
+Result<void> save_state_if_asked(const std::string& folder, State& state, UnixMillis followed_at) {
   remove_abandoned_copy(folder);
-  if (!take_request(folder, "save")) return {};
+  const Descriptor request = open_plain(request_path(folder, "save"), O_RDONLY);
+  if (!request) return {};
+  // A request is from the future if the clock was set back.
+  if (const UnixMillis asked = to_number(read_small_file(request, 32)); followed_at <= asked && asked <= now())
+    return {};
   const std::string path = saved_path(folder), beside = path + ".new";
+  ::unlink(path.c_str());
+  take_request(folder, "save");
   Result<void> saved = Restoration(state).save_state(beside);
   if (saved && ::rename(beside.c_str(), path.c_str()) != 0) saved = file_error(path);
   remove_abandoned_copy(folder);
@@ -331,6 +340,7 @@ Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixM
   const auto status = await_status(folder, deadline);
   if (!status && status.error().code == Code::not_found) return std::vector<std::string>{"the mirror to start"};
   HF_CHECK(status);
+  if (json_member(*status, "running") == true && json_member(*status, "may_open_app") == true) return out;
   if (json_member(*status, "current") != true) out.push_back("the mirror to catch up: " + why_behind(*status));
   for (const json::value& each : json_items(*status, "restore_waits_for")) {
     if (each.is_string()) out.push_back(to_plain(each.get_string()));
@@ -344,23 +354,18 @@ Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadli
     return fail(Code::unavailable, "mirror.save", folder,
                 "the mirror has not saved its state: " + why + "; see 'holdfast mirror status', or raise --timeout");
   };
-  // The mirror may only be reconnecting.
-  for (;; std::this_thread::sleep_for(kStatusPoll)) {
-    HF_TRY(json::object status, await_status(folder, deadline));
-    if (status["current"] == true) break;
-    if (status["running"] == false || now() >= deadline) return not_saved(why_behind(status));
-  }
+  HF_CHECK(read_status(folder));
   const std::string path = saved_path(folder);
-  ::unlink(path.c_str());
-  HF_CHECK(replace_file(request_path(folder, "save"), "", 0644, true));
+  HF_CHECK(replace_file(request_path(folder, "save"), std::to_string(now()), 0644, true));
   HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
   for (;; std::this_thread::sleep_for(kStatusPoll)) {
-    if (Descriptor copy = open_plain(path, O_RDONLY)) {
+    // While the request waits, a copy can only be an earlier one.
+    if (Descriptor copy = is_save_asked(folder) ? Descriptor() : open_plain(path, O_RDONLY)) {
       ::unlink(path.c_str());
       return copy;
     }
     HF_TRY(json::object status, read_status(folder));
-    if (status["running"] == false || now() >= deadline || status["problems"] != json::array()) {
+    if (status["running"] == false || now() >= deadline) {
       take_request(folder, "save");
       return not_saved(why_behind(status));
     }

@@ -15,6 +15,7 @@ struct Health {
   std::string activity = "starting";
   UnixMillis current_at = 0;  ///< the vault has every change that was committed before this time
   std::int64_t retained_bytes = 0;
+  bool may_open_app = false;           ///< a restored app need not wait for the collections that are stopped
   std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
   std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing
   std::vector<std::string> warnings;
@@ -28,8 +29,10 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                                               const Health& health);
 /// Applies the requests that wait in the folder. Returns true if there were any.
 Result<bool> take_requests(const std::string& folder, State& state);
-/// Writes the copy that open_saved_state waits for. Call it only when the mirror has caught up.
-Result<void> save_state_if_asked(const std::string& folder, State& state);
+bool is_save_asked(const std::string& folder);
+/// Writes the copy that open_saved_state waits for, if it asked before `followed_at`. Up to that time, the state has
+/// every change that the mirror can read without an administrator's help.
+Result<void> save_state_if_asked(const std::string& folder, State& state, UnixMillis followed_at);
 
 // ---- for the administrator
 /// With the members `running`, `lag_seconds` and `current`. Errors: not_found "mirror.status".
@@ -38,7 +41,7 @@ Result<boost::json::object> read_status(const std::string& folder);
 Result<boost::json::object> await_status(const std::string& folder, UnixMillis deadline = INT64_MAX);
 /// What an app on a restored database must still wait for, in sentences that name nobody.
 Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixMillis deadline);
-/// Waits until the mirror has caught up with the present, and returns a copy of its state as a file without a name.
+/// Waits until the mirror has caught up as far as it can, and returns a copy of its state as a file without a name.
 /// Errors: unavailable "mirror.save".
 Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadline);
 enum class Verdict : std::uint8_t { well, needs_attention, failing };

@@ -59,6 +59,16 @@ std::vector<std::string> Restoration::obstacles() {
   if (!is_running()) return {};
   if (is_saved_state() || !state_.setting("repair").is_null || !state_.setting("copying").is_null)
     return {"the comparison of the restored database with the vault"};
+  return awaited_erasures();
+}
+
+bool Restoration::open_early() {
+  if (!is_running() || !awaited_erasures().empty()) return false;
+  if (is_from_snapshot()) state_.set("restoration", "database");
+  return true;
+}
+
+std::vector<std::string> Restoration::awaited_erasures() {
   std::vector<std::string> out;
   if (const auto count = static_cast<std::uint64_t>(state_.value("SELECT count(*) FROM awaited_checks").number))
     out.push_back(counted(count, "erasure", "erasures") + " to finish in the app");

@@ -27,8 +27,13 @@ class Restoration {
   std::vector<std::string> obstacles();
   /// Call it only when the mirror has caught up.
   void end_if_done();
+  /// For a mirror that has caught up, except for stopped collections without people. Returns true if no erasure keeps
+  /// the app closed. The restoration continues until they are compared, but erasures need their confirmations again.
+  bool open_early();
 
  private:
+  std::vector<std::string> awaited_erasures();
+
   State& state_;
 };
 

@@ -38,9 +38,13 @@ def restore(shop, script, state=None):
     shop.postgres.sql(f"DROP DATABASE {shop.database} WITH (FORCE); CREATE DATABASE {shop.database}")
     shop.sql(script)
     if state:
-        shutil.rmtree(shop.state)
-        shop.state.mkdir()
-        (shop.state / "state.db").write_bytes(state)
+        put_state(shop, state)
+
+
+def put_state(shop, state):
+    shutil.rmtree(shop.state)
+    shop.state.mkdir()
+    (shop.state / "state.db").write_bytes(state)
 
 
 def awaited(shop):
@@ -90,6 +94,57 @@ def test_every_erasure_since_a_snapshot_runs_again_before_the_app_is_ready(shop,
     assert shop.pauses() == {"missing-people": 1} and shop.read(11)["users"]["email"] == "joined@example.org"
     shop.kill()
     assert "not running" in awaited(shop)[0] and "not running" in run("mirror", "save", shop.mapping, check=False).stderr
+
+
+def test_a_database_from_its_files_loses_erased_people_and_their_uploads_again(shop, tmp_path):
+    uploads, postgres = tmp_path / "uploads", shop.postgres
+    uploads.mkdir()
+    for person in range(1, 11):
+        (uploads / str(person)).touch()
+    shop.edit("collections:\n  users:\n", f"stores: {{disk: {{folder: {uploads}}}}}\ncollections:\n  users:\n"
+              "    files: {avatar: {store: disk, path: t.id::text}}\n")
+    shop.start().wait()
+    postgres.kill()
+    for folder in (postgres.data, uploads):
+        subprocess.run(["cp", "-a", folder, f"{folder}.copy"], check=True)
+    postgres.start()
+    (uploads / "11").touch()
+    shop.sql("INSERT INTO users VALUES (11, 'late@example.org')")
+    shop.erase(3)
+    await_acknowledgements(shop)
+    state = save(shop)
+    shop.erase(5)
+    await_acknowledgements(shop)
+    shop.kill()
+    postgres.kill()
+    for folder in (postgres.data, uploads):
+        shutil.rmtree(folder)
+        shutil.move(f"{folder}.copy", folder)
+    postgres.start()
+    put_state(shop, state)
+    assert len(shop.users()) == 10 and shop.sql("SELECT slot_name FROM pg_replication_slots") == shop.database
+    await_ready(shop.start())
+    assert shop.users() == sorted(int(each.name) for each in uploads.iterdir()) == [1, 2, 4, 6, 7, 8, 9, 10]
+    assert shop.pauses() == {"missing-people": 1}
+
+
+def test_no_migration_stops_a_save_and_its_restore_waits_only_for_erasures(shop):
+    shop.start().wait()
+    shop.sql("ALTER TABLE lines RENAME amount TO total; INSERT INTO users VALUES (11, 'late@example.org')")
+    script, state = dump(shop), save(shop)
+    restore(shop, script, state)
+    await_ready(shop.start())
+    shop.erase(11)
+    restore(shop, script, state)
+    shop.start().wait(lambda status: status["problems"] and not status["copying"])
+    assert "lines" in awaited(shop)[0]
+    shop.kill()
+    shop.edit("t.amount", "t.total")
+    await_ready(shop.start())
+    assert 11 not in shop.users()
+    for migration in ("ALTER TABLE users DROP about", "DROP TABLE follows", f"DROP PUBLICATION {shop.database}"):
+        shop.sql(migration)
+        assert save(shop).startswith(b"SQLite")
 
 
 @pytest.mark.full

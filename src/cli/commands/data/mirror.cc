@@ -106,7 +106,7 @@ Result<int> check_mirror_ready(const MirrorOptions& options, bool as_json) {
   if (as_json) {
     print_json(boost::json::object{{"ready", awaited.empty()}, {"waits_for", boost::json::value_from(awaited)}});
   } else if (awaited.empty()) {
-    print_line("ready: the mirror is current, and no erasure waits to run again");
+    print_line("ready: the mirror follows the app's people, and no erasure waits to run again");
   } else {
     print_line(fmt::format("waiting for {}; see 'holdfast mirror status --state {}'", fmt::join(awaited, ", and for "),
                            options.folder()));
