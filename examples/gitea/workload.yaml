@@ -22,11 +22,7 @@ containers:
     secrets: [mirror.pgpass, storage-credentials, gitea-token]
 # Snapshots save these in order. The files come last, so that every saved row finds its file.
 volumes:
-  database:
-    container: database
-    save: [sh, /srv/database/snapshot.sh, save]
-    restore-when: [sh, /srv/database/snapshot.sh, accepts]
-    restore: [sh, /srv/database/snapshot.sh, restore]
+  database: postgresql
   mirror:
     container: mirror
     save: [holdfast, mirror, save, --state, /var/lib/holdfast-mirror]

@@ -16,9 +16,10 @@ def python_layer() -> pathlib.Path:
 def build_database_image(out: pathlib.Path, owner: str, mirror_sql: pathlib.Path) -> str:
     # LLVM is needed only to compile queries, which start.sh turns off. It would double the image.
     postgres = package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
-    scripts = file_layer({HERE / "database/start.sh": "/srv/database/start.sh", HERE / "database/snapshot.sh": "/srv/database/snapshot.sh",
-                          mirror_sql: "/srv/database/mirror.sql"})
-    config = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": ["PATH=/usr/bin", f"PGUSER={owner}"], "StopSignal": "SIGINT"}
+    scripts = file_layer({HERE / "database/start.sh": "/srv/database/start.sh", mirror_sql: "/srv/database/mirror.sql"})
+    # These are the stock image's variables, which `postgresql` in a release's `volumes` reads too.
+    environment = ["PATH=/usr/bin", f"POSTGRES_USER={owner}", "POSTGRES_PASSWORD_FILE=/run/secrets/database-password"]
+    config = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": environment, "StopSignal": "SIGINT"}
     return str(write_layout(out, [postgres, scripts], config))
 
 

@@ -6,7 +6,7 @@ data=/var/lib/postgresql/data
 if [ ! -d $data ]; then
   # An interrupted start must not leave a half-created database under the final name.
   rm -rf $data.new
-  initdb --pgdata $data.new --username "${PGUSER:?}" --pwfile /run/secrets/database-password --auth scram-sha-256 --encoding UTF8 --locale C
+  initdb --pgdata $data.new --username "${POSTGRES_USER:?}" --pwfile "${POSTGRES_PASSWORD_FILE:?}" --auth scram-sha-256 --encoding UTF8 --locale C
   mv $data.new $data
 fi
 if [ -f /run/secrets/mirror.pgpass ]; then

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "base/of_file.h"
+#include "workload/client/postgres_volume.h"
 
 namespace holdfast::cli {
 namespace {
@@ -123,6 +125,23 @@ class WorkloadFileReader {
     }
   }
 
+  std::string mounting_container(const Node::Member& volume) {
+    if (out_.spec.cluster) return std::string(kMountingContainer);
+    std::vector<std::string> names;
+    for (const sealed::ContainerSpec& each : out_.spec.containers) {
+      const bool mounts =
+          std::ranges::any_of(each.volumes, [&](const auto& mount) { return mount.second == volume.key; });
+      if (mounts && each.restart == sealed::Restart::always) names.push_back(each.name);
+    }
+    if (names.size() == 1) return names.front();
+    findings_.add(
+        "workload.file", volume.at,
+        names.empty()
+            ? "no container that keeps running has a volume of this name"
+            : "several containers mount this volume; name PostgreSQL's with {save: postgresql, container: NAME}");
+    return "";
+  }
+
   void read_volume(const Node::Member& member) {
     using Method = sealed::VolumeSpec::Method;
     sealed::VolumeSpec& volume = out_.spec.volumes.emplace_back();
@@ -130,19 +149,27 @@ class WorkloadFileReader {
     if (member.value.kind != Node::Kind::map) {
       if (member.value.text == "files") {
         volume.method = Method::files;
+      } else if (member.value.text == kPostgresWord) {
+        volume = with_postgres_commands(volume);
+        volume.container = mounting_container(member);
       } else if (member.value.text != "none") {
-        expected(member.value, "how the volume is saved: 'files', 'none', or a mapping with a 'save' command");
+        expected(member.value,
+                 "how the volume is saved: 'files', 'postgresql', 'none', or a mapping with a 'save' command");
       }
       return;
     }
     const agreement::Terms terms(
         member.value, "a volume",
         {"container", "save", "restore", "restore-when", "restore-to", "ready", "needs", "timeout"}, findings_);
-    constexpr std::string_view kWords = "a list of words, such as [pg_dump, app]";
+    constexpr std::string_view kWords = "a list of words, such as [mysqldump, app]";
     volume.method = Method::command;
-    if (const Node* node = terms.required("container", "the container in which the commands run"))
+    const Node* const save = terms.required("save", "a command that writes the data to standard output");
+    const bool is_postgres = save != nullptr && save->text == kPostgresWord;
+    if (is_postgres && !terms.optional("container")) {
+      volume.container = mounting_container(member);
+    } else if (const Node* node = terms.required("container", "the container in which the commands run")) {
       volume.container = text(*node, "a container's name");
-    volume.save = list(terms.required("save", "a command that writes the data to standard output"), kWords);
+    }
     volume.restore = list(terms.optional("restore"), kWords);
     volume.restore_when = list(terms.optional("restore-when"), kWords);
     volume.ready = list(terms.optional("ready"), kWords);
@@ -150,6 +177,14 @@ class WorkloadFileReader {
     if (const Node* node = terms.optional("restore-to")) volume.restore_to = text(*node, "a file in the volume");
     if (const Node* node = terms.optional("timeout")) {
       volume.timeout_s = agreement::number_of(*node, "a number of seconds, up to 86400", 86400, findings_).value_or(0);
+    }
+    if (!is_postgres) {
+      volume.save = list(save, fmt::format("'postgresql', or {}", kWords));
+    } else if (volume.restore.empty() && volume.restore_when.empty() && volume.restore_to.empty()) {
+      volume = with_postgres_commands(volume);
+    } else {
+      findings_.add("workload.file", save->at,
+                    "'postgresql' has its own commands; remove 'restore', 'restore-when' and 'restore-to'");
     }
   }
 

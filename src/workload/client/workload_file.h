@@ -12,6 +12,9 @@
 
 namespace holdfast::cli {
 
+/// A volume's `container` until the manifests show which one mounts its claim.
+inline constexpr std::string_view kMountingContainer = "-";
+
 struct WorkloadFile {
   struct ImageSource {
     std::string path;

@@ -7,6 +7,13 @@ namespace holdfast::workload {
 
 /// The PersistentVolumeClaims among `objects`, and those that their StatefulSets create, by name.
 std::map<std::string, boost::json::value> claims_of(const boost::json::array& objects);
+/// The claims that the objects' pods name under `volumes`, including those that the trustee creates.
+std::set<std::string> mounted_claims(const boost::json::array& objects);
+/// The names from both functions above. A release's `volumes` can list these.
+std::set<std::string> claim_names(const boost::json::array& objects);
+/// The container of a Deployment or StatefulSet that mounts the claim, as KIND/NAME/CONTAINER.
+/// Errors: invalid "workload.manifest" unless there is exactly one.
+Result<std::string> container_of_claim(const boost::json::array& objects, const std::string& claim);
 
 struct ContainerPath {
   std::string object;     ///< KIND/NAME

@@ -230,6 +230,37 @@ def test_submit_and_show_say_which_jobs_will_run(site):
     assert "pre-upgrade   Job/migrate" in printed and "will not run" not in printed
 
 
+def test_submit_says_how_a_rollback_skips_its_migration(site):
+    hook = pod("Job") | {"apiVersion": "batch/v1", "metadata": {"name": "migrate", "annotations": {"helm.sh/hook": "pre-upgrade"}}}
+
+    def warnings(build, **settings):
+        Image({"build": build}).save(site.folder / "build.tar")
+        return site.submit(yaml.safe_dump_all([*OBJECTS, hook]), images={"web": "build.tar"}, **settings).stderr
+    for build in (b"good", b"faulty"):
+        assert "rollback" not in warnings(build)
+        site.release()
+    assert "omit: [Job/migrate]" in warnings(b"good")
+    assert "rollback" not in warnings(b"good", omit=["Job/migrate"])
+    site.release()
+    assert "rollback" not in warnings(b"faulty")
+
+
+def test_volumes_list_mounted_claims_and_find_the_container_of_postgresql(site):
+    def chart(replicas=1, mounted="photos"):
+        containers = [{"name": name, "image": "web", "volumeMounts": [{"name": volume, "mountPath": "/data"}]}
+                      for name, volume in (("side", mounted), ("postgres", "data"))]
+        database = pod("StatefulSet", {"replicas": replicas, "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {}}]},
+                       containers=containers, volumes=[{"name": "photos", "persistentVolumeClaim": {"claimName": "existing"}}])
+        return yaml.safe_dump_all([*OBJECTS, database | {"metadata": {"name": "db"}}])
+    volumes = {"data-db-0": "postgresql"}
+    done = site.submit(chart(), volumes=volumes)
+    assert "PostgreSQL in StatefulSet/db/postgres" in done.stdout and "'existing' is in no backup" in done.stderr
+    assert "no backup" not in site.submit(chart(), volumes=volumes | {"existing": "files"}).stderr
+    assert "under 'needs'" in site.refusal(chart(replicas=3), volumes=volumes)
+    assert "several containers" in site.refusal(chart(mounted="data"), volumes=volumes)
+    assert "TEMPLATE-NAME-0" in site.refusal(chart(), volumes={"data": "postgresql"})
+
+
 def test_the_public_and_recipients_cannot_read_manifests(site):
     marker, hashes = "unannounced-feature", set()
     for _ in range(2):

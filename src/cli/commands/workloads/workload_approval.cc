@@ -9,10 +9,12 @@
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/cluster_release.h"
+#include "cli/commands/workloads/rollback.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
+#include "workload/client/postgres_volume.h"
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
 #include "workload/manifests/claims.h"
@@ -47,11 +49,16 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
   for (const sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.method == sealed::VolumeSpec::Method::files) print_line("volume " + volume.name + ": saved as files");
     if (volume.method != sealed::VolumeSpec::Method::command) continue;
-    print_line(fmt::format("volume {}: saved by a command in {}", volume.name, volume.container));
-    print_release_row("save", words_in_one_line(volume.save));
+    if (volume == with_postgres_commands(volume)) {
+      print_line(
+          fmt::format("volume {}: saved by Holdfast's commands for PostgreSQL in {}", volume.name, volume.container));
+    } else {
+      print_line(fmt::format("volume {}: saved by a command in {}", volume.name, volume.container));
+      print_release_row("save", words_in_one_line(volume.save));
+      print_release_row("restore-when", words_in_one_line(volume.restore_when));
+      print_release_row("restore", words_in_one_line(volume.restore));
+    }
     print_release_row("needs", words_in_one_line(volume.needs));
-    print_release_row("restore-when", words_in_one_line(volume.restore_when));
-    print_release_row("restore", words_in_one_line(volume.restore));
     print_release_row("restore-to", volume.restore_to);
     print_release_row("ready", words_in_one_line(volume.ready));
     print_release_row("timeout", fmt::format("{} s", volume.timeout_s));
@@ -65,9 +72,19 @@ void note_unlisted_volume(sealed::WorkloadSpec& spec, const std::string& name) {
   if (std::ranges::count(spec.volumes, name, &sealed::VolumeSpec::name) > 0) return;
   print_warning(
       fmt::format("volume '{}' is in no backup, escrow copy or handover. Under the file's top-level "
-                  "'volumes', give it 'files', a 'save' command, or 'none'",
+                  "'volumes', give it 'files', 'postgresql', a 'save' command, or 'none'",
                   to_plain(name)));
   if (spec.cluster && !spec.volumes.empty()) spec.volumes.push_back({name});
+}
+
+Result<void> complete_claims(sealed::WorkloadSpec& spec, const boost::json::array& objects) {
+  for (sealed::VolumeSpec& volume : spec.volumes) {
+    if (volume.container != kMountingContainer) continue;
+    HF_TRY(volume.container, workload::container_of_claim(objects, volume.name));
+  }
+  HF_CHECK(workload::check_saved_claims(objects, spec.volumes));
+  for (const std::string& name : workload::claim_names(objects)) note_unlisted_volume(spec, name);
+  return {};
 }
 
 /// Everything that a signer agrees to.
@@ -139,8 +156,7 @@ Result<WorkloadSubmission> make_submission(const ApprovalOptions& options) {
     HF_TRY(const auto release, build_cluster_release(file, scratch, bytes_max));
     manifests = release.encode();
     file.spec.cluster = release.spec(manifests);
-    HF_CHECK(workload::check_saved_claims(release.objects, file.spec.volumes));
-    for (const auto& claim : workload::claims_of(release.objects)) note_unlisted_volume(file.spec, claim.first);
+    HF_CHECK(complete_claims(file.spec, release.objects));
   } else {
     for (const std::string& name : file.spec.unsaved_volumes()) note_unlisted_volume(file.spec, name);
   }
@@ -155,15 +171,18 @@ void print_release_json(const sealed::ModuleStatement& statement, boost::json::o
   print_json(more);
 }
 
-/// Only the server has the previous release, on which the list depends.
-boost::json::array fetch_release_jobs(Client& client, const WorkloadSubmission& submission) {
-  if (submission.manifests.empty()) return {};
-  const boost::json::value document = boost::json::parse(submission.manifests);
-  if (std::ranges::none_of(json_items(document, "objects"), workload::is_job)) return {};
-  const auto shown = parse_response(client.call("GET", "/v1/modules/" + to_hex(submission.statement.module.view())));
-  if (shown) return json_items(*shown, "jobs");
-  print_warning("the server did not say which Jobs will run; 'holdfast workload show' lists them");
-  return {};
+/// Only the server has the previous release, on which the list depends. Adds the warning about a rollback.
+Result<boost::json::array> fetch_release_jobs(Client& client, const WorkloadSubmission& submission,
+                                              boost::json::array& warnings) {
+  const auto& [statement, manifests] = submission;
+  if (!statement.cluster()) return boost::json::array();
+  HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
+  if (std::ranges::none_of(release.objects, workload::is_job)) return boost::json::array();
+  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + to_hex(statement.module.view()))));
+  const std::string warning = rollback_warning(client, release, shown)
+                                  .value_or("the earlier releases could not be read to compare their images");
+  if (!warning.empty()) warnings.emplace_back(warning);
+  return json_items(shown, "jobs");
 }
 
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
@@ -183,9 +202,11 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
         boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
   HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", body, json_body_headers())));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
-  const boost::json::array& warnings = json_items(response, "warnings");
+  boost::json::array warnings = json_items(response, "warnings");
+  const auto forecast = fetch_release_jobs(client, submission, warnings);
+  if (!forecast) print_warning("the server did not say which Jobs will run; 'holdfast workload show' lists them");
   for (const boost::json::value& each : warnings) print_warning(to_plain(json_string(each)));
-  const boost::json::array jobs = fetch_release_jobs(client, submission);
+  const boost::json::array jobs = forecast.value_or(boost::json::array());
   if (as_json) {
     boost::json::object more{{"file", out}, {"receipt", json_number(response, "receipt")}, {"warnings", warnings}};
     if (!jobs.empty()) more["jobs"] = jobs;
