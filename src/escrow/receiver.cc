@@ -55,9 +55,7 @@ Result<bool> put_file_piece(storage::Store& store, const Row& row) {
   HF_CHECK(mark_unsynced(store, id));
   if (offset == 0) HF_CHECK(files.create(id, size));
   if (!piece.empty()) HF_CHECK(files.write(id, offset, piece));
-  if (offset + piece.size() < size) return false;
-  HF_CHECK(files.sync(id));
-  return true;
+  return offset + piece.size() >= size;
 }
 
 }  // namespace
@@ -86,6 +84,7 @@ Result<Hash> Receiver::survey() {
 }
 
 Result<Bytes> Receiver::begin() {
+  HF_CHECK(sync_files());
   // An earlier root of the key tree opens the keys of people who were erased since, so overwriting it is not enough.
   HF_CHECK(shred_keys(store_));
   if (!is_surveyed_) {
@@ -116,12 +115,22 @@ Result<void> Receiver::take(const Frame& frame) {
 Result<void> Receiver::take_file_piece(const Digest& unit, const Row& row) {
   has_reached_files_ = true;
   if (has_skipped_ && !unfinished_file_ && offset_in(row.name) > 0) return {};
-  unfinished_file_ = id_in<StoredFileId>(row.name);
+  const auto id = id_in<StoredFileId>(row.name);
+  // The mark is about to move on, and then no longer covers the earlier files.
+  if (!unsynced_files_.empty() && unsynced_files_.back().bytes[0] != id.bytes[0]) HF_CHECK(sync_files());
+  unfinished_file_ = id;
   unfinished_ids_ += unit.view();
   HF_TRY(const bool is_complete, put_file_piece(store_, row));
   if (!is_complete) return {};
+  unsynced_files_.push_back(id);
   unfinished_file_.reset();
   kept_ids_.add(std::exchange(unfinished_ids_, {}));
+  return {};
+}
+
+Result<void> Receiver::sync_files() {
+  HF_CHECK(store_.files().sync_all(unsynced_files_));
+  unsynced_files_.clear();
   return {};
 }
 
@@ -133,6 +142,7 @@ Result<void> Receiver::skip_file_piece() {
 }
 
 Result<void> Receiver::finish(const Hash& digest) {
+  HF_CHECK(sync_files());
   HF_CHECK(drop_while([](const Unit&) { return true; }));
   HF_CHECK(flush());
   while (!dropped_lockers_.empty()) {

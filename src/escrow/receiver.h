@@ -35,6 +35,7 @@ class Receiver {
   Result<void> drop(const Unit& unit);
   Result<void> drop_locker_rows(const Unit& unit);
   Result<void> take_file_piece(const Digest& unit, const Row& row);
+  Result<void> sync_files();
   Result<void> put(const Row& row);
   storage::LockerChange& change_of(storage::Shelf shelf, const LockerId& locker);
   Result<void> flush();
@@ -44,7 +45,8 @@ class Receiver {
   const Key256 &transfer_key_, &secret_;
   bool is_surveyed_ = false, has_reached_files_ = false, has_skipped_ = false;
   std::optional<StoredFileId> unfinished_file_;
-  Bytes unfinished_ids_;  ///< of that file's pieces so far
+  Bytes unfinished_ids_;                      ///< of that file's pieces so far
+  std::vector<StoredFileId> unsynced_files_;  ///< They are complete, and their ids have the same first byte.
   Sha256 kept_ids_;
   std::vector<Unit> local_;  ///< in order; those before `next_` are confirmed or dropped
   std::size_t next_ = 0;

@@ -338,6 +338,8 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   }
   set(CURLOPT_USERAGENT, "holdfast/" HOLDFAST_VERSION);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(options.connect_timeout.count()));
+  // Without a time limit, only probes show that the peer's machine is gone.
+  if (options.timeout.count() == 0) set(CURLOPT_TCP_KEEPALIVE, 1L);
   const bool streams = exchange.source || exchange.sink;
   if (streams) {
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);

@@ -69,6 +69,15 @@ TEST_P(Conformance, a_journal_begins_where_it_was_trimmed_elsewhere) {
   EXPECT_EQ(*store_->end("log/a"), 302u);
 }
 
+TEST_P(Conformance, files_are_synced_in_batches) {
+  ASSERT_TRUE(store_->files().sync_all({}));
+  const std::vector<StoredFileId> batch{StoredFileId{id(1).bytes}, StoredFileId{id(2).bytes}};
+  for (const StoredFileId& each : batch) ASSERT_TRUE(store_->files().create(each, 4) && store_->files().write(each, 0, "data"));
+  ASSERT_TRUE(store_->files().sync_all(batch));
+  reopen();
+  EXPECT_EQ(*store_->files().list(std::nullopt, 9), (std::vector<ListedFile>{{batch[0], 4}, {batch[1], 4}}));
+}
+
 TEST_P(Conformance, files_are_written_in_parts_copied_and_removed) {
   const StoredFileId large{id(1).bytes}, empty{id(2).bytes};
   Bytes content = random_bytes((4u << 20) + 100), got;  // It crosses a stripe.
@@ -78,6 +87,7 @@ TEST_P(Conformance, files_are_written_in_parts_copied_and_removed) {
   ASSERT_TRUE(store_->files().write(large, 0, ByteView(content).substr(0, 10)));
   ASSERT_TRUE(store_->files().write(large, 10, ByteView(content).substr(10)));
   ASSERT_TRUE(store_->files().sync(large));
+  ASSERT_TRUE(store_->files().sync(empty));
   reopen();
   ASSERT_TRUE(store_->files().read(large, (4u << 20) - 5, 1000, got));
   EXPECT_EQ(got, content.substr((4u << 20) - 5));

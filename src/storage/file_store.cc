@@ -4,6 +4,11 @@
 
 namespace holdfast::storage {
 
+Result<void> FileStore::sync_all(std::span<const StoredFileId> ids) {
+  for (const StoredFileId& id : ids) HF_CHECK(sync(id));
+  return {};
+}
+
 tl::unexpected<Error> no_room_for_file() {
   return fail(Code::unavailable, "storage.files.full", "",
               "the server has no space for this file. An upload that has begun can be resumed once the trustee has "

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "base/result.h"
@@ -21,12 +22,14 @@ class FileStore {
  public:
   virtual ~FileStore() = default;
 
-  /// Makes an empty file unless it exists; on disk on return. unavailable "storage.files.full" if there is no room for
-  /// `expected_bytes`.
+  /// Makes an empty file unless it exists. It may be lost until sync() returns. unavailable "storage.files.full" if
+  /// there is no room for `expected_bytes`.
   virtual Result<void> create(const StoredFileId& id, std::uint64_t expected_bytes) = 0;
   /// `offset` is at most the file's size. The bytes may be lost until sync() returns.
   virtual Result<void> write(const StoredFileId& id, std::uint64_t offset, ByteView bytes) = 0;
   virtual Result<void> sync(const StoredFileId& id) = 0;
+  /// Does what sync() does for each file, with about one wait for the disk.
+  virtual Result<void> sync_all(std::span<const StoredFileId> ids);
   /// Replaces `out` with up to `size` bytes. There are fewer at the end of the file, and none if it does not exist.
   virtual Result<void> read(const StoredFileId& id, std::uint64_t offset, std::size_t size, Bytes& out) const = 0;
   /// Frees the file's space; on disk on return. It may wait for a backup to finish. An absent file is no error.

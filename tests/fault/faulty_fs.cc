@@ -208,7 +208,8 @@ int sync_any(int file, long call) {
   if (suffers_before(action)) return -1;
   const std::int64_t before = lines_now();  // what is written during the sync may miss it
   const auto result = static_cast<int>(syscall(call, file));
-  if (result == 0) note("%c %ld %ld\n", kind == Kind::directory ? 'D' : 'S', inode_of(file), static_cast<long>(before));
+  const char synced = kind == Kind::directory ? 'D' : 'S';
+  if (result == 0) note("%c %ld %ld\n", call == SYS_syncfs ? 'F' : synced, inode_of(file), static_cast<long>(before));
   suffers_after(action);
   return result;
 }
@@ -369,6 +370,7 @@ ssize_t __recv_chk(int file, void* bytes, std::size_t size, std::size_t room, in
 
 int fsync(int file) { return sync_any(file, SYS_fsync); }
 int fdatasync(int file) { return sync_any(file, SYS_fdatasync); }
+int syncfs(int file) { return sync_any(file, SYS_syncfs); }
 
 int fallocate(int file, int mode, off_t offset, off_t size) {
   if (kind_of(file) == Kind::data && get(kCall) == kWrite && get(kAction) == kFailForever && get(kFired) > 0) {

@@ -28,6 +28,11 @@ class PowerCut:
             inode, before = map(int, rest.split())
             self.synced[inode] = max([self.synced[inode], *(w[1] + w[2] for w in self.written[inode] if w[0] <= before)])
             self.written[inode] = [w for w in self.written[inode] if w[0] > before]
+        elif kind == "F":  # the whole file system
+            before = int(rest.split()[1])
+            for inode in self.written:
+                self.take(number, "S", f"{inode} {before}")
+            self.names = [n for n in self.names if n[0] > before]
         elif kind == "L":  # as long as an earlier process left it, which counts as synced
             inode, size = map(int, rest.split())
             if inode not in self.written:

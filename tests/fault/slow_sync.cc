@@ -63,6 +63,13 @@ int fdatasync(int file) {
   return real(file);
 }
 
+int syncfs(int file) {
+  REAL(syncfs);
+  trace(file);
+  wait();
+  return real(file);
+}
+
 int sync_file_range(int file, off_t offset, off_t size, unsigned flags) {
   REAL(sync_file_range);
   if ((flags & SYNC_FILE_RANGE_WAIT_AFTER) != 0) wait();

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kShardDigits = 3;
+constexpr int kFuseMagic = 0x65735546;
 
 tl::unexpected<Error> file_failure(int reason, const fs::path& path) {
   if (reason == ENOSPC || reason == EDQUOT) return no_room_for_file();
@@ -40,15 +42,25 @@ fs::path FileFolder::path_of(const StoredFileId& id) const {
   return folder_ / name.substr(0, kShardDigits) / name;
 }
 
-Result<void> FileFolder::make_folders(const StoredFileId& id) {
-  const std::lock_guard lock(making_folders_);  // Another thread must not use a folder before it is synced.
+Result<void> FileFolder::prepare_name(const StoredFileId& id) {
+  const std::scoped_lock lock(making_folders_, naming_);
   for (const fs::path& folder : {folder_, path_of(id).parent_path()}) {
     if (::mkdir(folder.c_str(), 0700) == 0) {
-      HF_CHECK(storage::sync(folder.parent_path()));
+      has_new_folders_ = true;
     } else if (errno != EEXIST) {
       return file_failure(errno, folder);
     }
   }
+  new_names_.insert(id);
+  return {};
+}
+
+Result<void> FileFolder::sync_folders() {
+  const std::lock_guard lock(making_folders_);  // Another thread must not rely on a folder before it is synced.
+  if (!has_new_folders_) return {};
+  HF_CHECK(storage::sync(folder_));
+  HF_CHECK(storage::sync(folder_.parent_path()));
+  has_new_folders_ = false;
   return {};
 }
 
@@ -59,12 +71,12 @@ Result<void> FileFolder::require_room(std::uint64_t bytes) const {
 }
 
 Result<void> FileFolder::create(const StoredFileId& id, std::uint64_t expected_bytes) {
-  HF_CHECK(make_folders(id));
+  HF_CHECK(prepare_name(id));
   HF_CHECK(require_room(expected_bytes));
   const fs::path path = path_of(id);
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!file) return file_failure(errno, path);
-  return storage::sync(path.parent_path());
+  return {};
 }
 
 Result<void> FileFolder::write(const StoredFileId& id, std::uint64_t offset, ByteView bytes) {
@@ -83,7 +95,35 @@ Result<void> FileFolder::write(const StoredFileId& id, std::uint64_t offset, Byt
   return {};
 }
 
-Result<void> FileFolder::sync(const StoredFileId& id) { return storage::sync(path_of(id)); }
+Result<void> FileFolder::sync(const StoredFileId& id) {
+  HF_CHECK(storage::sync(path_of(id)));
+  if (const std::lock_guard lock(naming_); !new_names_.contains(id)) return {};
+  HF_CHECK(storage::sync(path_of(id).parent_path()));
+  HF_CHECK(sync_folders());
+  const std::lock_guard lock(naming_);
+  new_names_.erase(id);
+  return {};
+}
+
+Result<void> FileFolder::sync_all(std::span<const StoredFileId> ids) {
+  // syncfs also waits for other programs' writes, which one file does not justify.
+  if (ids.size() <= 1) return FileStore::sync_all(ids);
+  const Descriptor disk(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
+  struct statfs about {};
+  if (!disk || ::fstatfs(disk.get(), &about) != 0) return file_failure(errno, folder_);
+  // FUSE does not pass syncfs on. A failure may concern another program's file.
+  if (about.f_type == kFuseMagic || ::syncfs(disk.get()) != 0) return FileStore::sync_all(ids);
+  for (const StoredFileId& id : ids) {
+    // Another caller of syncfs may have consumed a write error. The file still reports it, without any I/O.
+    const fs::path path = path_of(id);
+    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file || ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
+      return file_failure(errno, path);
+    const std::lock_guard lock(naming_);
+    new_names_.erase(id);
+  }
+  return {};
+}
 
 Result<void> FileFolder::read(const StoredFileId& id, std::uint64_t offset, std::size_t size, Bytes& out) const {
   const fs::path path = path_of(id);
@@ -102,6 +142,10 @@ Result<void> FileFolder::read(const StoredFileId& id, std::uint64_t offset, std:
 }
 
 Result<void> FileFolder::remove(const StoredFileId& id) {
+  {
+    const std::lock_guard lock(naming_);
+    new_names_.erase(id);
+  }
   const std::lock_guard lock(removing_);
   const fs::path path = path_of(id);
   if (::unlink(path.c_str()) == 0) return storage::sync(path.parent_path());

@@ -109,6 +109,7 @@ class RunningUpload final : public Upload {
     HF_CHECK(store());
     work_.note_upload(expires_);
     auto created = self_.store.files().create(file().id, state_.wanted.size_bytes.value_or(0));
+    if (created) created = self_.store.files().sync(file().id);  // The upload can be resumed after a power cut.
     if (!created) static_cast<void>(self_.vault->files().drop_uploads({&file().id, 1}));  // Otherwise it expires.
     return created;
   }

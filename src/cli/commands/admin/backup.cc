@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <filesystem>
+#include <future>
 #include <memory>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/progress.h"
 #include "workdir/config/config.h"
 #include "storage/local/disk.h"
 #include "storage/rocksdb/history.h"
@@ -35,10 +37,25 @@ struct BackupOptions {
 
 std::string absolute(const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); }
 
+/// The server responds when it has copied everything, which can take hours.
+Result<void> request_backup(const ClientOptions& options, const json::object& places) {
+  HF_TRY(fetch::HttpOptions http, find_credentials(options));
+  HF_TRY(const std::string server, find_server(options));
+  http.timeout = {};  // no limit
+  auto pending = std::async(std::launch::async, [&] {
+    return fetch::HttpClient(http).send(
+        {"POST", server + "/v1/backup", {{"Content-Type", "application/json"}}, json::serialize(places)});
+  });
+  Progress progress("backing up", "", std::nullopt);
+  while (pending.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) progress.update(0, 0);
+  HF_TRY(const fetch::Response response, pending.get());
+  if (!response.ok()) return tl::unexpected(error_of(response));
+  return {};
+}
+
 Result<int> backup(const BackupOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options.client));
   const json::object places{{"directory", absolute(options.directory)}, {"keys_directory", absolute(options.keys)}};
-  HF_CHECK(client.call("POST", "/v1/backup", json::serialize(places), {{"Content-Type", "application/json"}}));
+  HF_CHECK(request_backup(options.client, places));
   if (as_json) {
     print_json(places);
     return exit_ok;
