@@ -37,14 +37,19 @@ Result<void> require_signed(const std::string& path, const std::string& bytes) {
           : fmt::format("it is not signed; each required signer must run: holdfast agreement sign {} --key KEY", path));
 }
 
-/// What becomes of the collections that an adoption drops. Nothing where one of the two cannot be read here: the server
-/// judges them.
-std::vector<std::string> dropped_by(Client& client, const std::string& signed_text, const std::string& rules) {
+struct DroppedByAdoption {
+  std::vector<std::string> collections;
+  std::vector<analysis::Change> snapshots;
+};
+
+/// Nothing where one of the two versions cannot be read here: the server judges them.
+DroppedByAdoption dropped_by(Client& client, const std::string& signed_text, const std::string& rules) {
   const auto was = read_in_force(client, rules);
   const auto after = Note::parse(signed_text);
   if (!was || !after) return {};
   const auto next = agreement::compile(after->text, server::packs_in(rules));
-  return next ? analysis::dropped(**was, **next) : std::vector<std::string>();
+  if (!next) return {};
+  return {analysis::dropped(**was, **next), analysis::destroyed_snapshots(**was, **next)};
 }
 
 /// What the server counted of a field.
@@ -92,7 +97,8 @@ std::vector<ReportedConsequence> read_consequences(const std::string& answer) {
 
 /// Shows what the agreement does to the data that is held, and asks. Without a terminal only the loss of data stops the
 /// adoption. Returns whether such a loss is confirmed.
-Result<bool> confirm_consequences(Client& client, const std::string& path, const std::string& note) {
+Result<bool> confirm_consequences(Client& client, const std::string& path, const std::string& note,
+                                  bool ends_snapshots) {
   const auto tried = client.call("POST", "/v1/drafts/check", note, {kTextType});
   if (!tried) return false;  // the adoption says what is wrong; before the first there is nothing to check against
   if (std::ranges::any_of(read_converted(tried->body), [](const Converted& each) { return each.unfit > 0; })) {
@@ -106,10 +112,11 @@ Result<bool> confirm_consequences(Client& client, const std::string& path, const
     all.push_back(std::move(each.text));
   }
   const bool destroys = !losses.empty(), can_ask = ::isatty(STDIN_FILENO) == 1;
+  if (ends_snapshots) all.emplace_back("destroys snapshots");
   if (all.empty() || (!destroys && !can_ask)) return false;
   if (can_ask) {
     fmt::print(stderr, "This agreement\n  - {}\n{}Adopt it? Type yes: ", fmt::join(all, "\n  - "),
-               destroys ? "It cannot be undone. " : "");
+               destroys || ends_snapshots ? "It cannot be undone. " : "");
     std::string typed;
     if (std::getline(std::cin, typed) && typed == "yes") return destroys;
   }
@@ -209,11 +216,12 @@ std::vector<std::string> conversions_told(const std::string& answer) {
 Result<int> adopt_agreement(const std::string& path, std::string note, const AdoptOptions& options, bool as_json) {
   HF_CHECK(require_signed(path, note));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const bool confirmed, options.yes ? Result<bool>(true) : confirm_consequences(client, path, note));
+  const DroppedByAdoption dropped = dropped_by(client, note, options.rules);
+  for (const analysis::Change& each : dropped.snapshots) print_warning(each.text);
+  HF_TRY(const bool confirmed,
+         options.yes ? Result<bool>(true) : confirm_consequences(client, path, note, !dropped.snapshots.empty()));
   fetch::Headers headers{kTextType};
   if (confirmed) headers.push_back(kConfirmsDataLoss);
-  const std::vector<std::string> dropped =
-      as_json ? std::vector<std::string>() : dropped_by(client, note, options.rules);
   HF_TRY(const auto answer, client.call("POST", "/v1/agreement", std::move(note), std::move(headers)));
   if (as_json) {
     print_body(answer.body);
@@ -221,7 +229,7 @@ Result<int> adopt_agreement(const std::string& path, std::string note, const Ado
   }
   print_line(fmt::format("adopted: entry {} of the evidence", answer.header("holdfast-receipt")));
   for (const std::string& each : conversions_told(answer.body)) print_line(each);
-  for (const std::string& each : dropped) print_line(each);
+  for (const std::string& each : dropped.collections) print_line(each);
   return exit_ok;
 }
 
