@@ -34,7 +34,7 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
                                  WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked, WorkloadSaved,
-                                 WorkloadRestored>;
+                                 WorkloadRestored, WorkloadTested>;
 
 }  // namespace
 
@@ -99,6 +99,7 @@ class Effects {
     if (!state_.judge(entry_)) return;
     state_.take_module(entry_, event);
     state_.incidents.add(Incident::Kind::release, {position(), position(), event.module, "", event.version});
+    if (state_.workloads.has_run(event.module)) state_.custody.take_release(event.module, event.version);
   }
   void operator()(const KindAmong<ModuleShown, ModuleWithdrawn> auto& event) const {
     if (state_.judge(entry_)) state_.take_module(entry_, event);

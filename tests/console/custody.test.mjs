@@ -39,11 +39,12 @@ test("the overseer sees the trustees, the gap, the handover and each copy", () =
         const json = await (await route.fetch()).json();
         Object.assign(json.keyholders[0], { backup: 5, copied: new Date(Date.now() - 3 * 86_400_000).toISOString(), overdue: true });
         json.snapshots = [{ workload: "web", saved: json.keyholders[0].copied, failed: new Date().toISOString(), failing: true, overdue: true }];
+        json.snapshots[0].test = { at: new Date().toISOString(), result: "failed", untested: ["vault", "ports"] };
         await route.fulfill({ json });
       });
       await page.reload();
       await page.getByRole("row", { name: /^agent.*Overdue: 3 days old/ }).waitFor();
-      await page.getByRole("row", { name: /^web.*Overdue:.*⚠/ }).waitFor();
+      await page.getByRole("row", { name: /^web.*Overdue:.*⚠.*Failed:.*Not tested: the vault and ports/ }).waitFor();
       await looksGood(page);
       assert.deepEqual(said, []);
       await shoot(holdersOn(page), "custody");

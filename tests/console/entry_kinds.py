@@ -55,7 +55,7 @@ def structs_of(constraint: str, source: str) -> list[str]:
 
 
 def members_of(struct: str, function: str, header: str) -> str:
-    optional = re.findall(r"std::optional<.*> (\w+)", find(rf"^struct {struct} \{{(.*?)^\}};", header))
+    optional = re.findall(r"(?:std::optional<.*>|bool) (\w+)", find(rf"^struct {struct} \{{(.*?)^\}};", header))
     members = MEMBER.findall(function)
     if len(members) != function.count("event."):
         raise ValueError(f'members() of {struct} has a statement that is not of the form json("name", event.field)')

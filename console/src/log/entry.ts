@@ -77,8 +77,11 @@ export interface Entry {
   sent?: number;
   listener?: string;
   findings?: string[];
-  /** Of `workload.restored`: the index of the `workload.saved`. */
+  /** Of `workload.restored` and `workload.tested`: the index of the `workload.saved`. */
   snapshot?: number;
+  /** 1 if the restored snapshot was logged as failed, because its files never settled. */
+  marked?: number;
+  untested?: string[];
   /** Of `escrow.stored` and `escrow.rehearsed`: the index of the `escrow.fetched`. */
   backup?: number;
   /** Of a handover: the successor's address. */

@@ -60,6 +60,7 @@ export const KINDS = [
   "escrow.rehearsed",
   "recovery.settled",
   "sign-in.mailed",
+  "workload.tested",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -120,10 +121,11 @@ export const MEMBERS: Record<Kind, string> = {
   "handover.stopped": "document to url",
   "notices.reported": "erasures outcome private? salt?",
   "workload.saved": "instance result size workload private? salt?",
-  "workload.restored": "instance snapshot workload",
+  "workload.restored": "instance marked? snapshot workload",
   "escrow.rehearsed": "backup document result",
   "recovery.settled": "",
   "sign-in.mailed": "subject to private? salt?",
+  "workload.tested": "instance result snapshot untested workload",
 };
 
 /** The members that a split entry of each kind has in its private part. */

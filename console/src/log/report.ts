@@ -387,6 +387,7 @@ export class Reporter {
       case "workload.checked":
       case "workload.saved":
       case "workload.restored":
+      case "workload.tested":
       case "escrow.rehearsed":
         if (entry.result === "saved") return; // Scheduled snapshots are routine.
         this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "" });

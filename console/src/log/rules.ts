@@ -224,6 +224,7 @@ export class Rules {
       case "workload.checked":
       case "workload.saved":
       case "workload.restored":
+      case "workload.tested":
         return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":

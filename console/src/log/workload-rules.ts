@@ -25,6 +25,11 @@ function judgeCheck({ isKubernetes }: Workload, { result = "", findings }: Entry
   return isKubernetes && expected.includes(result) ? undefined : "workload-check";
 }
 
+function isValidTest({ result, untested }: Entry): boolean {
+  if (!Array.isArray(untested) || (result !== "passed" && result !== "failed")) return false;
+  return ["vault", "destinations", "mirror", "ports"].filter((part) => untested.includes(part)).length === untested.length;
+}
+
 /** The rules of src/ledger/modules/workload_rules.cc, without those that not-checked.ts lists. */
 export class WorkloadRules {
   private readonly releases = new Map<string | undefined, Release>();
@@ -32,6 +37,7 @@ export class WorkloadRules {
   private readonly instances = new Map<number | undefined, Instance>();
   /** The index of each workload's last good snapshot. */
   private readonly snapshots = new Map<string | undefined, number>();
+  private readonly failedSnapshots = new Map<string | undefined, number>();
   /** False once an entry was not read. Rules about releases and instances could then accuse an honest entry. */
   private knowsHistory = true;
 
@@ -67,6 +73,7 @@ export class WorkloadRules {
         );
       case "workload.saved":
       case "workload.restored":
+      case "workload.tested":
         return this.judgeRunning(entry) ?? (workload.snapshots && this.isValidSnapshot(entry) ? undefined : "workload-snapshot");
       // Totals describe the time before their entry, so they may follow a stop.
       case "workload.traffic":
@@ -80,7 +87,7 @@ export class WorkloadRules {
   apply(index: number, { kind, module, hash, version, workload, machine, instance, result }: Entry): void {
     if (kind === "module.released") this.releases.set(module, { hash, version });
     else if (kind === "module.withdrawn" && this.releases.get(module)?.hash === hash) this.releases.delete(module);
-    else if (kind === "workload.saved" && result !== "failed") this.snapshots.set(workload, index);
+    else if (kind === "workload.saved") (result === "failed" ? this.failedSnapshots : this.snapshots).set(workload, index);
     else if (kind === "workload.started") {
       for (const [earlier, other] of this.instances) if (other.workload === workload && other.machine === machine) this.instances.delete(earlier);
       this.instances.set(index, { workload, machine, hash, version, isStopped: false });
@@ -90,9 +97,11 @@ export class WorkloadRules {
     }
   }
 
-  private isValidSnapshot({ workload, result = "", snapshot }: Entry): boolean {
+  private isValidSnapshot(entry: Entry): boolean {
+    const { kind, workload, result = "", snapshot, marked } = entry;
+    if ((kind === "workload.tested" && !isValidTest(entry)) || (marked !== undefined && marked !== 1)) return false;
     if (snapshot === undefined) return ["saved", "final", "failed"].includes(result);
-    return !this.knowsHistory || (snapshot > 0 && snapshot <= (this.snapshots.get(workload) ?? 0));
+    return !this.knowsHistory || (snapshot > 0 && snapshot <= ((marked ? this.failedSnapshots : this.snapshots).get(workload) ?? 0));
   }
 
   private judgeRelease({ workload }: Entry, running: Partial<Release> | undefined): Code {

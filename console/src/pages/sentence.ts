@@ -73,7 +73,9 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
     case "workload.saved":
       return t.custody.says[entry.result === "failed" ? "unsaved" : entry.result === "final" ? "final" : "saved"](workload);
     case "workload.restored":
-      return t.custody.says.restored(workload);
+      return t.custody.says[entry.marked ? "restoredMarked" : "restored"](workload);
+    case "workload.tested":
+      return t.custody.says[entry.result === "passed" ? "testPassed" : "testFailed"](workload);
     case "workload.checked":
       return says[entry.result === "passed" ? "passed" : "failed"](workload, plain(entry.party));
     default:

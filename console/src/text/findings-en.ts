@@ -122,11 +122,31 @@ export const findings = {
       "A border check failed",
       "The check on {last} could not confirm that the workload “{workload}” was confined. Data may have left without a log entry.",
     ],
-    "snapshot.failed": ["A workload’s snapshot failed", "The data of “{workload}” could not be saved on {last}."],
+    "snapshot.failed": ["A workload’s snapshot failed", "The data of “{workload}” could not be saved reliably on {last}."],
     "snapshot.overdue": ["A workload’s snapshot is overdue", "A snapshot of “{workload}” was due on {due}. Backups lack its recent data."],
     "snapshot.restored": [
       "A workload was restored from a snapshot",
       "The data of “{workload}” was reset to snapshot {snapshot}, which can contain people who were erased since.",
+    ],
+    "snapshot.restored:marked": [
+      "A workload was restored from an unreliable snapshot",
+      "The data of “{workload}” was reset to snapshot {snapshot}, which can lack files, and contain people who were erased since.",
+    ],
+    "snapshot.expiring": [
+      "A workload is about to lose its only backup",
+      "The last good snapshot of “{workload}” expires by {until}. The trustee must take a new one.",
+    ],
+    "snapshot.expiring:expired": [
+      "A workload has no backup",
+      "The last good snapshot of “{workload}” expired by {until}. The trustee must take a new one.",
+    ],
+    "snapshot.missed": [
+      "A release went ahead without a snapshot",
+      "No good snapshot of “{workload}” was taken just before version {version}. Going back to an older one loses the changes since.",
+    ],
+    "snapshot.unrestorable": [
+      "A test restore failed",
+      "Snapshot {snapshot} of “{workload}” failed its test on {last}, so it may not recover the workload.",
     ],
     "escrow.overdue": [
       "An escrow copy is overdue",

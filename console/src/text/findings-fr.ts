@@ -140,7 +140,10 @@ export const findings: typeof english = {
       "Un contrôle de la frontière a échoué",
       "Le contrôle du {last} n’a pas pu confirmer le confinement du service « {workload} ». Des données ont pu sortir sans entrée au journal.",
     ],
-    "snapshot.failed": ["L’instantané d’un service a échoué", "Les données de « {workload} » n’ont pas pu être enregistrées le {last}."],
+    "snapshot.failed": [
+      "L’instantané d’un service a échoué",
+      "Les données de « {workload} » n’ont pas pu être enregistrées de façon fiable le {last}.",
+    ],
     "snapshot.overdue": [
       "L’instantané d’un service est en retard",
       "Un instantané de « {workload} » était attendu le {due}. Ses données récentes manquent dans les sauvegardes.",
@@ -148,6 +151,26 @@ export const findings: typeof english = {
     "snapshot.restored": [
       "Un service a été restauré depuis un instantané",
       "Les données de « {workload} » ont été ramenées à l’instantané {snapshot}, qui peut contenir des personnes effacées depuis.",
+    ],
+    "snapshot.restored:marked": [
+      "Un service a été restauré depuis un instantané peu fiable",
+      "Les données de « {workload} » ont été ramenées à l’instantané {snapshot}, qui peut être incomplet et contenir des personnes effacées depuis.",
+    ],
+    "snapshot.expiring": [
+      "Un service va perdre sa seule sauvegarde",
+      "Le dernier instantané réussi de « {workload} » expire au plus tard le {until}. Le tiers de confiance doit en prendre un autre.",
+    ],
+    "snapshot.expiring:expired": [
+      "Un service n’a plus de sauvegarde",
+      "Le dernier instantané réussi de « {workload} » a expiré au plus tard le {until}. Le tiers de confiance doit en prendre un autre.",
+    ],
+    "snapshot.missed": [
+      "Une version a été déployée sans instantané",
+      "Aucun instantané de « {workload} » n’a réussi juste avant la version {version}. Revenir à un plus ancien fait perdre les modifications ultérieures.",
+    ],
+    "snapshot.unrestorable": [
+      "Un test de restauration a échoué",
+      "L’instantané {snapshot} de « {workload} » a échoué au test le {last}. Il pourrait ne pas rétablir le service.",
     ],
     "escrow.overdue": [
       "Une copie sous séquestre est en retard",

@@ -655,6 +655,7 @@ class Page {
                                     : doing.kind == "recovery.settled"  ? "Recovery settled"
                                     : doing.kind == "workload.saved"    ? "Snapshot"
                                     : doing.kind == "workload.restored" ? "Snapshot restored"
+                                    : doing.kind == "workload.tested"   ? "Snapshot tested"
                                     : doing.kind == "handover.started"  ? "Handover started"
                                     : doing.kind == "handover.stopped"  ? "Stopped for the handover"
                                                                         : std::string_view(doing.kind);

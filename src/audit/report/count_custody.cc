@@ -30,7 +30,12 @@ void Counter::count(const Heard& heard, const evidence::WorkloadSaved& saved) {
 }
 
 void Counter::count(const Heard& heard, const evidence::WorkloadRestored& restored) {
-  upkeep(heard, fmt::format("workload {}, from snapshot {}", restored.workload, restored.snapshot));
+  upkeep(heard, fmt::format("workload {}, from {}snapshot {}", restored.workload,
+                            restored.is_marked ? "the marked " : "", restored.snapshot));
+}
+
+void Counter::count(const Heard& heard, const evidence::WorkloadTested& tested) {
+  upkeep(heard, fmt::format("workload {}: snapshot {} {}", tested.workload, tested.snapshot, tested.result));
 }
 
 void Counter::count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed) {

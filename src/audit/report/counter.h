@@ -92,6 +92,7 @@ class Counter final : public verify::Listener {
   void count(const Heard&, const evidence::EscrowStored&) {}  // The ledger has each copy's age.
   void count(const Heard& heard, const evidence::WorkloadSaved& saved);
   void count(const Heard& heard, const evidence::WorkloadRestored& restored);
+  void count(const Heard& heard, const evidence::WorkloadTested& tested);
   void count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed);
   void count(const Heard& heard, const evidence::RecoverySettled&);
   void count(const Heard& heard, const evidence::SignInMailed& mailed);

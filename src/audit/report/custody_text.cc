@@ -9,6 +9,18 @@
 #include "base/span.h"
 
 namespace holdfast::report {
+namespace {
+
+std::string snapshot_test_text(const boost::json::value& test) {
+  if (test.is_null()) return "";
+  std::vector<std::string> untested;
+  for (const boost::json::value& each : json_items(test, "untested")) untested.push_back(to_plain(json_string(each)));
+  return fmt::format("; the test of snapshot {} {} at {}{}", json_number(test, "snapshot"),
+                     json_string(test, "result") == "passed" ? "passed" : "FAILED", json_text(test, "at"),
+                     untested.empty() ? "" : fmt::format(" (not tested: {})", fmt::join(untested, ", ")));
+}
+
+}  // namespace
 
 std::string gap_text(const boost::json::value& gap) {
   const std::uint64_t from = json_number(gap, "from");
@@ -68,6 +80,7 @@ std::string snapshots_text(const boost::json::value& last) {
   if (!failed.empty())
     out += (json_member(last, "failing") == true ? "; the last attempt FAILED at " : "; an earlier one failed at ") +
            failed;
+  out += snapshot_test_text(json_member(last, "test"));
   if (json_member(last, "restored").is_null()) return out;
   return fmt::format("{}; snapshot {} was restored at {}", out, json_number(last, "restored-snapshot"),
                      json_text(last, "restored"));

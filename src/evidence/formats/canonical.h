@@ -53,6 +53,11 @@ class CanonicalWriter {
   void literal(MemberName<N> name, std::string_view value) {
     (*this)(name, value);
   }
+  /// Entries have no booleans, so the member is 1 or absent.
+  template <std::size_t N>
+  void flag(MemberName<N> name, bool value) {
+    if (value) (*this)(name, std::uint64_t{1});
+  }
   /// An object within, whose members `members(*this, value)` writes; at least one of them is always there.
   template <std::size_t N, class T, class Members>
   void group(MemberName<N> name, const T& value, Members members) {
@@ -135,6 +140,13 @@ class CanonicalReader {
   void literal(MemberName<N> name, std::string_view value) {
     begin(name);
     take_literal(value);
+  }
+  template <std::size_t N>
+  void flag(MemberName<N> name, bool& value) {
+    value = at_member(name);
+    if (!value) return;
+    begin(name);
+    if (!take_mark('1')) stop();
   }
   template <std::size_t N, class T, class Members>
   void group(MemberName<N> name, T& value, Members members) {

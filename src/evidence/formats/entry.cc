@@ -70,7 +70,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "workload.restored",
                                                                              "escrow.rehearsed",
                                                                              "recovery.settled",
-                                                                             "sign-in.mailed"};
+                                                                             "sign-in.mailed",
+                                                                             "workload.tested"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -116,6 +117,7 @@ class PrivatePart {
   void time(const auto&...) {}
   void object(const auto&...) {}
   void literal(const auto&...) {}
+  void flag(const auto&...) {}
   void group(const auto&...) {}
 
  private:
@@ -701,8 +703,21 @@ void members(Json& json, E& entry, T& event) {
   head(json, entry);
   json("instance", event.instance);
   middle(json, entry);
+  json.flag("marked", event.is_marked);
   json("party", entry.party);
   json("snapshot", event.snapshot);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadTested> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json("result", event.result);
+  json("snapshot", event.snapshot);
+  json("untested", event.untested);
   json("workload", event.workload);
 }
 

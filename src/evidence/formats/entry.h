@@ -364,6 +364,13 @@ struct WorkloadSaved {  // "workload.saved": a snapshot of the workload's data, 
 struct WorkloadRestored {  // "workload.restored": the gateway has restored and checked a snapshot
   std::string workload;
   std::uint64_t instance = 0, snapshot = 0;
+  bool is_marked = false;  ///< The snapshot's files never settled, so it was logged as failed.
+};
+struct WorkloadTested {  // "workload.tested": the gateway has tried to restore a snapshot in a scratch sandbox
+  std::string workload;
+  std::uint64_t instance = 0, snapshot = 0;
+  std::string result;                 ///< "passed" or "failed"
+  std::vector<std::string> untested;  ///< "vault", "destinations", "mirror" or "ports", each at most once
 };
 
 struct EscrowFetched {};  // "escrow.fetched": a keyholder gets an encrypted backup, which the entry's index names
@@ -399,7 +406,7 @@ using EventKinds =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled, SignInMailed>;
+                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

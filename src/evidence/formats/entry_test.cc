@@ -154,7 +154,9 @@ const std::vector<Event>& one_of_each() {
       WorkloadRestored{"web", 90, 80},
       EscrowRehearsed{kDigest, 77, "passed"},
       RecoverySettled{},
-      SignInMailed{kSubject, "mailer"}};
+      SignInMailed{kSubject, "mailer"},
+      WorkloadRestored{"web", 90, 80, true},
+      WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}}};
   return events;
 }
 
@@ -239,6 +241,7 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.checked", "findings listener salt "},
       {"workload.saved", "salt size "},
       {"workload.restored", ""},
+      {"workload.tested", ""},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);
@@ -263,6 +266,14 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
     ASSERT_TRUE(withheld->reveal(private_part_of(record)));
     EXPECT_EQ(withheld->encode(), record);
   }
+}
+
+TEST(Entry, AFlagIsOneOrAbsent) {
+  EXPECT_EQ(entry_of(WorkloadRestored{"web", 90, 80}).encode().find("marked"), std::string::npos);
+  const std::string marked = entry_of(WorkloadRestored{"web", 90, 80, true}).encode();
+  EXPECT_TRUE(std::get<WorkloadRestored>(Entry::decode(marked).value().event).is_marked);
+  for (const char* other : {"0", "2", "10", "true"})
+    EXPECT_FALSE(Entry::decode(std::string(marked).replace(marked.find("1,\"party"), 1, other))) << other;
 }
 
 TEST(Entry, NoOtherSpellingIsTaken) {

@@ -18,8 +18,24 @@ void add_escrow(Collector& out) {
   }
 }
 
+/// It begins at half of `keep`, or when the next snapshot is overdue if that is later. At least a quarter is then left.
+void add_expiry(Collector& out, const std::string& name, const ledger::Custody::Snapshots& last) {
+  const agreement::Workload* const workload = out.plan.find_workload(name);
+  if (!workload || !workload->snapshots || last.saved.entry == 0 || last.saved.at < last.since) return;
+  const UnixMillis keep = ledger::snapshot_keep_ms(*workload->snapshots, last), expires = last.saved.at + keep;
+  const UnixMillis from =
+      std::clamp(ledger::snapshot_due(out.ledger, name, last), expires - keep / 2, expires - keep / 4);
+  if (out.now <= from) return;
+  out.add("snapshot.expiring", Severity::critical, single(name, {last.saved.entry, from}), out.trustee(),
+          out.now < expires
+              ? "The last good snapshot of workload {workload} expires by {until}, and its data then has no backup."
+              : "The last good snapshot of workload {workload} expired by {until}, so its data has no backup.",
+          {{"workload", name}, {"until", to_rfc3339(expires)}, {"state", out.now < expires ? "kept" : "expired"}});
+}
+
 void add_snapshots(Collector& out) {
   for (const auto& [name, last] : out.ledger.custody().snapshots) {
+    add_expiry(out, name, last);
     const UnixMillis due = ledger::snapshot_due(out.ledger, name, last);
     if (out.now <= due) continue;
     out.add("snapshot.overdue", Severity::warning, single(name, {last.saved.entry, due}), out.trustee(),
@@ -30,15 +46,34 @@ void add_snapshots(Collector& out) {
     const agreement::Workload* const workload = out.plan.find_workload(each.name);
     if (each.is_open && (!workload || !workload->snapshots)) continue;  // from an earlier release's state
     out.add("snapshot.failed", Severity::warning, each, out.trustee(),
-            "A snapshot of workload {workload} failed at {last}.",
+            "An attempt to save workload {workload} gave no good snapshot at {last}.",
             {{"workload", each.name}, {"last", to_rfc3339(each.last.at)}})
         .reported_by = "gateway";
   }
+  for (const Incident& each : out.incidents(Kind::release_unsaved)) {
+    out.add("snapshot.missed", Severity::warning, each, out.trustee(),
+            "Version {version} of workload {workload} went ahead without a good snapshot of the data just before it.",
+            {{"workload", each.name}, {"version", std::to_string(each.number)}})
+        .reported_by = "gateway";
+  }
+}
+
+void add_snapshot_restores(Collector& out) {
+  for (const Incident& each : out.incidents(Kind::snapshot_test_failed)) {
+    out.add("snapshot.unrestorable", Severity::warning, each, out.trustee(),
+            "A test restore of snapshot {snapshot} of workload {workload} failed at {last}.",
+            {{"workload", each.name}, {"snapshot", std::to_string(each.number)}, {"last", to_rfc3339(each.last.at)}})
+        .reported_by = "gateway";
+  }
   for (const Incident& each : out.incidents(Kind::snapshot_restored)) {
-    out.add(
-           "snapshot.restored", Severity::warning, each, out.overseers(),
-           "Workload {workload} was restored from snapshot {snapshot}, which can contain people who were erased since.",
-           {{"workload", each.name}, {"snapshot", std::to_string(each.number)}})
+    out.add("snapshot.restored", Severity::warning, each, out.overseers(),
+            each.detail.empty() ? "Workload {workload} was restored from snapshot {snapshot}, which can contain people "
+                                  "who were erased since."
+                                : "Workload {workload} was restored from the marked snapshot {snapshot}, which can "
+                                  "lack files, and contain people who were erased since.",
+            {{"workload", each.name},
+             {"snapshot", std::to_string(each.number)},
+             {"state", each.detail.empty() ? "good" : "marked"}})
         .reported_by = "gateway";
   }
 }
@@ -107,6 +142,7 @@ void add_losses(Collector& out) {
 void collect_custody(Collector& out) {
   add_escrow(out);
   add_snapshots(out);
+  add_snapshot_restores(out);
   add_holders(out);
   add_losses(out);
 }

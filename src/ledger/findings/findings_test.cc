@@ -286,6 +286,69 @@ TEST_F(FindingsTest, AWorkloadIsFollowedFromItsSubmission) {
   EXPECT_FALSE(first().values.contains("count"));
 }
 
+class SnapshotFindingsTest : public FindingsTest {
+ protected:
+  void release_and_start(std::uint32_t number) {
+    const Hash image = sha256(std::to_string(number));
+    const auto statement = sealed::workload_statement("web", number, {{{"main", image}}});
+    sealed::Envelope envelope{sealed::to_json(statement).value(), {}};
+    for (const std::size_t signer : {kOperator, kOverseer}) envelope.sign(keys[signer]);
+    const Hash hash = sha256(envelope.encode());
+    documents[ledger::document_path(DocumentKind::statement, hash)] = envelope.encode();
+    append("acme", ModuleSubmitted{"web", number, statement.module, hash, 1});
+    append("acme", ModuleReleased{
+                       "web", number, statement.module, hash, {public_key("acme", 'a'), public_key("treasury", 't')}});
+    instance = append("site", WorkloadStarted{"web", number, statement.module, {image}, "east"});
+    since = ++now;
+  }
+  std::uint64_t save(const char* result) { return append("site", WorkloadSaved{"web", instance, result}); }
+
+  std::uint64_t instance = 0;
+};
+
+TEST_F(SnapshotFindingsTest, OnlyTheFirstAttemptAfterAReplacingReleaseCounts) {
+  release_and_start(1);
+  save("failed");
+  EXPECT_EQ(kinds(), "snapshot.failed");
+  release_and_start(2);
+  for (const char* result : {"saved", "failed", "saved"}) save(result);
+  EXPECT_EQ(kinds().find("snapshot.missed"), std::string::npos);
+  release_and_start(3);
+  EXPECT_EQ(kinds(), "");
+  for (const char* result : {"failed", "failed", "saved"}) save(result);
+  EXPECT_EQ(kinds(), "(snapshot.failed), snapshot.missed");
+  EXPECT_EQ(first().values.at("version"), "3");
+}
+
+TEST_F(SnapshotFindingsTest, AFailedTestStaysUntilOnePasses) {
+  release_and_start(1);
+  append("site", WorkloadTested{"web", instance, save("saved"), "failed", {"vault"}});
+  const std::uint64_t next = save("saved");
+  since = ++now;
+  EXPECT_EQ(kinds(), "snapshot.unrestorable");
+  append("site", WorkloadTested{"web", instance, next, "passed", {}});
+  EXPECT_EQ(kinds(), "(snapshot.unrestorable)");
+}
+
+TEST_F(SnapshotFindingsTest, AnExpiryIsUrgentUntilTheNextGoodSnapshot) {
+  release_and_start(1);
+  save("saved");
+  now += 84 * kHourMs;
+  EXPECT_EQ(kinds(), "snapshot.overdue");
+  ++now;
+  const Finding early = first();
+  EXPECT_EQ(early.kind, "snapshot.expiring");
+  EXPECT_EQ(early.severity, Severity::critical);
+  edit("keep: 7d}}", "keep: 30d}}");
+  adopt_terms();
+  since = now += 100 * kHourMs;
+  EXPECT_EQ(first().id, early.id);
+  EXPECT_NE(first().text.find("expired"), std::string::npos);
+  save("saved");
+  now += 100 * kHourMs;
+  EXPECT_EQ(kinds(), "snapshot.overdue");
+}
+
 TEST_F(FindingsTest, AFailedBorderCheckStaysUntilOnePasses) {
   edit("runs-as: site", "runs-as: site, runs-on: kubernetes");
   adopt_terms();

@@ -32,6 +32,17 @@ void adopt_holders(Custody& custody, const agreement::Plan& next, bool is_new_tr
   if (is_new_trustee) custody.holders.push_back(std::move(named));
 }
 
+void adopt_snapshots(Custody::Snapshots& last, const agreement::Workload* was, std::chrono::seconds keep,
+                     UnixMillis at) {
+  if (!was || !was->snapshots) {
+    last.since = at;
+    last.new_release = 0;
+  } else if (was->snapshots->keep < keep) {
+    const UnixMillis former = std::chrono::milliseconds(was->snapshots->keep).count();
+    if (last.former_keep_ms == 0 || former < last.former_keep_ms) last.former_keep_ms = former;
+  }
+}
+
 }  // namespace
 
 void Custody::Holder::describe(const agreement::Plan& plan, agreement::PartyIndex index) {
@@ -61,7 +72,7 @@ void Custody::adopt(const agreement::Plan* before, const agreement::Plan& next, 
   }
   for (const agreement::Workload& workload : next.workloads) {
     const agreement::Workload* const was = before ? before->find_workload(workload.name) : nullptr;
-    if (workload.snapshots && (!was || !was->snapshots)) snapshots[workload.name].since = at;
+    if (workload.snapshots) adopt_snapshots(snapshots[workload.name], was, workload.snapshots->keep, at);
   }
   adopt_holders(*this, next, !before || agreement::replaces_trustee(*before, next), {entry, at});
   successor.reset();
@@ -110,19 +121,27 @@ void Custody::take_rehearsal(const evidence::EscrowRehearsed& rehearsed, Backup 
   }
 }
 
+void Custody::take_release(std::string_view workload, std::uint32_t version) {
+  if (const auto last = snapshots.find(workload); last != snapshots.end()) last->second.new_release = version;
+}
+
 void Custody::take_snapshot(const evidence::Event& event, Backup entry) {
   if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&event)) {
     Snapshots& last = snapshots[saved->workload];
+    last.new_release = 0;
     if (saved->result == evidence::WorkloadSaved::kFailed) {
       last.failed = entry;
     } else {
       last.saved = entry;
+      last.former_keep_ms = 0;
       last.is_final = saved->result == evidence::WorkloadSaved::kFinal;
     }
   } else if (const auto* restored = std::get_if<evidence::WorkloadRestored>(&event)) {
     Snapshots& last = snapshots[restored->workload];
     last.restored = entry;
     last.restored_snapshot = restored->snapshot;
+  } else if (const auto* tested = std::get_if<evidence::WorkloadTested>(&event)) {
+    snapshots[tested->workload].test = {entry, tested->snapshot, tested->result == "passed", tested->untested};
   }
 }
 

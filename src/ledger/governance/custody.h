@@ -57,11 +57,22 @@ struct Custody {
     Backup fetched{}, stored{};
   };
 
+  struct SnapshotTest {
+    Backup logged{};
+    std::uint64_t snapshot = 0;
+    bool has_passed = false;
+    std::vector<std::string> untested{};
+  };
   struct Snapshots {
     UnixMillis since = 0;  ///< when the workload got the term `snapshots`
     Backup saved{}, failed{}, restored{};
     std::uint64_t restored_snapshot = 0;
     bool is_final = false;  ///< of `saved`
+    SnapshotTest test{};
+    /// The version that was released since the last attempt, if the workload had run; otherwise 0.
+    std::uint32_t new_release = 0;
+    /// The shortest `keep` since `saved`, if a version has raised it; otherwise 0. A longer one extends no snapshot.
+    UnixMillis former_keep_ms = 0;
   };
 
   std::vector<Holder> holders;  ///< oldest first
@@ -83,7 +94,9 @@ struct Custody {
   void hand_over(const evidence::Successor& to, const agreement::Plan& next, std::uint64_t entry, UnixMillis at);
   void take_fetch(const std::string& keyholder, Backup backup);
   void take_rehearsal(const evidence::EscrowRehearsed& rehearsed, Backup entry);
-  /// Ignores all events but workload.saved and workload.restored.
+  /// Call it only for a workload that has run.
+  void take_release(std::string_view workload, std::uint32_t version);
+  /// Ignores all events but workload.saved, workload.restored and workload.tested.
   void take_snapshot(const evidence::Event& event, Backup entry);
 
   /// The present one. An agreement must be in force.

@@ -80,6 +80,12 @@ inline boost::json::object last_snapshots_json(const std::string& workload, cons
     out["restored"] = to_rfc3339(last.restored.at);
     out["restored-snapshot"] = last.restored_snapshot;
   }
+  if (last.test.logged.entry != 0) {
+    out["test"] = boost::json::object{{"at", to_rfc3339(last.test.logged.at)},
+                                      {"snapshot", last.test.snapshot},
+                                      {"result", last.test.has_passed ? "passed" : "failed"},
+                                      {"untested", boost::json::value_from(last.test.untested)}};
+  }
   out["failing"] = last.failed.entry > last.saved.entry;
   return out;
 }
@@ -92,7 +98,7 @@ inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
     if (!terms) continue;
     boost::json::object row = last_snapshots_json(name, last);
     row["overdue"] = now > snapshot_due(ledger, name, last);
-    row["expired"] = last.saved.entry != 0 && now - last.saved.at >= std::chrono::milliseconds(terms->keep).count();
+    row["expired"] = last.saved.entry != 0 && now - last.saved.at >= snapshot_keep_ms(*terms, last);
     out.push_back(std::move(row));
   }
   return out;

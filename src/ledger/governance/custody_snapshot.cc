@@ -1,4 +1,6 @@
 // Custody in a ledger's snapshot. The history follows what earlier releases wrote, and only if there is one.
+#include <algorithm>
+
 #include "agreement/signing/succession.h"
 #include "ledger/governance/custody.h"
 #include "ledger/governance/document.h"
@@ -45,6 +47,33 @@ Custody::Holder take_holder(ByteReader& in) {
   return out;
 }
 
+/// Earlier releases lack these members, so they come last, and only if one is set.
+bool has_snapshot_details(const Custody& custody) {
+  return std::ranges::any_of(custody.snapshots, [](const auto& each) {
+    return each.second.test.logged.entry != 0 || each.second.new_release != 0 || each.second.former_keep_ms != 0;
+  });
+}
+
+void put_snapshot_details(Bytes& out, const Custody& custody) {
+  for (const auto& [workload, each] : custody.snapshots) {
+    put_backup(out, each.test.logged);
+    put_varint(out, each.test.snapshot);
+    put_varint(out, each.test.has_passed ? 1 : 0);
+    put_texts(out, each.test.untested);
+    put_u32(out, each.new_release);
+    put_millis(out, each.former_keep_ms);
+  }
+}
+
+void take_snapshot_details(ByteReader& in, Custody& custody) {
+  for (auto& [workload, each] : custody.snapshots) {
+    each.test = {take_backup(in), in.varint(), in.varint() != 0, take_texts(in)};
+    each.new_release = in.u32();
+    each.former_keep_ms = take_millis(in);
+  }
+  if (!has_snapshot_details(custody)) in.fail();
+}
+
 void put_history(Bytes& out, const Custody& custody) {
   put_varint(out, custody.key_epoch);
   put_varint(out, custody.holders.size());
@@ -57,6 +86,7 @@ void put_history(Bytes& out, const Custody& custody) {
     put_varint(out, each.restored_snapshot);
     put_varint(out, each.is_final ? 1 : 0);
   }
+  if (has_snapshot_details(custody)) put_snapshot_details(out, custody);
 }
 
 void take_history(ByteReader& in, Custody& custody) {
@@ -66,6 +96,7 @@ void take_history(ByteReader& in, Custody& custody) {
     Custody::Snapshots& each = custody.snapshots[std::string(in.sized())];
     each = {take_millis(in), take_backup(in), take_backup(in), take_backup(in), in.varint(), in.varint() != 0};
   }
+  if (in.ok() && !in.done()) take_snapshot_details(in, custody);
   const bool has_trustee = !custody.holders.empty() && custody.holders.front().role == Custody::Holder::Role::trustee;
   if (!has_trustee || !custody.has_history()) in.fail();
 }

@@ -23,10 +23,14 @@ inline UnixMillis escrow_due(const agreement::Plan& plan, std::string_view party
 /// A snapshot has half an interval to finish. A workload that has never run needs none.
 inline UnixMillis snapshot_due(const Ledger& ledger, std::string_view name, const Custody::Snapshots& last) {
   const agreement::Workload* const workload = ledger.plan()->find_workload(name);
-  const bool has_run = std::ranges::any_of(ledger.workloads().instances(),
-                                           [&](const auto& each) { return each.second.workload == name; });
-  if (!workload || !workload->snapshots || !has_run) return kNeverDue;
+  if (!workload || !workload->snapshots || !ledger.workloads().has_run(name)) return kNeverDue;
   return std::max(last.since, last.saved.at) + std::chrono::milliseconds(workload->snapshots->every).count() * 3 / 2;
+}
+
+/// For how long the last good snapshot is kept.
+inline UnixMillis snapshot_keep_ms(const agreement::SnapshotTerms& terms, const Custody::Snapshots& last) {
+  const UnixMillis keep = std::chrono::milliseconds(terms.keep).count();
+  return last.former_keep_ms > 0 ? std::min(keep, last.former_keep_ms) : keep;
 }
 
 }  // namespace holdfast::ledger

@@ -1,6 +1,7 @@
 #include "ledger/governance/incidents.h"
 
 #include <algorithm>
+#include <span>
 
 #include "evidence/formats/canonical.h"
 #include "ledger/state.h"
@@ -140,7 +141,10 @@ void Incidents::take_adoption(const agreement::Plan& before, const agreement::Pl
   // No later entry could resolve these.
   for (const agreement::Workload& was : before.workloads) {
     const agreement::Workload* const workload = next.find_workload(was.name);
-    if (!workload || !workload->snapshots) resolve(Kind::snapshot_failed, was.name, now.at);
+    if (!workload || !workload->snapshots) {
+      resolve(Kind::snapshot_failed, was.name, now.at);
+      resolve(Kind::snapshot_test_failed, was.name, now.at);
+    }
     if (workload && workload->is_kubernetes) continue;
     resolve(Kind::border_failed, was.name, now.at);
     resolve(Kind::border_passed, was.name, now.at);
@@ -199,7 +203,16 @@ void Incidents::count_burst(const std::string& party, const evidence::Refused& r
   burst->detail = refusal_code(refused.reason);
 }
 
-void Incidents::take_workload(const evidence::Entry& entry, LogPosition now) {
+void Incidents::take_saved(const evidence::WorkloadSaved& saved, const Custody& custody, LogPosition now) {
+  if (saved.result != evidence::WorkloadSaved::kFailed) return resolve(Kind::snapshot_failed, saved.workload, now.at);
+  open(Kind::snapshot_failed, saved.workload, now);
+  // A gateway's first attempt after a release comes before that release changes anything.
+  const auto last = custody.snapshots.find(saved.workload);
+  if (last != custody.snapshots.end() && last->second.new_release != 0)
+    add(Kind::release_unsaved, {now, now, saved.workload, "", last->second.new_release});
+}
+
+void Incidents::take_workload(const evidence::Entry& entry, const Custody& custody, LogPosition now) {
   if (const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event)) {
     extend(Kind::blocked, blocked->workload, "", now);
   } else if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
@@ -207,11 +220,13 @@ void Incidents::take_workload(const evidence::Entry& entry, LogPosition now) {
     open(has_passed ? Kind::border_passed : Kind::border_failed, checked->workload, now);
     if (has_passed) resolve(Kind::border_failed, checked->workload, now.at);
   } else if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&entry.event)) {
-    if (saved->result != evidence::WorkloadSaved::kFailed)
-      return resolve(Kind::snapshot_failed, saved->workload, now.at);
-    open(Kind::snapshot_failed, saved->workload, now);
+    take_saved(*saved, custody, now);
+  } else if (const auto* tested = std::get_if<evidence::WorkloadTested>(&entry.event)) {
+    if (tested->result == "passed") return resolve(Kind::snapshot_test_failed, tested->workload, now.at);
+    open(Kind::snapshot_test_failed, tested->workload, now).number = tested->snapshot;
   } else if (const auto* restored = std::get_if<evidence::WorkloadRestored>(&entry.event)) {
-    add(Kind::snapshot_restored, {now, now, restored->workload, "", restored->snapshot});
+    add(Kind::snapshot_restored,
+        {now, now, restored->workload, restored->is_marked ? "marked" : "", restored->snapshot});
   }
 }
 
@@ -265,8 +280,11 @@ void Incidents::start_late(const std::set<Pseudonym>& erasing, const Notices& no
 
 void Incidents::encode(Bytes& out) const {
   for (const UnixMillis at : {dropped_until_, unknown_until_}) put_u64(out, static_cast<std::uint64_t>(at));
-  put_varint(out, kept_.size());
-  for (const std::vector<Incident>& kept : kept_) {
+  // Earlier releases refuse the kinds after `restore`, so unused ones are left out.
+  std::size_t kinds = kept_.size();
+  while (kinds > static_cast<std::size_t>(Kind::restore) + 1 && kept_[kinds - 1].empty()) --kinds;
+  put_varint(out, kinds);
+  for (const std::vector<Incident>& kept : std::span(kept_).first(kinds)) {
     put_varint(out, kept.size());
     for (const Incident& each : kept) put_incident(out, each);
   }

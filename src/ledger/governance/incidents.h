@@ -44,12 +44,14 @@ struct Incident {
     border_passed,      ///< workload
     border_failed,      ///< workload
     snapshot_failed,    ///< workload
-    snapshot_restored,  ///< workload, -, snapshot
+    snapshot_restored,  ///< workload, "marked" or nothing, snapshot
     rehearsal_failed,   ///< -, party, backup
     delegation,         ///< party, the order's text
     restore,
+    snapshot_test_failed,  ///< workload, -, snapshot
+    release_unsaved,       ///< workload, -, version
   };
-  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::restore) + 1;
+  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::release_unsaved) + 1;
 
   LogPosition first{}, last{};
   std::string name{}, detail{};
@@ -89,7 +91,8 @@ class Incidents {
   void take_order(const Ledger::Suspension& given, const Orders& orders, const Emergencies& emergencies);
   void take_refusal(const agreement::Plan& plan, const std::string& caller, const evidence::Refused& refused,
                     LogPosition now);
-  void take_workload(const evidence::Entry& entry, LogPosition now);
+  /// Call it before `custody` takes the entry.
+  void take_workload(const evidence::Entry& entry, const Custody& custody, LogPosition now);
   void take_rehearsal(const std::string& party, std::uint64_t backup, bool has_passed, LogPosition now);
   void take_request(const Pseudonym& subject, LogPosition now) { erasures_.emplace(subject, now); }
   void take_erasure(const Pseudonym& subject) { erasures_.erase(subject); }
@@ -114,6 +117,7 @@ class Incidents {
   /// Continues the open incident with this name, or opens one.
   Incident& open(Kind kind, const std::string& name, LogPosition now);
   void resolve(Kind kind, std::string_view name, UnixMillis at);
+  void take_saved(const evidence::WorkloadSaved& saved, const Custody& custody, LogPosition now);
   void count_burst(const std::string& party, const evidence::Refused& refused, LogPosition now);
 
   std::array<std::vector<Incident>, Incident::kKinds> kept_;

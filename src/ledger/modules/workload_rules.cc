@@ -99,11 +99,18 @@ class WorkloadRules {
   }
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadRestored& restored) const {
     HF_CHECK(has_snapshots(entry, restored.workload, restored.instance));
-    const auto last = state_.custody.snapshots.find(restored.workload);
-    const std::uint64_t newest = last == state_.custody.snapshots.end() ? 0 : last->second.saved.entry;
-    if (restored.snapshot != 0 && restored.snapshot <= newest) return {};
-    return fail(Code::refused, "workload.snapshot.unlogged", std::to_string(restored.snapshot),
-                "the log has no such snapshot of this workload");
+    return is_logged(restored.workload, restored.snapshot, restored.is_marked);
+  }
+  /// The entry is public, so it has only fixed words.
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadTested& tested) const {
+    HF_CHECK(has_snapshots(entry, tested.workload, tested.instance));
+    HF_CHECK(is_logged(tested.workload, tested.snapshot, false));
+    constexpr std::array<std::string_view, 4> kParts{"vault", "destinations", "mirror", "ports"};
+    const auto named =
+        std::ranges::count_if(kParts, [&](auto part) { return std::ranges::count(tested.untested, part) > 0; });
+    if (named == std::ssize(tested.untested) && (tested.result == "passed" || tested.result == "failed")) return {};
+    return fail(Code::invalid, "workload.snapshot.result", shown(tested.result),
+                "expected passed or failed, and as untested only vault, destinations, mirror and ports, each once");
   }
 
   Result<void> may_read_output(std::string_view name, std::string_view party,
@@ -168,6 +175,17 @@ class WorkloadRules {
     return {};
   }
 
+  /// A marked snapshot was logged as failed.
+  Result<void> is_logged(std::string_view name, std::uint64_t snapshot, bool is_marked) const {
+    const auto last = state_.custody.snapshots.find(name);
+    if (last != state_.custody.snapshots.end() && snapshot != 0 &&
+        snapshot <= (is_marked ? last->second.failed : last->second.saved).entry) {
+      return {};
+    }
+    return fail(Code::refused, "workload.snapshot.unlogged", std::to_string(snapshot),
+                "the log has no such snapshot of this workload");
+  }
+
   Result<const Ledger::ReleasedModule*> in_force(std::string_view name, const Hash& hash, std::uint32_t version) const {
     const Ledger::ReleasedModule* release = state_.released_module(name);
     if (release && release->hash == hash && release->version == version) return release;
@@ -220,8 +238,8 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   const UnixMillis at = std::max(entry.at, newest_at);
   if (judge(entry)) {
     workloads.apply(index, entry, *plan, at);
+    incidents.take_workload(entry, custody, {index, at});
     custody.take_snapshot(entry.event, {index, at});
-    incidents.take_workload(entry, {index, at});
   }
   const evidence::Reservation* reservation = reservation_of(entry.event);
   if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);

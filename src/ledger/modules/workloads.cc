@@ -41,7 +41,7 @@ bool is_about_workload(const evidence::Event& event) {
          std::holds_alternative<WorkloadStopped>(event) || std::holds_alternative<WorkloadTraffic>(event) ||
          std::holds_alternative<WorkloadBlocked>(event) || std::holds_alternative<WorkloadLogRead>(event) ||
          std::holds_alternative<WorkloadChecked>(event) || std::holds_alternative<WorkloadSaved>(event) ||
-         std::holds_alternative<WorkloadRestored>(event);
+         std::holds_alternative<WorkloadRestored>(event) || std::holds_alternative<WorkloadTested>(event);
 }
 
 const evidence::Reservation* reservation_of(const evidence::Event& event) {
@@ -64,6 +64,10 @@ std::uint64_t Workloads::WindowBytes::at(const agreement::ByteLimit& limit, Unix
 const Workloads::Instance* Workloads::find(std::uint64_t instance) const {
   const auto found = instances_.find(instance);
   return found == instances_.end() ? nullptr : &found->second;
+}
+
+bool Workloads::has_run(std::string_view workload) const {
+  return std::ranges::any_of(instances_, [&](const auto& each) { return each.second.workload == workload; });
 }
 
 Workloads::Usage Workloads::usage(const std::string& workload, const std::string& endpoint) const {

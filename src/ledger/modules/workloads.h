@@ -48,6 +48,7 @@ class Workloads {
   /// The last instance on each machine, by the index of its workload.started.
   const std::map<std::uint64_t, Instance>& instances() const { return instances_; }
   const Instance* find(std::uint64_t instance) const;
+  bool has_run(std::string_view workload) const;
   Usage usage(const std::string& workload, const std::string& endpoint) const;
   /// The bytes that can still be reserved at `now`.
   std::uint64_t left(const std::string& workload, const agreement::Destination& destination, UnixMillis now) const;

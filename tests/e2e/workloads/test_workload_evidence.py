@@ -113,7 +113,9 @@ def test_the_report_lists_all_images_of_the_largest_release(logs):
 def test_verify_and_the_report_show_failed_and_overdue_snapshots(logs):
     for log, is_late in (("snapshots/log", False), ("public-late/log", True)):
         (last,) = json.loads(check(logs, ["verify"], log, "--json"))["custody"]["snapshots"]
-        assert [last[name] for name in ("snapshot", "restored-snapshot", "failing", "overdue", "expired")] == [6, 6, True, is_late, is_late]
+        assert [last[name] for name in ("snapshot", "restored-snapshot", "failing", "overdue", "expired")] == [6, 7, True, is_late, is_late]
+        assert [last["test"][name] for name in ("snapshot", "result", "untested")] == [6, "passed", ["vault", "ports"]]
         for command in ("verify", "report"):
             text = check(logs, [command], log)
-            assert "the last attempt FAILED" in text and "snapshot 6 was restored" in text and ("the next is OVERDUE" in text) == is_late
+            assert "the last attempt FAILED" in text and "snapshot 7 was restored" in text and ("the next is OVERDUE" in text) == is_late
+            assert "the test of snapshot 6 passed" in text and "(not tested: vault, ports)" in text

@@ -36,6 +36,7 @@ const CHANGES = [
   "escrow.rehearsed",
   "workload.saved",
   "workload.restored",
+  "workload.tested",
   "handover.started",
   "agreement.adopted",
   "order.given",
