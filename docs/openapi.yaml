@@ -2506,11 +2506,17 @@ paths:
         - {name: seen, in: query, description: 'The `tag` of the last response. If it is still current, the server waits up to a second for a change', schema: {type: string}}
         - {name: containers, in: query, description: 'At most 16 of `NAME:STATE:RESTARTS`, separated by commas. The workload''s activity shows them', schema: {type: string}}
         - {name: rollout, in: query, description: The status word of a cluster's deployer, schema: {enum: [pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}}
+        - name: serving
+          in: query
+          description: |
+            The hash of the release whose containers run. Under runc, it gets `workload.release` once that release is withdrawn, or was
+            replaced more than ten minutes ago.
+          schema: {type: string}
         - name: grace
           in: query
           description: |
             With `true`, an instance whose release was replaced in the last ten minutes, and not withdrawn, gets a policy instead of
-            `workload.release`. That policy has `superseded`, and under runc its destinations are closed.
+            `workload.release`. That policy has `superseded`, and under runc without `serving` its destinations are closed.
           schema: {type: boolean}
       responses:
         '200':
@@ -2524,7 +2530,7 @@ paths:
                   agreement: {type: integer, description: The version of the agreement in force}
                   tag: {type: string}
                   superseded: {type: boolean, description: Present and true if a newer release is in force}
-                  snapshot: {enum: ['off', none, due, final, frozen], description: 'With `final` and `frozen`, a handover needs the writers stopped'}
+                  snapshot: {enum: ['off', none, due, test, final, frozen], description: 'With `final` and `frozen`, a handover needs the writers stopped'}
                   runs_on: {enum: [runc, kubernetes]}
                   reads: {type: array, description: Reads that wait for this gateway. Each is sent once, items: {$ref: '#/components/schemas/OutputRequest'}}
                   destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
@@ -2667,6 +2673,7 @@ paths:
         - {name: batch, in: query, required: true, schema: {type: integer}, description: Counts the accepted batches. Batch 0 begins a snapshot and is empty}
         - {name: part, in: query, schema: {type: string, maxLength: 300}}
         - {name: reuse, in: query, schema: {type: boolean}, description: Take the whole part from the previous snapshot}
+        - {name: stage, in: query, schema: {type: boolean}, description: 'Only store the pieces, for a later batch or attempt'}
       requestBody:
         description: For each piece, its SHA-256, a varint length and its bytes. A length of 0 leaves the bytes out.
         content: {application/octet-stream: {schema: {type: string, format: binary}}}
@@ -2688,7 +2695,7 @@ paths:
       tags: [gateways]
       operationId: reportSnapshot
       parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Complete a snapshot, or record its failure or its restoration
+      summary: Complete a snapshot, or record its failure, restoration or test
       requestBody:
         required: true
         content:
@@ -2697,9 +2704,12 @@ paths:
               type: object
               required: [result]
               properties:
-                result: {enum: [saved, final, failed, restored]}
-                batches: {type: integer, description: The number of accepted batches. Not with `restored`}
-                snapshot: {type: integer, description: Only with `restored`}
+                result: {enum: [saved, final, marked, failed, restored, tested]}
+                serving: {type: string, description: 'The hash of the saved release, if it is not that of the instance'}
+                test: {enum: [passed, failed, skipped], description: Only with `tested`. A skipped test is not logged}
+                untested: {type: array, items: {type: string}, description: Only with `tested`}
+                batches: {type: integer, description: The number of accepted batches. Not with `restored` or `tested`}
+                snapshot: {type: integer, description: Only with `restored` and `tested`}
       responses:
         '201':
           description: It is logged. The receipt is the number of a new snapshot.
@@ -2728,7 +2738,18 @@ paths:
                 required: [snapshots, machines]
                 properties:
                   logged: {type: integer, description: 'The last snapshot in the log, which may have expired. 0 if there is none'}
-                  machines: {type: array, items: {type: object, properties: {machine: {type: string}, last: {enum: [pending, saved, failed]}}}}
+                  replaced: {type: object, additionalProperties: {type: integer}, description: 'By machine, the entry of the last restore that replaced its volumes, or 0'}
+                  machines:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        machine: {type: string}
+                        last: {enum: [pending, saved, failed]}
+                        stored_bytes: {type: integer, description: The new data of the snapshot in progress}
+                        test:
+                          type: object
+                          properties: {result: {enum: [pending, passed, failed, skipped]}, snapshot: {type: integer}, untested: {type: array, items: {type: string}}}
                   snapshots:
                     type: array
                     items:
@@ -2740,6 +2761,7 @@ paths:
                         version: {type: integer, description: Of the release}
                         size_bytes: {type: integer}
                         final: {type: boolean, description: It was taken for a handover}
+                        marked: {type: boolean, description: It may be inconsistent}
                         handed_over: {type: boolean, description: It is a final snapshot of the previous trustee}
                         restored: {type: boolean}
                         parts: {type: array, items: {type: string}}
@@ -2749,7 +2771,9 @@ paths:
     post:
       tags: [workloads]
       operationId: askForSnapshot
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: check, in: query, schema: {enum: [pieces, restore]}, description: '`pieces` decrypts every reused piece. `restore` takes no snapshot, and tests the newest one'}
       summary: Make a snapshot due now (trustee only)
       responses:
         '202':
@@ -2771,6 +2795,7 @@ paths:
         - {$ref: '#/components/parameters/GatewayProof'}
         - {name: part, in: query, required: true, schema: {type: string}}
         - {name: from, in: query, required: true, schema: {type: integer}, description: 0 for the first page}
+        - {name: to, in: query, schema: {type: integer}, description: The piece before which to stop. The default is the end}
       responses:
         '200':
           description: About 4 MiB of the part.
@@ -2814,6 +2839,8 @@ paths:
             certificate and the client CA certificate expire, with `warnings` if one expires within 30 days. `indexes` has the `state`
             of each declared index, which is `ready` once it can be queried. `trustee`, `trustee-since`, `rollback-check`, `escrow-threshold`,
             `keyholders`, `handover`, `holders`, `successions`, `rehearsal`, `snapshots` and `gaps` describe who holds the data and the shares.
+            An item of `snapshots` has `test` once the workload's snapshot was tested: `at`, `snapshot`, `result` (`passed` or `failed`)
+            and `untested` (a list out of `vault`, `destinations`, `mirror` and `ports`).
           content:
             application/json:
               schema:

@@ -51,7 +51,7 @@ holdfast_room(findings DIR ledger/findings
   TESTS_USE provenance evidence_formats)
 holdfast_room(vault FOLDERS keys records index files lifecycle
   USES storage base
-  LIBS OpenSSL::Crypto Boost::json
+  LIBS OpenSSL::Crypto Boost::json PkgConfig::zstd
   TESTS_USE storage_rocksdb)
 holdfast_room(pkcs11 DIR keys/pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
@@ -196,7 +196,7 @@ holdfast_room(workdir_store DIR workdir/store
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client
-  USES workload workload_host workload_filter workdir config fetch agreement provenance base
+  USES workload workload_host workdir config fetch agreement provenance base
   LIBS Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
@@ -215,7 +215,7 @@ holdfast_room(watch DIR audit/watch
 holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.
 holdfast_room(succession
-  USES provenance log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
+  USES provenance workload_host log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
     evidence evidence_formats agreement storage_rocksdb storage base
   LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)

@@ -22,11 +22,13 @@ import campaign  # noqa: E402
 
 #: Text that parties and the workload choose. No finding may contain it.
 FREE_TEXT = "free-text.example"
-LATE = {"agreement.adopted", "agreement.ended", "flow.ended", "release.new", "erasure.overdue", "escrow.overdue", "snapshot.overdue"}
+LATE = {"agreement.adopted", "agreement.ended", "flow.ended", "release.new", "erasure.overdue", "escrow.overdue", "snapshot.overdue",
+        "snapshot.expiring"}
 BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "emergency.unreviewed", "emergency.reviewed", "ticket.waiting",
         "proposal.waiting", "release.waiting", "suspension.ordered", "suspension.lifted", "certificate.revoked", "erasure.incomplete",
         "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
-        "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated"}
+        "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated",
+        "snapshot.missed", "snapshot.unrestorable"}
 RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
 KINDS = LATE | BUSY | RECOVERED
 
@@ -49,6 +51,7 @@ class Stage:
 def terms(days_left=None):
     def edit(text):
         text = with_workload(text.replace("flows:\n", FLOWS, 1) + RULES, SECTION.replace("1MiB per day", "1MiB per month") + KUBERNETES + SNAPSHOTS)
+        text = text.replace(SNAPSHOTS, SNAPSHOTS.replace("7d", "5d"))
         text = text.replace("served-by: [app-us, oracle]", "served-by: [app-us, oracle], mirrored-by: {party: app-us, erase-within: 1d}")
         text = text.replace("{role: overseer,", "{role: overseer, may-delegate: [read, suspend],")
         if days_left is None:
@@ -111,10 +114,13 @@ def trouble_workload(server, gateway):
     gateway.policy()
     must(gateway.connect(1_000_000))
     must(gateway.report({f"dns {FREE_TEXT}": 7}))
-    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "restored", "snapshot": gateway.save(b"rows")}))
+    snapshot = gateway.save(b"rows")
+    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "restored", "snapshot": snapshot}))
+    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "tested", "test": "failed", "snapshot": snapshot, "untested": ["vault"]}))
+    must(gateway.start(approve(server, 2, objects=[SERVICE])))
     gateway.save(b"rows", result="failed")
     post(server, "oracle", "/v1/workloads/site/checks", listener="192.0.2.7:4444", findings=[FREE_TEXT])
-    must(Release(server, 2, objects=[SERVICE]).submit())
+    must(Release(server, 3, objects=[SERVICE]).submit())
 
 
 def start_handover(old):
@@ -153,6 +159,7 @@ def stages(folder, prepare=lambda server: None):
             old.adopt(2)
             gateway = Gateway(old)
             must(gateway.start(approve(old, objects=[SERVICE])))
+            gateway.save(b"rows")
         erasures = [must(app.call("DELETE", f"/v1/subjects/{subject}"))["done"] for subject in ("eve", "joe")]
         old.stop()
         old.start().cli("clock", "confirm", "--yes", profile="oracle")

@@ -122,12 +122,16 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine", "seen", "containers", "grace", "rollout"};
+  static constexpr std::string_view kKnown[] = {"machine", "seen", "containers", "grace", "rollout", "serving"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
                                             query.text("containers").value_or(""), query.text("grace") == "true",
                                             query.text("rollout").value_or("")};
+  if (const auto serving = query.text("serving")) {
+    request.serving = Hash::from(from_hex(*serving).value_or(""));
+    if (!request.serving) co_return fail(Code::invalid, "request.query", "serving", "expected a release's hash in hex");
+  }
   auto policy = co_await service.trustee.workloads().policy(exchange.caller(), std::move(id), std::move(request));
   co_return respond(exchange, 200, std::move(policy));
 }
@@ -161,18 +165,28 @@ Task<void> list_snapshots(Service& service, Exchange& exchange) {
 }
 
 Task<void> ask_for_snapshot(Service& service, Exchange& exchange) {
-  HF_CO_CHECK(snapshots_of(service).ask(exchange.caller(), exchange.parameter(0)));
+  using enum trustee::Snapshots::Wish;
+  static constexpr std::string_view kKnown[] = {"check"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  const auto check = query.text("check");
+  if (check && check != "pieces" && check != "restore")
+    co_return fail(Code::invalid, "request.query", "check", "expected pieces or restore");
+  HF_CO_CHECK(snapshots_of(service).ask(exchange.caller(), exchange.parameter(0),
+                                        !check              ? snapshot
+                                        : check == "pieces" ? checked_snapshot
+                                                            : test));
   co_return respond(exchange, 202, "{}\n");
 }
 
 Task<void> read_snapshot(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"part", "from"};
+  static constexpr std::string_view kKnown[] = {"part", "from", "to"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(const std::uint64_t snapshot, required_number(exchange.parameter(1), "snapshot"));
   HF_CO_TRY(const std::uint64_t from, required_number(query.text("from"), "from"));
+  HF_CO_TRY(const std::uint64_t to, required_number(query.text("to").value_or("0"), "to"));
   const std::string part = query.text("part").value_or("");
   HF_CO_TRY(auto page,
-            co_await snapshots_of(service).read(exchange.caller(), exchange.parameter(0), snapshot, part, from));
+            co_await snapshots_of(service).read(exchange.caller(), exchange.parameter(0), snapshot, part, from, to));
   exchange.set_field("Cache-Control", "no-store");
   exchange.set_field("Holdfast-Next", std::to_string(page.next));
   exchange.answer(200, "application/octet-stream", std::move(page.bytes));
@@ -180,11 +194,12 @@ Task<void> read_snapshot(Service& service, Exchange& exchange) {
 }
 
 Task<void> add_snapshot_pieces(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"batch", "part", "reuse"};
+  static constexpr std::string_view kKnown[] = {"batch", "part", "reuse", "stage"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   HF_CO_CHECK(exchange.require_media("application/octet-stream"));
-  trustee::Snapshots::Batch batch{0, query.text("part").value_or(""), query.text("reuse") == "true", {}};
+  trustee::Snapshots::Batch batch{
+      0, query.text("part").value_or(""), query.text("reuse") == "true", {}, query.text("stage") == "true"};
   HF_CO_TRY(batch.number, required_number(query.text("batch"), "batch"));
   HF_CO_TRY(batch.pieces, co_await exchange.body(kWorkloadBodyBytesMax));
   auto needed = co_await snapshots_of(service).add(exchange.caller(), std::move(id), std::move(batch));
@@ -232,7 +247,7 @@ std::vector<Operation> workload_routes() {
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/pieces", false, true}, add_snapshot_pieces),
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/snapshots"}, report_snapshot),
       route({"GET", "/v1/workloads/{workload}/snapshots"}, list_snapshots, Discloses::by(Via::workload_host)),
-      route({"POST", "/v1/workloads/{workload}/snapshots"}, ask_for_snapshot),
+      route({"POST", "/v1/workloads/{workload}/snapshots", false, true}, ask_for_snapshot),
       route({"GET", "/v1/workloads/{workload}/snapshots/{snapshot}", false, true}, read_snapshot,
             Discloses::by(Via::workload_host)),
       // It can be repeated, and a stopped server could not store a response.

@@ -43,11 +43,12 @@ Result<void> check_machine(const ledger::Workloads& state, const Workloads::Inst
   return fail(Code::not_found, "workload.instance.unknown", std::to_string(id.index), "the log has no such instance");
 }
 
-/// True if the instance's release was replaced a short time ago, and was not withdrawn.
-bool is_in_grace(const ledger::Ledger& ledger, const Workloads::InstanceId& id, UnixMillis now) {
+/// True if the instance's release, or else `serving`, was replaced a short time ago, and was not withdrawn.
+bool is_in_grace(const ledger::Ledger& ledger, const Workloads::InstanceId& id, const std::optional<Hash>& serving,
+                 UnixMillis now) {
   const ledger::Workloads::Instance* instance = ledger.workloads().find(id.index);
   const auto* release = ledger.released_module(id.workload);
-  return instance && release && ledger.submitted_modules().contains(instance->release) &&
+  return instance && release && ledger.submitted_modules().contains(serving.value_or(instance->release)) &&
          ledger.time(now) < release->at + kUpgradeGraceMs;
 }
 
@@ -67,15 +68,21 @@ Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::In
   HF_CHECK(check_machine(ledger.workloads(), id, request.machine));
   const Result<const agreement::Workload*> current = ledger.current_workload(id.workload, id.index);
   const bool is_superseded =
-      !current && current.error().slug == "workload.release" && request.wants_grace && is_in_grace(ledger, id, now);
+      !current && current.error().slug == "workload.release" && request.wants_grace && is_in_grace(ledger, id, {}, now);
   if (!is_superseded) HF_CHECK(current);
+  const bool is_cluster = ledger.plan()->find_workload(id.workload)->is_kubernetes;
+  // A gateway logs the new start early if the replaced containers need a destination. Their grace ends all the same.
+  if (!is_cluster && request.serving && *request.serving != ledger.workloads().find(id.index)->release &&
+      !is_in_grace(ledger, id, request.serving, now)) {
+    return fail(Code::refused, "workload.release", id.workload, "another release of this workload is in force");
+  }
   json::object out = describe_endpoints(ledger, *ledger.plan()->find_workload(id.workload), now);
   out["agreement"] = ledger.plan()->version;
   for (json::value& port : out["ports"].as_array()) close_for_earlier_gateways(port.as_object());
   if (!is_superseded) return out;
   out["superseded"] = true;
   // A cluster's pods run on during a rollout, and its gateway logs the new start at once.
-  if (ledger.plan()->find_workload(id.workload)->is_kubernetes) return out;
+  if (is_cluster || request.serving) return out;
   // The ledger accepts connections only from the release in force.
   for (json::value& destination : out["destinations"].as_array()) {
     destination.as_object()["open"] = false;
@@ -209,7 +216,7 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
     const UnixMillis now = impl_->clock.now();
     const auto read = [&](const ledger::Ledger& ledger) {
       Result<json::object> out = policy_of(ledger, id, request, now);
-      if (out) (*out)["snapshot"] = snapshots_->demand(ledger, id.index, now);
+      if (out) (*out)["snapshot"] = snapshots_->demand(ledger, id.index, request.serving, now);
       return out;
     };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));

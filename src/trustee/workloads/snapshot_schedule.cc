@@ -8,7 +8,7 @@ namespace {
 /// A workload gets this long to start before its first snapshot, and a failed snapshot is repeated after the second.
 constexpr UnixMillis kFirstSnapshotAfterMs = 60'000, kSnapshotRetryAfterMs = 900'000;
 constexpr std::chrono::seconds kFreezeLasts{15};
-constexpr std::size_t kSnapshotsPerMachineMax = 32;
+constexpr std::size_t kSnapshotsPerMachineMax = 32, kMarkedPerMachineMax = 2;
 
 }  // namespace
 
@@ -22,8 +22,9 @@ std::string_view SnapshotSchedule::demand(std::uint64_t index, const ledger::Wor
                                           UnixMillis now, Moment moment) const {
   const State state = state_of(index);
   if (moment < frozen_until_ && !has_failed_final(index)) return state.has_final ? "frozen" : "final";
+  if (test_of(index).result == "pending") return "test";
   const UnixMillis every = std::chrono::milliseconds(terms.every).count();
-  // A successor needs the images of the release in force.
+  // A successor needs the images of the release that serves.
   const bool is_outdated = !newest || newest->at + every <= now || newest->version != instance.version;
   const UnixMillis earliest =
       std::max(instance.started_at + kFirstSnapshotAfterMs, state.failed_at + kSnapshotRetryAfterMs);
@@ -76,16 +77,17 @@ std::vector<vault::SnapshotHeader> snapshots_to_keep(const std::vector<vault::Sn
                                                      const agreement::Plan& plan, UnixMillis now,
                                                      UnixMillis restored_at) {
   std::vector<vault::SnapshotHeader> out;
-  std::map<std::pair<std::string, std::string>, std::size_t> newer;
+  std::map<std::tuple<std::string, std::string, bool>, std::size_t> newer;
   for (const vault::SnapshotHeader& each : all) {
     const agreement::Workload* workload = plan.find_workload(each.workload);
     if (!workload || !workload->snapshots) continue;
     const UnixMillis keep =
         std::min(each.until - each.at, std::chrono::milliseconds(workload->snapshots->keep).count());
-    const std::size_t position = newer[{each.workload, each.machine}]++;
+    const std::size_t position = newer[{each.workload, each.machine, each.is_marked}]++;
     // A late recovery must not destroy the only copy of the app's data before anybody could restore it.
     const UnixMillis since = position == 0 && each.restored_at < restored_at ? std::max(each.at, restored_at) : each.at;
-    if (position < kSnapshotsPerMachineMax && now < since + keep) out.push_back(each);
+    if (position < (each.is_marked ? kMarkedPerMachineMax : kSnapshotsPerMachineMax) && now < since + keep)
+      out.push_back(each);
   }
   return out;
 }

@@ -14,7 +14,7 @@ class SnapshotSchedule {
  public:
   using Moment = std::chrono::steady_clock::time_point;
 
-  /// "none", "due", "final" or "frozen" (workload::SnapshotDemand). `newest` may be null.
+  /// "none", "due", "test", "final" or "frozen" (workload::SnapshotDemand). `newest` is the last good one, or null.
   std::string_view demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
                           const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, UnixMillis now,
                           Moment moment) const;
@@ -26,6 +26,16 @@ class SnapshotSchedule {
   void note_ended(std::uint64_t instance, std::string_view result, UnixMillis now);
   /// "pending", "saved" or "failed", of the snapshot that was asked for.
   std::string_view outcome(std::uint64_t instance) const;
+
+  /// Makes a test of the newest snapshot due.
+  void ask_for_test(std::uint64_t instance) { tests_[instance] = {"pending"}; }
+  struct Test {
+    std::string result;  ///< "pending", "passed", "failed" or "skipped"; empty if none was asked for
+    std::uint64_t snapshot = 0;
+    std::vector<std::string> untested{};
+  };
+  void note_tested(std::uint64_t instance, Test test) { tests_[instance] = std::move(test); }
+  Test test_of(std::uint64_t instance) const { return tests_.contains(instance) ? tests_.at(instance) : Test{}; }
 
   /// Starts or extends the freeze for a handover. It ends by itself if the successor stops asking.
   /// Returns true if it starts.
@@ -44,6 +54,7 @@ class SnapshotSchedule {
   State state_of(std::uint64_t instance) const;
 
   std::map<std::uint64_t, State> states_;
+  std::map<std::uint64_t, Test> tests_;
   Moment frozen_until_;
 };
 

@@ -73,6 +73,14 @@ TEST_F(SnapshotScheduleTest, TheShorterTermApplies) {
   EXPECT_EQ(kept(0), 0U);
 }
 
+TEST_F(SnapshotScheduleTest, MarkedSnapshotsEvictNoGoodOne) {
+  std::vector<vault::SnapshotHeader> all(40, newest);
+  for (vault::SnapshotHeader& each : all) each.is_marked = &each != &all.back();
+  const auto left = snapshots_to_keep(all, plan, kStart, 0);
+  ASSERT_EQ(left.size(), 3U);
+  EXPECT_FALSE(left.back().is_marked);
+}
+
 TEST_F(SnapshotScheduleTest, ALateRecoveryKeepsTheNewestUntilItIsRestored) {
   EXPECT_EQ(kept(21 * kDay, kStart + 20 * kDay), 1U);
   EXPECT_EQ(kept(27 * kDay, kStart + 20 * kDay), 0U);

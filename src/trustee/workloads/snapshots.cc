@@ -1,9 +1,11 @@
 #include "trustee/workloads/snapshots.h"
 
+#include "base/json_access.h"
 #include "base/json_strict.h"
 #include "base/pause.h"
 #include "base/plain.h"
 #include "ledger/governance/custody.h"
+#include "trustee/workloads/machine_lineage.h"
 #include "trustee/workloads/requests.h"
 #include "vault/lifecycle/lifecycle.h"
 
@@ -24,15 +26,26 @@ EntryRange predecessors_entries(const ledger::Ledger& ledger) {
 }
 
 boost::json::object describe_snapshot(const vault::SnapshotHeader& header, EntryRange handover) {
+  std::vector<std::string> parts = header.parts;
+  std::erase_if(parts, [](const std::string& each) { return each.starts_with("index/"); });
   return {{"snapshot", header.id},
           {"at", to_rfc3339(header.at)},
           {"machine", header.machine},
           {"version", header.version},
           {"size_bytes", header.size_bytes},
           {"final", header.is_final},
+          {"marked", header.is_marked},
           {"handed_over", header.is_final && handover.first < header.id && header.id < handover.second},
           {"restored", header.restored_at != 0},
-          {"parts", boost::json::value_from(header.parts)}};
+          {"parts", boost::json::value_from(parts)}};
+}
+
+/// An earlier release than the instance's serves before an upgrade, and after a failed one.
+std::uint32_t serving_version(const ledger::Ledger& ledger, const ledger::Workloads::Instance& instance,
+                              const std::optional<Hash>& serving) {
+  if (!serving || *serving == instance.release) return instance.version;
+  const auto found = ledger.submitted_modules().find(*serving);
+  return found == ledger.submitted_modules().end() ? instance.version : found->second.version;
 }
 
 tl::unexpected<Error> unknown_snapshot() {
@@ -78,18 +91,39 @@ Result<void> Snapshots::load() {
   return reload();
 }
 
+void Snapshots::expire_drafts(const agreement::Plan& plan) {
+  const UnixMillis now = impl_->clock.now();
+  for (auto each = drafts_.begin(); each != drafts_.end();) {
+    const agreement::Workload* workload = plan.find_workload(each->first.first);
+    const Draft& draft = each->second;
+    const UnixMillis keep =
+        workload && workload->snapshots
+            ? std::min(draft.until - draft.began_at, std::chrono::milliseconds(workload->snapshots->keep).count())
+            : 0;
+    const bool has_expired = keep == 0 || draft.began_at + keep < now;
+    if (has_expired || draft.pieces->forget_before(now - keep)) has_garbage_ = true;
+    each = has_expired ? drafts_.erase(each) : std::next(each);
+  }
+}
+
+/// 0.5.0 noted a restore only in the snapshot's header, which expires.
+Result<void> Snapshots::remember_restores() {
+  for (const vault::SnapshotHeader& each : headers_) {
+    if (each.restored_at == 0) continue;
+    HF_TRY(const Bytes stored, shelf_.lineage(each.workload));
+    MachineLineage lineage = MachineLineage::decode(stored);
+    if (!lineage.machines.try_emplace(each.machine, MachineLineage::Machine{"", each.id + 1}).second) continue;
+    HF_CHECK(shelf_.save_lineage(each.workload, lineage.encode()));
+  }
+  return {};
+}
+
 Result<void> Snapshots::expire() {
   if (!impl_->state->active() || impl_->is_frozen) return {};
   HF_CHECK(load());
   const std::lock_guard lock(store_mutex_);
   const auto active = impl_->state->active();
-  const auto is_abandoned = [&](const auto& draft) {
-    return impl_->state->ledger([&](const ledger::Ledger& ledger) {
-      const ledger::Workloads::Instance* instance = ledger.workloads().find(draft.first);
-      return !instance || !instance->stopped_by.empty() || draft.second.until < impl_->clock.now();
-    });
-  };
-  if (std::erase_if(drafts_, is_abandoned) > 0) has_garbage_ = true;
+  expire_drafts(*active->plan);
   if (headers_.empty() && !has_garbage_) return {};
   // A clock that is in doubt lets nothing expire.
   const UnixMillis now = impl_->clock.known() ? impl_->clock.now() : 0;
@@ -101,10 +135,11 @@ Result<void> Snapshots::expire() {
   has_garbage_ = true;
   being_read_ = {};
   const std::vector<vault::SnapshotHeader> kept = to_keep();
+  static_cast<void>(remember_restores().has_value());  // A full disk must not delay the destruction.
   HF_CHECK(shelf_.destroy_except(kept));
   HF_CHECK(reload());
   std::set<StoredFileId> in_use;
-  for (const auto& [instance, draft] : drafts_) draft.pieces->add_pieces_in_use(in_use);
+  for (const auto& [machine, draft] : drafts_) draft.pieces->add_pieces_in_use(in_use);
   impl_->role.leader().files.note_upload(std::numeric_limits<UnixMillis>::max());
   // The pieces of a damaged snapshot are unknown, so none is freed until that snapshot has expired.
   Result<void> freed = shelf_.free_pieces_except(kept, std::move(in_use));
@@ -113,9 +148,9 @@ Result<void> Snapshots::expire() {
   return {};
 }
 
-const vault::SnapshotHeader* Snapshots::newest(const ledger::Workloads::Instance& instance) const {
+const vault::SnapshotHeader* Snapshots::newest(const ledger::Workloads::Instance& instance, bool may_be_marked) const {
   const auto found = std::ranges::find_if(headers_, [&](const vault::SnapshotHeader& each) {
-    return each.workload == instance.workload && each.machine == instance.machine;
+    return each.workload == instance.workload && each.machine == instance.machine && (may_be_marked || !each.is_marked);
   });
   return found == headers_.end() ? nullptr : &*found;
 }
@@ -126,13 +161,16 @@ Result<vault::SnapshotHeader> Snapshots::find(const std::string& workload, std::
   return *found;
 }
 
-std::string_view Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t index, UnixMillis now) const {
-  const ledger::Workloads::Instance& instance = *ledger.workloads().find(index);
+std::string_view Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t index,
+                                   const std::optional<Hash>& serving, UnixMillis now) {
+  ledger::Workloads::Instance instance = *ledger.workloads().find(index);
+  instance.version = serving_version(ledger, instance, serving);
   const auto& terms = ledger.plan()->find_workload(instance.workload)->snapshots;
   if (!terms) return "off";
   if (ledger.custody().is_stopped) return "frozen";
   const std::lock_guard lock(mutex_);
-  return schedule_.demand(index, instance, *terms, newest(instance), is_loaded_ ? now : 0,
+  if (serving) testing_instances_.insert(index);
+  return schedule_.demand(index, instance, *terms, newest(instance, false), is_loaded_ ? now : 0,
                           std::chrono::steady_clock::now());
 }
 
@@ -149,23 +187,32 @@ Result<Snapshots::Running> Snapshots::authorise(const Caller& caller, const Work
 }
 
 void Snapshots::begin_draft(std::uint64_t index, const Running& running) {
-  const vault::SnapshotHeader* previous = newest(running.instance);
+  const vault::SnapshotHeader* previous = newest(running.instance, true);
   // A machine's first snapshot probably continues one that it has restored.
   const auto other = std::ranges::find(headers_, running.instance.workload, &vault::SnapshotHeader::workload);
   if (!previous && other != headers_.end()) previous = &*other;
-  vault::SnapshotContents contents;
-  if (previous) contents = shelf_.contents(*previous).value_or(vault::SnapshotContents());
-  const UnixMillis now = impl_->clock.now();
-  Draft draft{std::make_unique<vault::SnapshotDraft>(shelf_, std::move(contents)), 1, now,
-              now + std::chrono::milliseconds(running.terms.keep).count()};
-  if (!drafts_.insert_or_assign(index, std::move(draft)).second) has_garbage_ = true;
-  const std::lock_guard lock(mutex_);
+  using enum vault::SnapshotDraft::Check;
+  std::unique_lock lock(mutex_);
   schedule_.note_begun(index, std::chrono::steady_clock::now());
+  stored_bytes_[running.key()] = 0;
+  // In a handover the app is closed, and the successor checks every piece.
+  const auto usual = schedule_.may_be_final(index, std::chrono::steady_clock::now()) ? none : in_turn;
+  const auto check = suspect_workloads_.contains(running.instance.workload) ? all : usual;
+  lock.unlock();
+  Draft& draft = drafts_[running.key()];
+  if (draft.next_batch > 0) has_garbage_ = true;
+  if (!draft.pieces) draft.pieces = std::make_unique<vault::SnapshotDraft>(shelf_);
+  draft.next_batch = 1;
+  draft.checks_all = check == all;
+  draft.began_at = impl_->clock.now();
+  draft.until = draft.began_at + std::chrono::milliseconds(running.terms.keep).count();
+  being_read_ = {};
+  draft.pieces->begin(previous, check, draft.began_at);
 }
 
-Result<Snapshots::Draft*> Snapshots::draft_at(std::uint64_t instance, std::uint64_t batch) {
-  const auto found = drafts_.find(instance);
-  if (found != drafts_.end() && found->second.next_batch == batch) return &found->second;
+Result<Snapshots::Draft*> Snapshots::draft_at(const Running& running, std::uint64_t batch) {
+  const auto found = drafts_.find(running.key());
+  if (found != drafts_.end() && batch > 0 && found->second.next_batch == batch) return &found->second;
   return fail(Code::conflict, "workload.snapshot.interrupted", "",
               "the server has restarted during this snapshot, or it took longer than the agreement's 'keep'");
 }
@@ -179,14 +226,20 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
       begin_draft(id.index, running);
       return R"({"needed":[]})";
     }
-    HF_TRY(Draft* const draft, draft_at(id.index, batch.number));
+    HF_TRY(Draft* const draft, draft_at(running, batch.number));
     if (batch.part.empty() || batch.part.size() > kPartNameBytesMax || !is_plain_line(batch.part) ||
-        draft->pieces->contents().size() > kSnapshotPartsMax) {
+        draft->pieces->part_count() > kSnapshotPartsMax) {
       return fail(Code::invalid, "request.query", "part", "expected at most 1,024 names of up to 300 bytes");
     }
     std::vector<std::size_t> needed;
     if (!batch.reuses_part) {
-      HF_TRY(needed, draft->pieces->append(batch.part, batch.pieces));
+      auto added = draft->pieces->add(batch.part, batch.pieces, batch.only_stages);
+      if (!added) has_garbage_ = true;
+      // A draft that has filled the disk would keep uploads out.
+      if (!added && added.error().slug == "storage.files.full") drafts_.erase(running.key());
+      HF_TRY(needed, std::move(added));
+      const std::lock_guard counting(mutex_);
+      stored_bytes_[running.key()] = draft->pieces->stored_bytes();
     } else if (!draft->pieces->reuse(batch.part)) {
       needed.push_back(0);
     }
@@ -199,42 +252,69 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
 }
 
 Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& running, evidence::WorkloadSaved saved,
-                                        std::uint64_t batches) {
+                                        std::uint64_t batches, std::uint32_t version) {
   using Saved = evidence::WorkloadSaved;
+  const bool is_complete = saved.result != Saved::kFailed;
   vault::SnapshotHeader header;
-  if (saved.result == Saved::kFailed) {
-    has_garbage_ = true;
-  } else {
-    HF_TRY(const Draft* const draft, draft_at(saved.instance, batches));
-    HF_TRY(header, shelf_.prepare(draft->pieces->contents()));
+  if (is_complete) {
+    HF_TRY(const Draft* const draft, draft_at(running, batches));
+    HF_TRY(header, draft->pieces->prepare());
     header.at = draft->began_at;
     header.until = draft->until;
+    // Every verifier knows this result, and none counts it as a good snapshot.
+    header.is_marked = saved.result == "marked";
+    if (header.is_marked) saved.result = Saved::kFailed;
     saved.size_bytes = header.size_bytes;
     const std::lock_guard lock(mutex_);
+    if (draft->checks_all) suspect_workloads_.erase(saved.workload);
     if (saved.result == Saved::kFinal && !schedule_.may_be_final(saved.instance, std::chrono::steady_clock::now()))
       saved.result = Saved::kSaved;
+  } else {
+    has_garbage_ = true;
+    if (const auto draft = drafts_.find(running.key()); draft != drafts_.end()) {
+      draft->second.pieces->abandon();
+      draft->second.next_batch = 0;
+    }
   }
-  drafts_.erase(saved.instance);
   HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, saved));
-  if (saved.result != Saved::kFailed) {
+  if (is_complete) {
+    if (drafts_.extract(running.key()).mapped().pieces->has_unused_pieces()) has_garbage_ = true;
     header.id = logged.index;
     header.workload = saved.workload;
     header.machine = running.instance.machine;
-    header.version = running.instance.version;
+    header.version = version;
     header.is_final = saved.result == Saved::kFinal;
     HF_CHECK(shelf_.save(header));
     HF_CHECK(reload());
   }
   const std::lock_guard lock(mutex_);
+  stored_bytes_.erase(running.key());
   schedule_.note_ended(saved.instance, saved.result, impl_->clock.now());
   return logged.index;
 }
 
-Result<std::uint64_t> Snapshots::log_restored(const Caller& caller, const evidence::WorkloadRestored& restored) {
+Result<std::uint64_t> Snapshots::log_restored(const Caller& caller, const Running& running,
+                                              evidence::WorkloadRestored restored) {
+  Result<vault::SnapshotHeader> header = find(restored.workload, restored.snapshot);
+  const vault::SnapshotHeader& source = header ? *header : opened_[restored.snapshot];
+  restored.is_marked = source.is_marked;
   HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, restored));
   being_read_ = {};
-  // The snapshot may have expired while the workload got ready.
-  if (Result<vault::SnapshotHeader> header = find(restored.workload, restored.snapshot)) {
+  if (!source.machine.empty()) {
+    const std::set<std::string> others = impl_->state->ledger([&](const ledger::Ledger& ledger) {
+      std::set<std::string> out;
+      for (const auto& [index, each] : ledger.workloads().instances()) {
+        if (each.workload == restored.workload && each.stopped_by.empty() && workloads_.deploys(index).has_value())
+          out.insert(each.machine);
+      }
+      return out;
+    });
+    HF_TRY(const Bytes stored, shelf_.lineage(restored.workload));
+    MachineLineage lineage = MachineLineage::decode(stored);
+    lineage.note_restore(source.machine, running.instance.machine, logged.index, others);
+    HF_CHECK(shelf_.save_lineage(restored.workload, lineage.encode()));
+  }
+  if (header) {
     header->restored_at = logged.at;
     HF_CHECK(shelf_.save(*header));
     HF_CHECK(reload());
@@ -242,23 +322,47 @@ Result<std::uint64_t> Snapshots::log_restored(const Caller& caller, const eviden
   return logged.index;
 }
 
+/// A test that could not begin says nothing about the snapshot, and is not logged.
+Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const evidence::WorkloadTested& tested) {
+  being_read_ = {};
+  std::uint64_t entry = 0;
+  if (tested.result != "skipped") {
+    HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, tested));
+    entry = logged.index;
+  }
+  const std::lock_guard lock(mutex_);
+  schedule_.note_tested(tested.instance, {tested.result, tested.snapshot, tested.untested});
+  return entry;
+}
+
 Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, std::string request) {
   const auto work = [&]() -> Result<std::uint64_t> {
     HF_TRY(const Running running, authorise(caller, id));
     StrictMembers members(request);
     const std::string result = members.text("result");
-    const std::uint64_t number = members.number(result == "restored" ? "snapshot" : "batches");
-    if (!members.done()) return malformed_workload_request("{result, batches}, or {result: \"restored\", snapshot}");
+    const bool is_test = result == "tested";
+    const std::uint64_t number = members.number(result == "restored" || is_test ? "snapshot" : "batches");
+    const std::optional<Hash> serving = members.has("serving") ? std::optional(members.hash("serving")) : std::nullopt;
+    evidence::WorkloadTested tested{id.workload, id.index, number, is_test ? members.text("test") : "", {}};
+    if (const boost::json::array* untested = is_test ? members.list("untested") : nullptr) {
+      for (const boost::json::value& each : *untested) tested.untested.push_back(json_string(each));
+    }
+    if (!members.done())
+      return malformed_workload_request("{result, batches}, {result, snapshot} or {result, snapshot, test, untested}");
     HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
-    if (result == "restored") return log_restored(caller, {id.workload, id.index, number});
-    return commit(caller, running, {id.workload, id.index, result}, number);
+    if (is_test) return log_tested(caller, tested);
+    if (result == "restored") return log_restored(caller, running, {id.workload, id.index, number});
+    const auto version = [&](const ledger::Ledger& ledger) {
+      return serving_version(ledger, running.instance, serving);
+    };
+    return commit(caller, running, {id.workload, id.index, result}, number, impl_->state->ledger(version));
   };
   co_return co_await await_job(thread_, work);
 }
 
 Task<Snapshots::Page> Snapshots::read(Caller caller, std::string workload, std::uint64_t snapshot, std::string part,
-                                      std::uint64_t from) {
+                                      std::uint64_t from, std::uint64_t to) {
   const auto work = [&]() -> Result<Page> {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(own_workload(*active->plan, caller, workload));
@@ -269,13 +373,19 @@ Task<Snapshots::Page> Snapshots::read(Caller caller, std::string workload, std::
     if (being_read_.first != header.locker) {
       HF_TRY(being_read_.second, shelf_.contents(header));
       being_read_.first = header.locker;
+      opened_[snapshot].machine = header.machine;
+      opened_[snapshot].is_marked = header.is_marked;
     }
     const auto pieces = being_read_.second.find(part);
-    if (pieces == being_read_.second.end() || from > pieces->second.size()) return unknown_snapshot();
+    if (pieces == being_read_.second.end() || std::max(from, to) > pieces->second.size()) return unknown_snapshot();
     Page out;
-    while (from < pieces->second.size() && out.bytes.size() < kSnapshotPageBytes)
-      HF_CHECK(shelf_.read_piece(pieces->second[from++], out.bytes));
-    out.next = from < pieces->second.size() ? from : 0;
+    if (to == 0) to = pieces->second.size();
+    Result<void> decrypted;
+    while (decrypted && from < to && out.bytes.size() < kSnapshotPageBytes)
+      decrypted = shelf_.read_piece(pieces->second[from++], out.bytes);
+    if (const std::lock_guard noting(mutex_); !decrypted) suspect_workloads_.insert(workload);
+    HF_CHECK(decrypted);
+    out.next = from < to ? from : 0;
     return out;
   };
   co_return co_await await_job(thread_, work);
@@ -293,19 +403,32 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
       const agreement::Workload* declared = ledger.plan()->find_workload(workload);
       return declared && declared->snapshots ? ledger.custody().snapshots.at(workload).saved.entry : 0;
     });
+    HF_TRY(const Bytes stored, shelf_.lineage(workload));
+    const MachineLineage lineage = MachineLineage::decode(stored);
+    boost::json::object replaced;
+    for (const auto& [name, machine] : lineage.machines) replaced[name] = machine.replaced_at;
     const std::lock_guard lock(mutex_);
     for (const vault::SnapshotHeader& each : headers_) {
       if (each.workload == workload) snapshots.push_back(describe_snapshot(each, handover));
     }
-    for (const auto& [index, machine] : running)
-      machines.push_back(boost::json::object{{"machine", machine}, {"last", schedule_.outcome(index)}});
-    return boost::json::serialize(boost::json::object{
-        {"snapshots", std::move(snapshots)}, {"machines", std::move(machines)}, {"logged", logged}});
+    for (const auto& [index, machine] : running) {
+      boost::json::object state{{"machine", machine},
+                                {"last", schedule_.outcome(index)},
+                                {"stored_bytes", stored_bytes_[{workload, machine}]}};
+      if (const SnapshotSchedule::Test test = schedule_.test_of(index); !test.result.empty())
+        state["test"] = boost::json::object{
+            {"result", test.result}, {"snapshot", test.snapshot}, {"untested", boost::json::value_from(test.untested)}};
+      machines.push_back(std::move(state));
+    }
+    return boost::json::serialize(boost::json::object{{"snapshots", std::move(snapshots)},
+                                                      {"machines", std::move(machines)},
+                                                      {"logged", logged},
+                                                      {"replaced", std::move(replaced)}});
   };
   co_return co_await await_job(thread_, work);
 }
 
-Result<void> Snapshots::ask(const Caller& caller, const std::string& workload) {
+Result<void> Snapshots::ask(const Caller& caller, const std::string& workload, Wish wish) {
   HF_CHECK(impl_->require_trustee(caller, "workload"));
   HF_TRY(const auto active, impl_->active());
   const agreement::Workload* declared = active->plan->find_workload(workload);
@@ -314,7 +437,14 @@ Result<void> Snapshots::ask(const Caller& caller, const std::string& workload) {
   HF_CHECK(ledger::snapshot_terms(*declared));
   HF_TRY(const auto machines, reachable_machines(workload));
   const std::lock_guard lock(mutex_);
-  for (const auto& [index, machine] : machines) schedule_.ask(index);
+  for (const auto& [index, machine] : machines) {
+    if (wish != Wish::test || (!declared->is_kubernetes && testing_instances_.contains(index))) continue;
+    return fail(Code::conflict, "workload.snapshot.untestable", machine,
+                "a test needs runc, and a gateway of 0.6.0 or later");
+  }
+  if (wish == Wish::checked_snapshot) suspect_workloads_.insert(workload);
+  for (const auto& [index, machine] : machines)
+    wish == Wish::test ? schedule_.ask_for_test(index) : schedule_.ask(index);
   return {};
 }
 

@@ -23,23 +23,28 @@ class Snapshots {
     std::string part;
     bool reuses_part = false;
     Bytes pieces;
+    bool only_stages = false;
   };
   struct Page {
     Bytes bytes;
     std::uint64_t next = 0;  ///< 0 at the end of the part
   };
   Task<std::string> add(Caller caller, Workloads::InstanceId id, Batch batch);
-  /// Logs that a snapshot is complete, has failed or was restored. Returns the entry's index.
+  /// Logs that a snapshot is complete, has failed, or was restored or tested. Returns the entry's index.
   Task<std::uint64_t> report(Caller caller, Workloads::InstanceId id, std::string request);
-  Task<Page> read(Caller caller, std::string workload, std::uint64_t snapshot, std::string part, std::uint64_t from);
+  /// Reads the pieces from `from` on, and before `to` unless that is 0.
+  Task<Page> read(Caller caller, std::string workload, std::uint64_t snapshot, std::string part, std::uint64_t from,
+                  std::uint64_t to);
   /// The member `snapshot` of an instance's policy.
-  std::string_view demand(const ledger::Ledger& ledger, std::uint64_t index, UnixMillis now) const;
+  std::string_view demand(const ledger::Ledger& ledger, std::uint64_t index, const std::optional<Hash>& serving,
+                          UnixMillis now);
 
   // ---- for the trustee
   /// The gateway may call it too.
   Task<std::string> list(Caller caller, std::string workload);
-  /// Makes a snapshot due at each running instance.
-  Result<void> ask(const Caller& caller, const std::string& workload);
+  enum class Wish : std::uint8_t { snapshot, checked_snapshot, test };
+  /// Makes a snapshot, or a test of the newest one, due at each running instance.
+  Result<void> ask(const Caller& caller, const std::string& workload, Wish wish);
   /// Destroys the snapshots that the agreement in force does not allow. It blocks.
   Result<void> expire();
 
@@ -55,14 +60,17 @@ class Snapshots {
   Result<std::string> relay_deletion(const Caller& caller, std::uint64_t snapshot, const std::string& request);
 
  private:
+  using MachineKey = std::pair<std::string, std::string>;  ///< workload and machine
   struct Draft {
     std::unique_ptr<vault::SnapshotDraft> pieces;
-    std::uint64_t next_batch = 1;
+    std::uint64_t next_batch = 0;  ///< 0 between attempts
     UnixMillis began_at = 0, until = 0;
+    bool checks_all = false;
   };
   struct Running {
     ledger::Workloads::Instance instance;
     agreement::SnapshotTerms terms;
+    MachineKey key() const { return {instance.workload, instance.machine}; }
   };
 
   Result<Running> authorise(const Caller& caller, const Workloads::InstanceId& id) const;
@@ -72,20 +80,24 @@ class Snapshots {
   void expire_until_stopped(const std::stop_token& stop);
   // The caller holds store_mutex_ for these.
   Result<void> reload();
-  const vault::SnapshotHeader* newest(const ledger::Workloads::Instance& instance) const;
+  const vault::SnapshotHeader* newest(const ledger::Workloads::Instance& instance, bool may_be_marked) const;
   Result<vault::SnapshotHeader> find(const std::string& workload, std::uint64_t snapshot) const;
-  Result<Draft*> draft_at(std::uint64_t instance, std::uint64_t batch);
+  Result<Draft*> draft_at(const Running& running, std::uint64_t batch);
   void begin_draft(std::uint64_t index, const Running& running);
   Result<std::uint64_t> commit(const Caller& caller, const Running& running, evidence::WorkloadSaved saved,
-                               std::uint64_t batches);
-  Result<std::uint64_t> log_restored(const Caller& caller, const evidence::WorkloadRestored& restored);
+                               std::uint64_t batches, std::uint32_t version);
+  Result<std::uint64_t> log_restored(const Caller& caller, const Running& running, evidence::WorkloadRestored restored);
+  Result<std::uint64_t> log_tested(const Caller& caller, const evidence::WorkloadTested& tested);
+  void expire_drafts(const agreement::Plan& plan);
+  Result<void> remember_restores();
 
   Trustee::Impl* impl_;
   const Workloads& workloads_;
 
-  std::mutex store_mutex_;  ///< guards the next four; locked before the ledger and mutex_
+  std::mutex store_mutex_;  ///< guards the next five; locked before the ledger and mutex_
   vault::SnapshotShelf shelf_;
-  std::map<std::uint64_t, Draft> drafts_;  ///< by instance
+  std::map<MachineKey, Draft> drafts_;
+  std::map<std::uint64_t, vault::SnapshotHeader> opened_;  ///< A snapshot may expire before its restore is logged.
   std::pair<LockerId, vault::SnapshotContents> being_read_;
   bool has_garbage_ = false;
 
@@ -94,6 +106,9 @@ class Snapshots {
   std::vector<vault::SnapshotHeader> headers_;
   bool is_loaded_ = false;
   SnapshotSchedule schedule_;
+  std::set<std::string> suspect_workloads_;           ///< Their next snapshot decrypts every piece that it reuses.
+  std::set<std::uint64_t> testing_instances_;         ///< Their gateways know the demand "test".
+  std::map<MachineKey, std::uint64_t> stored_bytes_;  ///< of the attempts in progress
   std::set<std::string> frozen_machines_;
   std::string successor_;
   std::map<std::uint64_t, bool> deletions_;  ///< by snapshot; true once its volumes are deleted

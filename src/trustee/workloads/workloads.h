@@ -37,9 +37,10 @@ class Workloads {
   /// The query of a request for the policy.
   struct PolicyRequest {
     std::string machine, seen;
-    std::string containers;    ///< NAME:STATE:RESTARTS, separated by commas
-    bool wants_grace = false;  ///< The gateway can prepare a newer release while its ports stay open.
-    std::string rollout{};     ///< the status word of a cluster's deployer
+    std::string containers;         ///< NAME:STATE:RESTARTS, separated by commas
+    bool wants_grace = false;       ///< The gateway can prepare a newer release while its ports stay open.
+    std::string rollout{};          ///< the status word of a cluster's deployer
+    std::optional<Hash> serving{};  ///< the release whose containers run
   };
 
   /// The workloads of the agreement in force, which is public.

@@ -89,9 +89,14 @@ Bytes FileWriter::state() const {
   return out;
 }
 
-Result<void> FileWriter::finish() {
+Result<void> FileWriter::finish_unsynced() {
   HF_CHECK(write_segments(tail_));
   file_.sha256 = hash_.finish();
+  return {};
+}
+
+Result<void> FileWriter::finish() {
+  HF_CHECK(finish_unsynced());
   return sync();
 }
 

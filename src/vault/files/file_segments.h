@@ -55,6 +55,8 @@ class FileWriter {
   Result<void> sync() { return store_.sync(file_.id); }
   /// Writes the last segment and syncs.
   Result<void> finish();
+  /// The same, for a caller that syncs many files at once.
+  Result<void> finish_unsynced();
 
  private:
   Result<void> write_segments(ByteView plaintext);
