@@ -96,10 +96,19 @@ class StreamedChild {
     if (watched[1].revents != 0) {
       if (const ByteView bytes = read_from(output_); !bytes.empty()) HF_CHECK(streams_.output(bytes));
     }
-    if (watched[2].revents != 0) messages_ += read_from(errors_);
+    if (watched[2].revents != 0) take_messages(read_from(errors_));
     if (messages_.size() > kMessageBytesKept) messages_.erase(0, messages_.size() - kMessageBytesKept);
     if (watched[3].revents != 0) process_ = Descriptor();
     return {};
+  }
+
+  void take_messages(ByteView bytes) {
+    messages_ += bytes;
+    if (!streams_.on_message) return;
+    for (const char each : bytes) {
+      if (each == '\n') streams_.on_message(std::exchange(line_, {}));
+      if (each != '\n' && line_.size() < kStreamChunkBytes) line_ += each;
+    }
   }
 
   ByteView read_from(Descriptor& pipe) {
@@ -112,7 +121,7 @@ class StreamedChild {
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   Descriptor input_, output_, errors_, process_;  ///< Each is closed when it has ended.
   Bytes chunk_ = Bytes(kStreamChunkBytes, '\0');
-  std::string messages_;
+  std::string messages_, line_;
 };
 
 }  // namespace

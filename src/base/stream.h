@@ -15,7 +15,8 @@ struct Streams {
   ByteSink output{};  ///< Without it, standard output counts among the messages.
   std::stop_token stop{};
   std::chrono::seconds timeout = std::chrono::hours(24);
-  std::function<bool()> may_close_input{};  ///< If it is set, the input stays open until it is true.
+  std::function<bool()> may_close_input{};             ///< If it is set, the input stays open until it is true.
+  std::function<void(std::string_view)> on_message{};  ///< gets each line of standard error
 };
 
 struct CommandEnd {

@@ -3,8 +3,23 @@
 #include "escrow/manifest.h"
 #include "succession/reporter.h"
 #include "trustee/custody/offline_log.h"
+#include "vault/keys/root_keys.h"
 
 namespace holdfast::succession {
+
+/// The root keys never reach the disk, so nobody can read or serve a store that a power cut leaves behind.
+class UnstoredRootKeys final : public vault::LoadedRootKeys {
+ public:
+  explicit UnstoredRootKeys(const escrow::Secrets& secrets) {
+    std::vector<vault::RootKey> keys;
+    keys.reserve(secrets.root_keys.size() + 1);
+    for (const Key256& key : secrets.root_keys) keys.push_back(vault::RootKey::of(key.copy()));
+    if (keys.empty()) keys.push_back(vault::RootKey::of(Key256::random()));  // The vault then names what is missing.
+    replace_keys(std::move(keys));
+  }
+  Result<void> add_new() override { return {}; }
+  Result<void> drop_old() override { return {}; }
+};
 
 /// A keyholder's copy together with the secret that its shares give, in a recovery or a rehearsal.
 struct OpenedCopy {

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "ledger/governance/custody.h"
+#include "ledger/modules/workloads.h"
 #include "storage/copy.h"
 #include "storage/rocksdb/store.h"
 #include "succession/keyholder.h"
@@ -20,20 +21,6 @@
 
 namespace holdfast::succession {
 namespace {
-
-/// The root keys never reach the disk, so nobody can read or serve a store that a power cut leaves behind.
-class UnstoredRootKeys final : public vault::LoadedRootKeys {
- public:
-  explicit UnstoredRootKeys(const escrow::Secrets& secrets) {
-    std::vector<vault::RootKey> keys;
-    keys.reserve(secrets.root_keys.size() + 1);
-    for (const Key256& key : secrets.root_keys) keys.push_back(vault::RootKey::of(key.copy()));
-    if (keys.empty()) keys.push_back(vault::RootKey::of(Key256::random()));  // The vault then names what is missing.
-    replace_keys(std::move(keys));
-  }
-  Result<void> add_new() override { return {}; }
-  Result<void> drop_old() override { return {}; }
-};
 
 /// Everybody who has a key in the backup, and whether they have a record.
 using People = std::unordered_map<Pseudonym, bool, FixedHasher>;
@@ -130,7 +117,16 @@ Result<void> compare_with_log(const trustee::OfflineLog& log, const People& peop
                           missing.size(), keyless, revived));
 }
 
-/// Decrypts everything in a restored store, and compares it with the log.
+/// A workload that had run by the time of the backup has data, which only a good snapshot recovers.
+Result<void> require_good_snapshot(const std::string& workload, const std::vector<vault::SnapshotHeader>& stored,
+                                   const ledger::Ledger& ledger) {
+  const auto is_good = [&](const vault::SnapshotHeader& each) { return each.workload == workload && !each.is_marked; };
+  if (!ledger.workloads().has_run(workload) || std::ranges::any_of(stored, is_good)) return {};
+  return fail(Code::corrupt, "escrow.rehearsal.snapshot", workload,
+              "the backup has no good snapshot of this workload, so a successor could not recover its data. Ask the "
+              "trustee to run 'holdfast workload snapshot', and then fetch the copy again");
+}
+
 /// Each workload's last logged snapshot must be in the backup, unless it is newer or may have expired.
 Result<void> check_snapshots(const vault::SnapshotShelf& shelf, const ledger::Ledger& ledger, Rehearsal& out) {
   HF_TRY(out.snapshots, shelf.check_all());
@@ -140,13 +136,16 @@ Result<void> check_snapshots(const vault::SnapshotShelf& shelf, const ledger::Le
     const ledger::Custody::Backup last = ledger.custody().snapshots.at(workload.name).saved;
     const bool is_expected = last.entry < out.backup &&
                              ledger.time(0) - last.at < std::chrono::milliseconds(workload.snapshots->keep).count();
-    if (!is_expected || std::ranges::count(stored, last.entry, &vault::SnapshotHeader::id) > 0) continue;
-    return fail(Code::corrupt, "escrow.rehearsal.differs", workload.name,
-                fmt::format("the log has snapshot {} of this workload, but the backup lacks it", last.entry));
+    if (is_expected && std::ranges::count(stored, last.entry, &vault::SnapshotHeader::id) == 0) {
+      return fail(Code::corrupt, "escrow.rehearsal.differs", workload.name,
+                  fmt::format("the log has snapshot {} of this workload, but the backup lacks it", last.entry));
+    }
+    HF_CHECK(require_good_snapshot(workload.name, stored, ledger));
   }
   return {};
 }
 
+/// Decrypts everything in a restored store, and compares it with the log.
 Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& log, const escrow::Secrets& secrets,
                             const Reporter& reporter, Rehearsal& out) {
   HF_CHECK(trustee::check_whole(store));

@@ -10,6 +10,7 @@
 #include "escrow/receiver.h"
 #include "ledger/governance/custody.h"
 #include "succession/app_data.h"
+#include "succession/copied_snapshots.h"
 #include "succession/download.h"
 #include "succession/keyholder.h"
 #include "succession/opened_copy.h"
@@ -78,7 +79,14 @@ class PlannedTakeover {
     HF_CHECK(log_copy::append_missing(*own_.log, log, options_.reporter.progress("log", "entries")));
     HF_CHECK(own_.check(manifest_));
     HF_TRY(const escrow::Secrets secrets, escrow::Secrets::open(secret_, manifest_.secrets));
-    return own_.add_root_keys(secrets);
+    HF_CHECK(own_.add_root_keys(secrets));
+    if (own_.log->ledger().custody().snapshots.empty() && options_.restores_ahead.empty()) return {};
+    UnstoredRootKeys roots(secrets);
+    const SystemClock clock;
+    HF_TRY(const auto vault, vault::Vault::create(*own_.store, roots, clock));
+    const vault::SnapshotShelf shelf(*own_.store, *vault);
+    HF_CHECK(check_copied_snapshots(options_, *own_.store, shelf, checked_pieces_));
+    return options_.restores_ahead.empty() ? Result<void>() : write_volumes_ahead(options_, own_, shelf);
   }
 
   /// The workloads' final snapshots come first, and take as long as their release allows.
@@ -111,6 +119,7 @@ class PlannedTakeover {
   const Key256 transfer_key_, secret_;
   escrow::Receiver receiver_;
   escrow::Manifest manifest_;
+  std::set<StoredFileId> checked_pieces_;  ///< While the service is stopped, only new pieces are checked.
   std::uint64_t bytes_ = 0;
 };
 

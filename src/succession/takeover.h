@@ -13,6 +13,8 @@ struct TakeoverOptions {
   std::string log;      ///< another copy with newer entries
   std::vector<std::string> shares;
   bool is_copy_only = false, skips_witness_check = false, skips_damaged_files = false;
+  std::string restores_ahead;  ///< the workload whose volumes go to `write_ahead`
+  std::function<Result<void>(ByteView)> write_ahead;
   ClientOptions predecessor;
   Reporter reporter;
 };

@@ -5,6 +5,7 @@
 #include "base/pause.h"
 #include "workload/cluster/deployer.h"
 #include "workload/cluster/inspect.h"
+#include "workload/cluster/jobs.h"
 #include "workload/cluster/rollout.h"
 #include "workload/instance_metrics.h"
 #include "workload/manifests/claims.h"
@@ -95,9 +96,26 @@ class ClusterRuntime final : public Runtime {
     return release && rollout_progress(setup_.kubectl, *release) == Progress::done;
   }
 
+  Rollout rollout() const override {
+    const std::lock_guard lock(mutex_);
+    if (record_.applied == to_hex(started_.hash(setup_.kubectl.workload).view())) return Rollout::applied;
+    return waiting_ == started_ ? Rollout::awaits_snapshot : Rollout::earlier_serves;
+  }
+
+  void permit(const sealed::WorkloadSpec& spec) override {
+    const std::lock_guard lock(mutex_);
+    permitted_ = spec;
+    changed_.notify_all();
+  }
+
+  bool is_migrating() const override {
+    if (state().rollout == "rolling-out") return true;
+    return std::ranges::count(released_jobs(setup_.kubectl).value_or(boost::json::array()), Progress::running,
+                              progress_of) > 0;
+  }
+
   Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
                              const Streams& streams) const override {
-    if (!applied()) return CommandEnd{1, "[the release is not applied yet]"};
     const ContainerPath path = parse_container_path(container);
     return setup_.kubectl.execute(path.object, path.container, words, streams);
   }
@@ -151,12 +169,16 @@ class ClusterRuntime final : public Runtime {
   void run(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, stop, [this] { return started_.cluster.has_value(); });
-    while (!stop.stop_requested()) {
+    for (Moment waiting_since; !stop.stop_requested();) {
       const sealed::WorkloadSpec spec = started_;
       const RunLimits limits = limits_;
+      if (waiting_ != spec || limits.is_held) waiting_since = steady_now();
+      if (steady_now() > waiting_since + kReleaseSnapshotWithin + kStepEndsWithin) permitted_ = spec;
+      const bool may_change = permitted_ == spec;
       lock.unlock();
-      const std::chrono::seconds pause = deployer_.step(spec, limits);
+      const std::chrono::seconds pause = deployer_.step(spec, limits, may_change);
       lock.lock();
+      waiting_ = deployer_.awaits_snapshot() ? spec : sealed::WorkloadSpec();
       record_ = deployer_.record();
       awaits_removal_ = deployer_.awaits_removal();
       failing_steps_ = deployer_.failing_steps();
@@ -164,7 +186,9 @@ class ClusterRuntime final : public Runtime {
       applied_ = deployer_.applied();
       changed_.notify_all();
       if (spec == staged_) status_ = deployer_.status();
-      changed_.wait_for(lock, stop, pause, [&] { return started_ != spec || limits_ != limits; });
+      changed_.wait_for(lock, stop, pause, [&] {
+        return started_ != spec || limits_ != limits || (waiting_ == spec && permitted_ == spec);
+      });
     }
   }
 
@@ -172,7 +196,7 @@ class ClusterRuntime final : public Runtime {
   Deployer deployer_;         ///< Only `thread_` uses it.
   mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
   mutable std::condition_variable_any changed_;
-  sealed::WorkloadSpec staged_, started_;
+  sealed::WorkloadSpec staged_, started_, waiting_, permitted_;
   RunLimits limits_;
   std::string_view status_ = "pending";
   AdmissionRecord record_;

@@ -1,4 +1,5 @@
 #include "workload/runtime.h"
+#include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/output_log.h"
 
 namespace holdfast::workload {
@@ -54,6 +55,16 @@ class RuncRuntime final : public Runtime {
     return pod_->execute(container, words, streams);
   }
 
+  Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work) override {
+    return pod_->while_paused(longest, work);
+  }
+
+  Rollout rollout() const override {
+    const std::lock_guard lock(mutex_);
+    return limits_.is_held ? Rollout::awaits_snapshot : Rollout::applied;
+  }
+
+  bool is_migrating() const override { return pod_->has_running_task(); }
   bool is_up() const override { return pod_->is_up(); }
   void stop() override { pod_->stop_except({}); }
   InstanceState state() const override { return {pod_->states()}; }
@@ -87,6 +98,7 @@ class RuncRuntime final : public Runtime {
     HF_TRY(const UnpackedImage image, ImageStore(launch_.images_folder).get(container.image));
     HF_TRY(Bundle bundle, write_bundle(container, image, setup, network_, old ? 1 - old->slot : 0));
     if (old && old->spec == container && old->secrets_digest == bundle.secrets_digest) return old;
+    if (!old) thaw_cgroups(bundle.cgroups);
     HF_CHECK(check_container_starts(runc_, network_, bundle));
     if (!bundle.no_user_namespace.empty()) {
       launch_.gateway.notify("container '" + container.name + "' has no user namespace (" + bundle.no_user_namespace +
@@ -101,7 +113,7 @@ class RuncRuntime final : public Runtime {
   std::optional<PrivateTmpfs> runtime_files_;
   std::string runc_;
   Bundles staged_;
-  std::mutex mutex_;  ///< guards started_ and limits_
+  mutable std::mutex mutex_;  ///< guards started_ and limits_
   Bundles started_;
   RunLimits limits_;
   std::unique_ptr<Pod> pod_;

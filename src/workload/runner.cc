@@ -20,6 +20,8 @@ constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttempts
 constexpr auto kUpgradeCheckEvery = 100ms;
 /// Clients wait for a replaced container to listen until this long after its start.
 constexpr auto kHoldClientsFor = 30s;
+/// The server closes the ports of a replaced release after ten minutes.
+constexpr auto kUpgradeWithin = 9min;
 
 /// The server also responds with such errors during a failover.
 bool is_loss_of_contact(const Error& error) {
@@ -64,6 +66,12 @@ class Instance {
     ready,      ///< Only containers of the new release remain, and its start is not logged yet.
   };
 
+  InstanceState state() const {
+    InstanceState out = sandbox_.runtime().state();
+    out.serving = launch_.cluster && snapshots_ ? snapshots_->applied_release().value_or(started_) : started_;
+    return out;
+  }
+
   void serve_reads(const Policy& policy) {
     for (const OutputRequest& read : policy.reads) {
       // If the delivery fails, the reader gets a timeout.
@@ -81,7 +89,7 @@ class Instance {
         sandbox_.loop().stop();
       });
     };
-    snapshots_ = std::make_unique<SnapshotAgent>(*launch_.snapshots, sandbox_.runtime(), launch_.events, end_instance);
+    snapshots_ = std::make_unique<SnapshotAgent>(launch_, sandbox_.runtime(), end_instance);
   }
 
   void start_containers() {
@@ -99,13 +107,13 @@ class Instance {
     if (std::exchange(was_closed_, !reason.empty()) && reason.empty() && upgrade_ == Upgrade::none)
       gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
     Result<void> applied = gateway_.apply(policy, asked + kLease);
-    if (snapshots_) snapshots_->set_demand(policy.snapshot, asked);
+    if (snapshots_) snapshots_->set_policy(policy, asked);
     return applied;
   }
 
   Result<void> apply_first_policy() {
     const Moment asked = steady_now();
-    HF_TRY(const Policy policy, control_.policy("", sandbox_.runtime().state()));
+    HF_TRY(const Policy policy, control_.policy("", state()));
     serve_reads(policy);
     return apply(policy, asked);
   }
@@ -122,8 +130,8 @@ class Instance {
     return true;
   }
 
-  Result<void> log_start() {
-    HF_CHECK(control_.start());
+  Result<void> log_start(bool is_early = false) {
+    HF_CHECK(is_early ? control_.start_early() : control_.start());
     is_stop_logged_ = false;
     return {};
   }
@@ -131,10 +139,14 @@ class Instance {
   Async<void> follow_policy() {
     while (!gateway_.is_shut_down()) {
       if (upgrade_ == Upgrade::preparing && is_stop_logged_) {  // There is no instance whose policy could be asked for.
+        has_grace_ = false;
         co_await pause_for(kUpgradeCheckEvery);
         continue;
       }
-      Async<Result<void>> step = upgrade_ == Upgrade::ready ? start_new_release() : renew_policy();
+      // The log accepts connections only under the release in force, and the replaced one must not lose its mail.
+      const bool is_early =
+          upgrade_ == Upgrade::preparing && has_grace_ && !launch_.cluster && control_.is_start_awaited();
+      Async<Result<void>> step = upgrade_ == Upgrade::ready || is_early ? start_new_release(is_early) : renew_policy();
       const Result<void> done = co_await std::move(step);
       if (gateway_.is_shut_down()) co_return;
       if (!done) {
@@ -150,11 +162,12 @@ class Instance {
 
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
-    const auto fetch = [this, &seen] { return control_.policy(seen, sandbox_.runtime().state()); };
+    const auto fetch = [this, &seen] { return control_.policy(seen, state()); };
     const auto register_again = [this] { return log_start(); };
     const Moment asked = steady_now();
     Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
     if (gateway_.is_shut_down()) co_return Result<void>();
+    if (policy || !is_loss_of_contact(policy.error())) has_grace_ = policy.has_value();
     if (policy) {
       const Result<void> applied = apply(*policy, asked);
       if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
@@ -220,6 +233,7 @@ class Instance {
       sandbox_.runtime().stop_replaced();
       return true;
     };
+    const Moment latest = steady_now() + kUpgradeWithin;
     while (true) {
       const Result<void> staged = co_await run_blocking(sandbox_.pools().upgrade, stage);
       if (gateway_.is_shut_down()) co_return;
@@ -230,18 +244,27 @@ class Instance {
       }
       co_await pause_for(kRetryAfter);
     }
+    // A cluster's deployer waits by itself. A withdrawal ends the grace, and with it this wait.
+    if (snapshots_ && !launch_.cluster && has_grace_) {
+      snapshots_->announce_release(staged_);
+      const Moment until = std::min(latest, steady_now() + kReleaseSnapshotWithin);
+      while (has_grace_ && snapshots_->delays_release() && steady_now() < until) {
+        co_await pause_for(kUpgradeCheckEvery);
+        if (gateway_.is_shut_down()) co_return;
+      }
+    }
     gateway_.hold_clients_until(Moment::max());
     if (snapshots_) snapshots_->set_release(nullptr);
     co_await run_blocking(sandbox_.pools().upgrade, stop_replaced);
     upgrade_ = Upgrade::ready;
   }
 
-  /// Under runc the replaced containers have ended, so none of them can use a destination under the new release's name.
-  Async<Result<void>> start_new_release() {
+  /// Under runc the replaced containers have ended, unless `is_early`. Another start then follows when they have.
+  Async<Result<void>> start_new_release(bool is_early) {
     gateway_.drop_credit(true);
     const Report last = is_stop_logged_ ? Report() : std::exchange(gateway_.unreported(), {});
-    const auto replace_instance = [this, &last]() -> Result<void> {
-      if (log_stop(last)) return log_start();
+    const auto replace_instance = [this, &last, is_early]() -> Result<void> {
+      if (log_stop(last)) return log_start(is_early);
       return fail(Code::conflict, "workload.instance.stopped", "", "this instance was stopped during its upgrade");
     };
     const Result<void> replaced = co_await run_blocking(sandbox_.pools().watch, replace_instance);
@@ -249,7 +272,9 @@ class Instance {
       close_for(replaced.error());
       co_return replaced;
     }
+    if (is_early) co_return Result<void>();
     upgrade_ = Upgrade::none;
+    started_ = staged_->hash(launch_.pod.name);
     seen_.clear();
     has_containers_to_start_ = true;
     co_return Result<void>();
@@ -320,6 +345,8 @@ class Instance {
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
   std::atomic<bool> is_stop_logged_ = false;
   bool was_closed_ = false;
+  bool has_grace_ = true;  ///< The server has not refused the last policy.
+  Hash started_ = launch_.spec.hash(launch_.pod.name);
   bool has_handed_over_ = false;  ///< The volumes are deleted, and this trustee's log is closed.
   std::shared_ptr<const sealed::WorkloadSpec> staged_ = std::make_shared<const sealed::WorkloadSpec>(launch_.spec);
   std::unique_ptr<SnapshotAgent> snapshots_;

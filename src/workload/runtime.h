@@ -14,6 +14,16 @@ struct RuntimeHealth {
   std::size_t failing_steps = 0;  ///< in the last round of a cluster's deployer or second gateway
 };
 
+/// How far the started release is.
+enum class Rollout : std::uint8_t {
+  earlier_serves,
+  awaits_snapshot,  ///< It can begin, and has changed nothing yet.
+  applied,
+};
+
+/// A release waits at most this long for the snapshot before it.
+inline constexpr std::chrono::seconds kReleaseSnapshotWithin{300};
+
 /// What runs a release's containers behind the gateway: runc on this machine, or a Kubernetes cluster.
 class Runtime {
  public:
@@ -33,6 +43,16 @@ class Runtime {
   virtual Result<void> limit(const RunLimits& limits, const std::stop_token& stop) = 0;
   /// True if the release has started completely.
   virtual bool is_up() const = 0;
+  virtual Rollout rollout() const = 0;
+  /// Ends a cluster's Rollout::awaits_snapshot for this release. Under runc, limit() does that.
+  virtual void permit(const sealed::WorkloadSpec& /*spec*/) {}
+  /// True while a task, Job or hook of a release may be changing the data. It blocks.
+  virtual bool is_migrating() const = 0;
+  /// Runs `work` while the containers are paused, for at most `longest`. Returns true if they were paused throughout.
+  virtual Result<bool> while_paused(std::chrono::milliseconds /*longest*/, const std::function<Result<void>()>& work) {
+    HF_CHECK(work());
+    return false;
+  }
   /// Runs one of the release's commands in a running container, and blocks.
   virtual Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
                                      const Streams& streams) const = 0;

@@ -9,6 +9,28 @@ from workload_api import JSON, SECTION, with_workload
 from workload_rig import Instance, Site, wait_until
 
 
+def sh(script):
+    return ["sh", "-ec", script]
+
+
+def service(script, **settings):
+    return {"image": "web.tar", "command": sh(f"trap exit TERM; {script}; echo up; sleep 3600 & wait"), **settings}
+
+
+def put(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(content)
+
+
+def tree(folder):
+    def facts(path):
+        status = path.lstat()
+        content = path.readlink() if path.is_symlink() else path.is_file() and (path.read_bytes(), int(status.st_mtime))
+        return status.st_mode, status.st_uid, status.st_gid, status.st_nlink, content
+    return {path.relative_to(folder): facts(path) for path in (folder, *folder.rglob("*"))}
+
+
 class Machine(Instance):
     def __init__(self, trustee, name, options, launcher=()):
         self.folder, self.trustee, self.launcher = trustee.folder, trustee, launcher

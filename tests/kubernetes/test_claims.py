@@ -64,6 +64,15 @@ def hand_over(cluster, old):
     one = deployer(old, "one", "--image", image, "--secrets", old.folder / "secrets").says("rollout: ready")
     digest = in_database("head -c 5000000 /dev/urandom >/data/rows; touch /tmp/accepts; md5sum /data/rows")
     assert old.snapshot(), one.printed() + one.logged()
+    # The cluster refuses to change a claim's template, so the first release is the one that is saved.
+    changed = json.loads(json.dumps(OBJECTS))
+    changed[-1]["spec"]["volumeClaimTemplates"][0]["metadata"]["labels"] = {"size": "large"}
+    (old.folder / "changed.yaml").write_text("".join(f"---\n{json.dumps(each)}\n" for each in changed))
+    old.release(manifests=["changed.yaml"], images={"app": "app"}, volumes=VOLUMES)
+    assert one.says("rollout: refused") and old.snapshot() and old.snapshots()[0]["version"] == 1
+    old.release(manifests=["objects.yaml"], images={"app": "app"}, volumes=VOLUMES)
+    wait_until(lambda: one.says("a snapshot before the new release").printed().count("rollout: ready") == 2, one.printed)
+    assert "goes ahead" not in one.printed()
     new = old.successor()
     new.sign()
     new.take_over()

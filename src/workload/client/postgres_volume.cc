@@ -4,9 +4,11 @@ namespace holdfast::cli {
 namespace {
 
 /// The stock image first runs a temporary server, which listens only on the Unix socket. The variables that name
-/// another server are dropped, because a restore replaces every database.
+/// another server are dropped, because a restore replaces every database. The server's own programs come first,
+/// because Debian's wrappers in /usr/bin need Perl.
 constexpr const char* kPostgresAccepts = R"sh(set -eu
 for folder in /usr/lib/postgresql/*/bin /usr/pgsql-*/bin; do PATH=$PATH:$folder; done
+if server=$(command -v postgres); then PATH=${server%/*}:$PATH; fi
 unset PGHOST PGHOSTADDR PGSERVICE PGCLIENTENCODING
 [ -z "${POSTGRES_USER_FILE-}" ] || POSTGRES_USER=$(cat "$POSTGRES_USER_FILE")
 export PGUSER="${POSTGRES_USER:-${PGUSER:-postgres}}" PGDATABASE=postgres

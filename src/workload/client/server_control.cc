@@ -55,7 +55,7 @@ workload::SnapshotDemand parse_snapshot_demand(std::string_view word) {
   using enum workload::SnapshotDemand;
   if (word == "final" || word == "frozen") return word == "final" ? final : frozen;
   if (word == "due" || word == "none") return word == "due" ? due : none;
-  return off;
+  return word == "test" ? test : off;
 }
 
 Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& response) {
@@ -135,11 +135,11 @@ std::string ServerControl::instance_path() const {
   return fmt::format("/v1/workloads/{}/instances/{}", settings_.workload, instance_.load());
 }
 
-Result<sealed::ModuleStatement> ServerControl::fetch_release() {
-  HF_TRY(const auto listed, send("GET", "/v1/workloads"));
-  HF_TRY(listed_, find_listed_workload(listed, settings_.workload));
-  HF_CHECK(check_runs_on(listed_));
-  const boost::json::value& release = json_member(listed_, "release");
+Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::value& listed) {
+  HF_TRY(const auto all, send("GET", "/v1/workloads"));
+  HF_TRY(listed, find_listed_workload(all, settings_.workload));
+  HF_CHECK(check_runs_on(listed));
+  const boost::json::value& release = json_member(listed, "release");
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
                 "no release of this workload is in force: none was released, or it was withdrawn. Next: 'holdfast "
@@ -148,19 +148,30 @@ Result<sealed::ModuleStatement> ServerControl::fetch_release() {
   }
   HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
-  HF_TRY(release_, sealed::parse_statement(envelope.payload));
-  if (release_.workload && to_hex(release_.module.view()) == json_text(release, "hash")) return release_;
+  HF_TRY(sealed::ModuleStatement out, sealed::parse_statement(envelope.payload));
+  if (out.workload && to_hex(out.module.view()) == json_text(release, "hash")) return out;
   return fail(Code::refused, "workload.release", settings_.workload, "the release in force is not this workload's");
 }
 
-Result<void> ServerControl::start() {
+Result<sealed::ModuleStatement> ServerControl::fetch_release() {
+  HF_TRY(release_, fetch_statement(listed_));
+  return release_;
+}
+
+Result<void> ServerControl::start_early() {
+  boost::json::value listed;
+  HF_TRY(const sealed::ModuleStatement release, fetch_statement(listed));
+  return log_start(release);
+}
+
+Result<void> ServerControl::log_start(const sealed::ModuleStatement& release) {
   boost::json::array images;
-  for (const Hash& image : release_.workload.value_or(sealed::WorkloadSpec{}).images()) {
+  for (const Hash& image : release.workload.value_or(sealed::WorkloadSpec{}).images()) {
     images.emplace_back(sealed::image_digest_text(image));
   }
   HF_TRY(const auto response, send("POST", "/v1/workloads/" + settings_.workload + "/instances",
-                                   {{"version", release_.version},
-                                    {"hash", to_hex(release_.module.view())},
+                                   {{"version", release.version},
+                                    {"hash", to_hex(release.module.view())},
                                     {"images", std::move(images)},
                                     {"machine", settings_.machine}}));
   instance_ = json_number(response, "receipt");
@@ -173,10 +184,14 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   states.reserve(state.containers.size());
   for (const auto& each : state.containers)
     states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
-  auto sent = send("GET", fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
-                                      state.rollout.empty() ? "" : "&rollout=", state.rollout));
-  // A server of an earlier build refuses these two parameters.
-  if (!sent && sent.error().slug == "request.query") sent = send("GET", path);
+  const std::string with_state = fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
+                                             state.rollout.empty() ? "" : "&rollout=", state.rollout);
+  auto sent = send("GET", with_state + "&serving=" + to_hex(state.serving.view()));
+  knows_serving_ = sent.has_value();
+  // A server of an earlier release refuses the parameters that it does not know.
+  for (const std::string& shorter : {with_state, path}) {
+    if (!sent && sent.error().slug == "request.query") sent = send("GET", shorter);
+  }
   HF_TRY(const auto response, std::move(sent));
   HF_CHECK(check_runs_on(response));
   workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
@@ -192,6 +207,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
 workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::ServerLink& server,
                                                                 const workload::ReserveCall& call) {
   const auto asked = std::chrono::steady_clock::now();
+  const std::uint64_t instance = instance_;
   const std::string path = instance_path() + (call.connects ? "/connections" : "/reservations");
   const std::string proof = fmt::format("{}: {}\r\n", kGatewayProofField, settings_.proof);
   const std::string body = boost::json::serialize(
@@ -199,6 +215,7 @@ workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::Server
   auto posted = co_await server.post(path, proof, body);
   if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
   const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
+  if (!parsed && parsed.error().slug == "workload.release") refused_instance_ = instance;
   if (!parsed) co_return tl::unexpected<Error>(parsed.error());
   const boost::json::value& response = *parsed;
   co_return workload::Grant{json_number(response, "bytes"),

@@ -33,7 +33,9 @@ class ServerControl final : public workload::Control {
   /// The workload's entry in GET /v1/workloads, as of the last fetch_release().
   const boost::json::value& listed() const { return listed_; }
 
-  Result<void> start() override;
+  Result<void> start() override { return log_start(release_); }
+  bool is_start_awaited() const override { return knows_serving_ && refused_instance_ == instance_; }
+  Result<void> start_early() override;
   Result<workload::Policy> policy(const std::string& seen, const workload::InstanceState& state) override;
   Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
   workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
@@ -47,12 +49,15 @@ class ServerControl final : public workload::Control {
   /// `described` is a policy, or a workload's entry in GET /v1/workloads.
   Result<void> check_runs_on(const boost::json::value& described) const;
   Result<boost::json::value> send(const char* method, const std::string& path, const boost::json::object& body = {});
+  Result<sealed::ModuleStatement> fetch_statement(boost::json::value& listed);
+  Result<void> log_start(const sealed::ModuleStatement& release);
   std::string instance_path() const;
 
   Settings settings_;
   boost::json::value listed_;
   sealed::ModuleStatement release_;
-  std::atomic<std::uint64_t> instance_ = 0;
+  std::atomic<std::uint64_t> instance_ = 0, refused_instance_ = 0;
+  std::atomic<bool> knows_serving_ = false;  ///< A server of 0.5.0 could not end the grace after an early start.
   ServerSnapshots snapshots_;
   std::mutex mutex_;
   std::vector<fetch::HttpClient> idle_;  ///< under mutex_

@@ -3,17 +3,20 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <set>
+#include <thread>
 
 #include "base/gateway_proof.h"
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "workload/client/responses.h"
-#include "workload/filter/chunker.h"
 
 namespace holdfast::cli {
 namespace {
 
-constexpr std::size_t kSnapshotBatchBytes = 4U << 20, kSnapshotBatchPieces = 256;
+constexpr std::size_t kSnapshotBatchBytes = 4U << 20, kSnapshotBatchPieces = 256,
+                      kDigestBatchBytes = 4096 * Hash::kSize;
+constexpr int kInstanceTriesMax = 20;
 
 /// The server reads a whole image before it reuses it.
 fetch::HttpOptions with_long_timeout(fetch::HttpOptions http) {
@@ -57,6 +60,8 @@ Result<std::vector<workload::SnapshotInfo>> ServerSnapshots::list() {
     info.machine = json_text(each, "machine");
     info.version = static_cast<std::uint32_t>(json_number(each, "version"));
     info.is_final = json_member(each, "final") == true;
+    info.is_marked = json_member(each, "marked") == true;
+    info.size_bytes = json_number(each, "size_bytes");
     info.is_restored = json_member(each, "restored") == true;
     info.is_machine_running = std::ranges::any_of(json_items(*listed, "machines"), [&](const auto& running) {
       return json_text(running, "machine") == info.machine;
@@ -71,83 +76,157 @@ Result<std::vector<workload::SnapshotInfo>> ServerSnapshots::list() {
               "To start without them, pass --restore none");
 }
 
-Result<void> ServerSnapshots::read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink) {
-  std::string from = "0";
+Result<void> ServerSnapshots::read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
+                                   workload::PieceRange range) {
+  const std::string to = range.to == 0 ? "" : fmt::format("&to={}", range.to);
+  std::string from = std::to_string(range.from);
   do {
     HF_TRY(const fetch::Response page,
-           call("GET", fmt::format("/snapshots/{}?part={}&from={}", snapshot, percent_encode(part), from)));
+           call("GET", fmt::format("/snapshots/{}?part={}&from={}{}", snapshot, percent_encode(part), from, to)));
     HF_CHECK(sink(page.body));
     from = page.header("holdfast-next");
   } while (from != "0");
   return {};
 }
 
-Result<boost::json::array> ServerSnapshots::send_batch(Upload& upload, const std::string& query, Bytes body) {
-  const std::string path = fmt::format("{}/pieces?batch={}{}", upload.path, upload.batches, query);
-  HF_TRY(const auto response, parse_response(call("POST", path, std::move(body))));
-  if (json_items(response, "needed").empty()) ++upload.batches;
-  return json_items(response, "needed");
+/// An upgrade replaces the instance, and the snapshot continues under the new one.
+Result<boost::json::value> ServerSnapshots::post_as_instance(const std::string& path, const Bytes& body,
+                                                             const char* media_type) {
+  for (int tries = 1;; ++tries) {
+    const auto response = call("POST", fmt::format("/instances/{}{}", instance_.load(), path), body, media_type);
+    if (response || !response.error().slug.starts_with("workload.instance.") || tries == kInstanceTriesMax)
+      return parse_response(response);
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
 }
 
-Result<void> ServerSnapshots::send_pieces(Upload& upload, const std::string& query, const std::vector<Bytes>& pieces) {
-  std::vector<Hash> digests;
-  digests.reserve(pieces.size());
-  for (const Bytes& piece : pieces) digests.push_back(sha256(piece));
-  boost::json::array needed;
-  // The first round has only the digests.
-  for (int round = 0; round < 2; ++round) {
+Result<std::uint64_t> ServerSnapshots::report(const boost::json::object& body) {
+  HF_TRY(const auto response, post_as_instance("/snapshots", boost::json::serialize(body), "application/json"));
+  return json_number(response, "receipt");
+}
+
+class ServerSnapshots::Upload final : public workload::SnapshotWriter {
+ public:
+  Upload(ServerSnapshots& store, workload::ByteSink on_piece) : store_(store), on_piece_(std::move(on_piece)) {}
+
+  /// Sends the digests, and the bytes of the waiting pieces at the positions `filled`. Returns the positions that the
+  /// server needs.
+  Result<std::set<std::size_t>> send(const std::string& query, ByteView digests,
+                                     const std::set<std::size_t>& filled = {}) {
     Bytes body;
-    for (std::size_t i = 0, next = 0; i < pieces.size(); ++i) {
-      const bool is_needed = next < needed.size() && needed[next] == boost::json::value(i);
-      next += is_needed ? 1 : 0;
-      body += digests[i].view();
-      put_sized(body, is_needed ? ByteView(pieces[i]) : ByteView());
+    for (std::size_t i = 0; i < digests.size() / Hash::kSize; ++i) {
+      body += digests.substr(i * Hash::kSize, Hash::kSize);
+      put_sized(body, filled.contains(i) ? ByteView(waiting_[i]) : ByteView());
     }
-    HF_TRY(needed, send_batch(upload, query, std::move(body)));
-    if (needed.empty()) return {};
+    auto response =
+        store_.post_as_instance(fmt::format("/pieces?batch={}{}", batches_, query), body, "application/octet-stream");
+    if (!response && response.error().slug == "request.query")
+      response.error().what += ". Upgrade the server before its gateways";
+    HF_CHECK(response);
+    std::set<std::size_t> needed;
+    for (const boost::json::value& each : json_items(*response, "needed"))
+      needed.insert(each.is_int64() ? static_cast<std::size_t>(each.get_int64()) : 0);
+    if (needed.empty()) ++batches_;
+    return needed;
   }
-  return fail(Code::conflict, "workload.snapshot.interrupted", "", "the server did not keep the pieces that it needed");
-}
 
-Result<void> ServerSnapshots::send_part(Upload& upload, const workload::SnapshotPart& part) {
-  const std::string query = "&part=" + percent_encode(part.name);
-  if (part.is_constant) {
-    HF_TRY(const boost::json::array needed, send_batch(upload, query + "&reuse=true", {}));
-    if (needed.empty()) return {};
+  Result<void> stage(const std::string& part, Bytes piece, Bytes& digests) override {
+    HF_CHECK(on_piece_(piece));
+    const Hash digest = sha256(piece);
+    digests += digest.view();
+    waiting_digests_ += digest.view();
+    waiting_bytes_ += waiting_.emplace_back(std::move(piece)).size();
+    return waiting_bytes_ < kSnapshotBatchBytes && waiting_.size() < kSnapshotBatchPieces ? Result<void>()
+                                                                                          : flush(part);
   }
-  std::vector<Bytes> pieces;
-  std::size_t bytes = 0;
-  workload::Chunker chunker([&](Bytes piece) -> Result<void> {
-    bytes += pieces.emplace_back(std::move(piece)).size();
-    if (bytes < kSnapshotBatchBytes && pieces.size() < kSnapshotBatchPieces) return {};
-    bytes = 0;
-    return send_pieces(upload, query, std::exchange(pieces, {}));
-  });
-  HF_CHECK(part.write([&chunker](ByteView written) { return chunker.write(written); }));
-  HF_CHECK(chunker.finish());
-  return send_pieces(upload, query, pieces);
+
+  Result<std::vector<bool>> find_missing(const std::string& part, ByteView digests) override {
+    std::vector<bool> out;
+    for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes) {
+      const ByteView batch = digests.substr(at, kDigestBatchBytes);
+      const auto digest_at = [batch](std::size_t i) {
+        return batch.substr(std::min(i * Hash::kSize, batch.size()), Hash::kSize);
+      };
+      HF_TRY(const auto needed, send(query_of(part, "stage"), batch));
+      // The server names only the first position of a repeated digest.
+      std::set<ByteView> missing;
+      for (const std::size_t i : needed) missing.insert(digest_at(i));
+      for (std::size_t i = 0; i < batch.size() / Hash::kSize; ++i) out.push_back(missing.contains(digest_at(i)));
+    }
+    return out;
+  }
+
+  Result<void> append(const std::string& part, ByteView digests) override {
+    HF_CHECK(flush(part));
+    for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
+      HF_CHECK(require_accepted(send("&part=" + percent_encode(part), digests.substr(at, kDigestBatchBytes))));
+    return {};
+  }
+
+  Result<bool> reuse(const std::string& part) override {
+    HF_TRY(const auto needed, send(query_of(part, "reuse"), {}));
+    return needed.empty();
+  }
+
+  Result<std::uint64_t> end(const char* result, const Hash& release) override {
+    boost::json::object body{{"result", result}, {"batches", batches_}};
+    // A server of 0.5.0 refuses this member, and must still log a failure.
+    if (std::string_view(result) != "failed") body["serving"] = to_hex(release.view());
+    return store_.report(body);
+  }
+
+ private:
+  static std::string query_of(const std::string& part, const char* flag) {
+    return fmt::format("&part={}&{}=true", percent_encode(part), flag);
+  }
+
+  static Result<void> require_accepted(const Result<std::set<std::size_t>>& needed) {
+    HF_CHECK(needed);
+    if (needed->empty()) return {};
+    return fail(Code::conflict, "workload.snapshot.interrupted", "",
+                "the server did not keep the pieces that it needed");
+  }
+
+  Result<void> flush(const std::string& part) {
+    HF_TRY(const auto needed, send(query_of(part, "stage"), waiting_digests_));
+    if (!needed.empty()) HF_CHECK(require_accepted(send(query_of(part, "stage"), waiting_digests_, needed)));
+    waiting_.clear();
+    waiting_digests_.clear();
+    waiting_bytes_ = 0;
+    return {};
+  }
+
+  ServerSnapshots& store_;
+  workload::ByteSink on_piece_;
+  std::uint64_t batches_ = 0;
+  std::vector<Bytes> waiting_;
+  Bytes waiting_digests_;
+  std::size_t waiting_bytes_ = 0;
+};
+
+Result<std::unique_ptr<workload::SnapshotWriter>> ServerSnapshots::begin(workload::ByteSink on_piece) {
+  auto out = std::make_unique<Upload>(*this, std::move(on_piece));
+  HF_CHECK(out->send("", {}));
+  return out;
 }
 
-Result<std::uint64_t> ServerSnapshots::save(const std::vector<workload::SnapshotPart>& parts, bool is_final) {
-  Upload upload{fmt::format("/instances/{}", instance_.load())};
-  const auto report = [&](const char* result) {
-    return post(upload.path + "/snapshots", {{"result", result}, {"batches", upload.batches}});
-  };
-  const auto send_all = [&]() -> Result<std::uint64_t> {
-    HF_CHECK(send_batch(upload, "", {}));
-    for (const workload::SnapshotPart& part : parts) HF_CHECK(send_part(upload, part));
-    HF_TRY(const auto response, report(is_final ? "final" : "saved"));
-    return json_number(response, "receipt");
-  };
-  Result<std::uint64_t> saved = send_all();
-  if (!saved && !report("failed")) saved.error().what += ". This failure could not be logged";
-  return saved;
+Result<std::uint64_t> ServerSnapshots::log_restored(std::uint64_t snapshot) {
+  return report({{"result", "restored"}, {"snapshot", snapshot}});
 }
 
-Result<void> ServerSnapshots::log_restored(std::uint64_t snapshot) {
-  HF_CHECK(
-      post(fmt::format("/instances/{}/snapshots", instance_.load()), {{"result", "restored"}, {"snapshot", snapshot}}));
+Result<void> ServerSnapshots::log_tested(const workload::SnapshotTest& test) {
+  HF_CHECK(report({{"result", "tested"},
+                   {"snapshot", test.snapshot},
+                   {"test", test.result},
+                   {"untested", boost::json::value_from(test.untested)}}));
   return {};
+}
+
+Result<std::uint64_t> ServerSnapshots::replaced_at(const std::string& machine) {
+  const auto listed = parse_response(call("GET", "/snapshots"));
+  if (!listed && listed.error().slug == "request.path") return 0;
+  HF_CHECK(listed);
+  return json_number(json_member(*listed, "replaced"), machine);
 }
 
 Result<bool> ServerSnapshots::is_deletion_asked(std::uint64_t snapshot) {

@@ -17,25 +17,23 @@ class ServerSnapshots final : public workload::SnapshotStore {
                   const std::atomic<std::uint64_t>& instance);
 
   Result<std::vector<workload::SnapshotInfo>> list() override;
-  Result<void> read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink) override;
-  Result<std::uint64_t> save(const std::vector<workload::SnapshotPart>& parts, bool is_final) override;
-  Result<void> log_restored(std::uint64_t snapshot) override;
+  Result<void> read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
+                    workload::PieceRange range) override;
+  Result<std::unique_ptr<workload::SnapshotWriter>> begin(workload::ByteSink on_piece) override;
+  Result<std::uint64_t> log_restored(std::uint64_t snapshot) override;
+  Result<void> log_tested(const workload::SnapshotTest& test) override;
+  Result<std::uint64_t> replaced_at(const std::string& machine) override;
   Result<bool> is_deletion_asked(std::uint64_t snapshot) override;
   Result<void> report_deleted(std::uint64_t snapshot) override;
 
  private:
-  struct Upload {
-    std::string path;  ///< of the instance
-    std::uint64_t batches = 0;
-  };
+  class Upload;
 
   Result<fetch::Response> call(const char* method, const std::string& path, Bytes body = {},
                                const char* media_type = "application/octet-stream");
   Result<boost::json::value> post(const std::string& path, const boost::json::object& body);
-  /// Returns the positions of the pieces that the server needs.
-  Result<boost::json::array> send_batch(Upload& upload, const std::string& query, Bytes body);
-  Result<void> send_pieces(Upload& upload, const std::string& query, const std::vector<Bytes>& pieces);
-  Result<void> send_part(Upload& upload, const workload::SnapshotPart& part);
+  Result<boost::json::value> post_as_instance(const std::string& path, const Bytes& body, const char* media_type);
+  Result<std::uint64_t> report(const boost::json::object& body);
 
   std::string url_, proof_;
   const std::atomic<std::uint64_t>& instance_;

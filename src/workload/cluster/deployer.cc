@@ -156,6 +156,8 @@ Result<void> Deployer::prepare(const sealed::WorkloadSpec& spec) {
   HF_CHECK(or_status("missing-secret", apply_secrets(kubectl_, secrets, true)));
 
   // Nothing has changed up to here.
+  awaits_snapshot_ = !may_change_ && !limits_.is_restoring && record_.applied != hash;
+  if (awaits_snapshot_) return {};
   AdmissionRecord next = record_;
   HF_CHECK(update_history(next));
   next.history.begin(label_value(wanted_));
@@ -193,6 +195,17 @@ Result<void> Deployer::keep_earlier_release() {
   }
   applied_ = std::make_shared<const ConfinedRelease>(std::move(earlier));
   return {};
+}
+
+/// A release that is refused or waits must not hold up a handover, or its cancellation.
+Result<void> Deployer::limit_earlier_release() {
+  if (applied_ || limits_.is_restoring || !record_.releases.contains(record_.applied) ||
+      !(limits_.is_held || record_.is_held))
+    return {};
+  AdmissionRecord next = record_;
+  next.is_held = true;
+  HF_CHECK(save(std::move(next)));
+  return keep_earlier_release();
 }
 
 /// After a withdrawal or a restore, no earlier release provides the database that a migration needs.
@@ -330,12 +343,16 @@ Result<void> Deployer::advance(const sealed::WorkloadSpec& spec) {
   if (stage_ == Stage::ready) return forget_replaced();
   // The rollout of a held release would succeed without its pods, and prune its Jobs.
   if (stage_ == Stage::follow) return limits_.is_held ? Result<void>() : follow_rollout();
-  if (stage_ == Stage::prepare) HF_CHECK(prepare(spec));
+  if (may_change_) awaits_snapshot_ = false;
+  const Result<void> prepared = stage_ == Stage::prepare && !awaits_snapshot_ ? prepare(spec) : Result<void>();
+  if (stage_ == Stage::prepare) HF_CHECK(limit_earlier_release());
+  HF_CHECK(prepared);
   if (stage_ == Stage::pre_hooks && !limits_.is_held) HF_CHECK(run_pre_hooks());
   return stage_ == Stage::apply ? apply_wanted() : Result<void>();
 }
 
-std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunLimits& limits) {
+std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunLimits& limits, bool may_change) {
+  may_change_ = may_change;
   std::set<std::string> errors;
   const auto report = [&](const Result<void>& result) {
     if (result) return;
@@ -346,6 +363,7 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunL
     wanted_ = hash;
     limits_ = limits;
     applied_ = nullptr;
+    awaits_snapshot_ = false;
     stage_ = Stage::prepare;
     status_ = "pending";
     last_errors_.clear();

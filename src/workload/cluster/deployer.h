@@ -33,7 +33,9 @@ class Deployer {
   /// Removes the pods of releases that were withdrawn while no deployer ran. A second gateway fails instead.
   Result<void> recover();
   /// Returns how long to wait before the next step. `spec` is the release in force, whose start is logged.
-  std::chrono::seconds step(const sealed::WorkloadSpec& spec, const RunLimits& limits);
+  /// Without `may_change`, a new release stops after its checks.
+  std::chrono::seconds step(const sealed::WorkloadSpec& spec, const RunLimits& limits, bool may_change = true);
+  bool awaits_snapshot() const { return awaits_snapshot_; }
   /// Removes everything except claims, for a workload without a release in force.
   Result<void> remove_all();
 
@@ -66,6 +68,7 @@ class Deployer {
   Result<void> update_history(AdmissionRecord& next) const;
   Result<void> adopt_earlier_jobs(AdmissionRecord& next, const boost::json::array& jobs) const;
   Result<void> keep_earlier_release();
+  Result<void> limit_earlier_release();
   Result<void> start_hook_environment(const boost::json::array& hooks);
   /// True once the phase has succeeded.
   Result<bool> run_hooks(HookPhase phase);
@@ -92,6 +95,7 @@ class Deployer {
   AdmissionRecord record_;
   bool may_have_strays_ = true;
   bool awaits_removal_ = false;
+  bool may_change_ = true, awaits_snapshot_ = false;
   Hash wanted_;
   RunLimits limits_;
   std::string_view status_ = "pending";

@@ -76,11 +76,11 @@ class Rollouts : public testing::Test {
   AdmissionRecord record() const { return AdmissionRecord::load(setup.kubectl).value(); }
 
   /// Runs a new deployer. Returns the names of what started pods, and then the status.
-  std::string restart(int steps = 12, const RunLimits& limits = {}) {
+  std::string restart(int steps = 12, const RunLimits& limits = {}, bool may_change = true) {
     const std::size_t before = json_string(cluster(), "started").size();
     Deployer deployer(setup);
     deployer.recover().value();
-    while (steps-- > 0 && !is_among(deployer.status(), "ready failed")) deployer.step(spec_, limits);
+    while (steps-- > 0 && !is_among(deployer.status(), "ready failed")) deployer.step(spec_, limits, may_change);
     return json_string(cluster(), "started").substr(before).append(deployer.status());
   }
 
@@ -151,6 +151,18 @@ TEST_F(Rollouts, AFailedMigrationChangesNothingEvenAcrossAHold) {
   EXPECT_EQ(restart(), "failed");
   EXPECT_EQ(state(), before);
   EXPECT_TRUE(record().admits(label_of(pod_template_of(before[0]), kTemplateLabel)));
+}
+
+TEST_F(Rollouts, AReleaseWaitsForItsSnapshotAndHoldsUpNoHandover) {
+  deploy(app_at(1), 1);
+  sign(app_at(2) + job_with("migrate", "pre-upgrade"));
+  EXPECT_EQ(restart(2, {}, false), "pending");
+  restart(1, {true}, false);
+  EXPECT_EQ(live("Deployment/web.spec.replicas"), 0);
+  restart(1, {}, false);
+  EXPECT_EQ(live("Deployment/web.spec.replicas"), 1);
+  EXPECT_EQ(live("ConfigMap/settings.data.LEVEL"), "1");
+  EXPECT_EQ(restart(), "migrate db web ready");
 }
 
 TEST_F(Rollouts, AFailedInstallationContinuesAfterItsLastSuccess) {

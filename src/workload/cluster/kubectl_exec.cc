@@ -15,7 +15,7 @@ constexpr std::size_t kReceiptBytesMax = 64, kExitCodeDigits = 3;
 constexpr const char* kCountInputScript = R"(exec 4>&1
 { tee /dev/fd/3 | { "$@" >&2 3>&- 4>&- && cat >/dev/null; echo "$?" >&4; }; } 3>&1 | wc -c)";
 /// Follows the command. The shell stays until its input ends, so that its exit discards no output that is under way.
-constexpr const char* kMarkEndScript = R"( </dev/null; printf '%s%03d' "$0" "$?"; read -r unused; exit 0)";
+constexpr const char* kMarkEndScript = R"(; printf '%s%03d' "$0" "$?"; read -r unused; exit 0)";
 
 CommandEnd without_receipt(const CommandEnd& end) {
   return {kNoReceipt, end.messages + "\n[the command did not start, or its stream was cut short]"};
@@ -64,11 +64,15 @@ Result<CommandEnd> receive_marked(const Command& call, const Streams& streams, c
 
 Result<CommandEnd> Kubectl::execute(const std::string& object, const std::string& container,
                                     const std::vector<std::string>& words, const Streams& streams) const {
-  const std::string mark = to_hex(random_bytes(16)), run_words = streams.output ? "\"$@\"" : "\"$@\" >&2";
+  // A command with both streams must know where its input ends.
+  const bool only_sends = streams.input && !streams.output;
+  const std::string mark = to_hex(random_bytes(16));
+  const std::string run_words =
+      std::string("\"$@\"") + (streams.output ? "" : " >&2") + (streams.input ? "" : " </dev/null");
   Command call = command({"exec", object, "--quiet", "--container=" + container, "--stdin", "--", "sh", "-c",
-                          streams.input ? kCountInputScript : run_words + kMarkEndScript, mark});
+                          only_sends ? kCountInputScript : run_words + kMarkEndScript, mark});
   call.words.insert(call.words.end(), words.begin(), words.end());
-  return streams.input ? send_counted(call, streams) : receive_marked(call, streams, mark);
+  return only_sends ? send_counted(call, streams) : receive_marked(call, streams, mark);
 }
 
 }  // namespace holdfast::workload

@@ -58,7 +58,8 @@ bool Chunker::starts_chunk(ByteView header) {
 }
 
 Result<void> Chunker::take_block(ByteView block) {
-  const bool is_header = block.size() == kTarBlockBytes && block.substr(kTarMagicAt).starts_with("ustar");
+  const bool is_header = cuts_ == Cuts::also_at_members && block.size() == kTarBlockBytes &&
+                         block.substr(kTarMagicAt).starts_with("ustar");
   if ((is_header && starts_chunk(block)) || chunk_.size() + block.size() > kChunkBytesMax) HF_CHECK(cut());
   if (chunk_.size() >= kRollFromBytes) {
     const std::uint64_t* const table = gear_table();

@@ -14,7 +14,9 @@ inline constexpr std::size_t kChunkBytesMax = 2U << 20;
 /// file has chunks of its own, and small files share chunks of about 32 KiB.
 class Chunker {
  public:
-  explicit Chunker(std::function<Result<void>(Bytes)> emit) : emit_(std::move(emit)) {}
+  enum class Cuts : std::uint8_t { by_content, also_at_members };
+  explicit Chunker(std::function<Result<void>(Bytes)> emit, Cuts cuts = Cuts::also_at_members)
+      : emit_(std::move(emit)), cuts_(cuts) {}
   Result<void> write(ByteView bytes);
   Result<void> finish();
 
@@ -24,6 +26,7 @@ class Chunker {
   Result<void> cut();
 
   std::function<Result<void>(Bytes)> emit_;
+  Cuts cuts_;
   Bytes block_, chunk_;
   std::uint64_t rolling_hash_ = 0;
   bool is_in_large_file_ = false;

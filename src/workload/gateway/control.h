@@ -53,6 +53,7 @@ struct Policy {
 struct InstanceState {
   std::vector<ContainerState> containers;
   std::string_view rollout{};  ///< of a cluster's deployer
+  Hash serving{};              ///< the release whose containers run
 };
 
 struct Totals {
@@ -78,6 +79,10 @@ class Control {
   virtual ~Control() = default;
   /// Logs a start. The other calls are about the instance of the last start.
   virtual Result<void> start() = 0;
+  /// True if the server has refused a reservation since the last start, because a newer release is in force.
+  virtual bool is_start_awaited() const = 0;
+  /// Logs a start of the release in force, while that is still being prepared.
+  virtual Result<void> start_early() = 0;
   /// Waits up to a second while the policy still has the tag `seen`. The server keeps `state` for `workload list`.
   virtual Result<Policy> policy(const std::string& seen, const InstanceState& state) = 0;
   /// Completes one of a policy's reads.

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,18 +18,34 @@ enum class SnapshotDemand : std::uint8_t {
   off,   ///< The agreement has no snapshots for this workload.
   none,  ///< Nothing is due. Writers that were stopped for a handover start again.
   due,
+  test,
   final,   ///< A handover waits: close the ports, stop the writers, and take the last snapshot.
   frozen,  ///< The last snapshot is stored, and the writers must stay stopped.
 };
 
 using ByteSink = std::function<Result<void>(ByteView)>;
 
-/// One stream of a snapshot.
-struct SnapshotPart {
-  std::string name;  ///< "volume/NAME", "image/HEX" or "secrets"
-  /// Writes the stream. The unchanged files of an uncompressed tar archive are not stored again, if their order stays.
-  std::function<Result<void>(const ByteSink&)> write;
-  bool is_constant = false;  ///< The name identifies the content, so a part of the previous snapshot is reused.
+inline std::string volume_part(const std::string& volume) { return "volume/" + volume; }
+/// Only a `files` volume has one (snapshots/file_index.h).
+inline std::string index_part(const std::string& volume) { return "index/" + volume; }
+
+/// `takeover --restore-ahead` writes frames, each with a 32-bit length: this title with the workload's name, the
+/// snapshot's end in 64 bits, and the volumes. A volume is its name, its index and its archive. An empty frame ends
+/// an index, an archive and the volumes.
+inline constexpr const char* kAheadTitle = "holdfast volumes 1 ";
+
+/// One attempt at a snapshot. `digests` are those of pieces, one after the other.
+class SnapshotWriter {
+ public:
+  virtual ~SnapshotWriter() = default;
+  /// Stores a piece unless the server has it, and appends its digest. A later attempt can still use it.
+  virtual Result<void> stage(const std::string& part, Bytes piece, Bytes& digests) = 0;
+  virtual Result<std::vector<bool>> find_missing(const std::string& part, ByteView digests) = 0;
+  virtual Result<void> append(const std::string& part, ByteView digests) = 0;
+  /// Takes over a part of the previous snapshot whose name identifies its content. False if there is none.
+  virtual Result<bool> reuse(const std::string& part) = 0;
+  /// Logs "saved", "final", "marked" or "failed", and returns the snapshot's id.
+  virtual Result<std::uint64_t> end(const char* result, const Hash& release) = 0;
 };
 
 struct SnapshotInfo {
@@ -39,7 +55,19 @@ struct SnapshotInfo {
   std::uint32_t version = 0;  ///< of the release
   bool is_final = false, is_restored = false;
   bool is_machine_running = false;
+  bool is_marked = false;  ///< It may be inconsistent.
+  std::uint64_t size_bytes = 0;
   std::vector<std::string> parts;
+};
+
+struct SnapshotTest {
+  std::uint64_t snapshot = 0;
+  std::string result;  ///< "passed", "failed" or "skipped"
+  std::vector<std::string> untested;
+};
+
+struct PieceRange {
+  std::uint64_t from = 0, to = 0;  ///< `to` is exclusive; 0 is the end of the part
 };
 
 /// All calls block. `list` and `read` also work before the instance's start is logged.
@@ -49,10 +77,15 @@ class SnapshotStore {
   /// The workload's snapshots from all machines, newest first.
   virtual Result<std::vector<SnapshotInfo>> list() = 0;
   /// The server authenticates each piece before `sink` gets it.
-  virtual Result<void> read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink) = 0;
-  /// Writes the parts in order, and returns the snapshot's id. A failure is logged, and keeps the earlier snapshots.
-  virtual Result<std::uint64_t> save(const std::vector<SnapshotPart>& parts, bool is_final) = 0;
-  virtual Result<void> log_restored(std::uint64_t snapshot) = 0;
+  virtual Result<void> read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink,
+                            PieceRange range = {}) = 0;
+  /// `on_piece` sees each piece that is staged.
+  virtual Result<std::unique_ptr<SnapshotWriter>> begin(ByteSink on_piece) = 0;
+  /// Returns the entry's index.
+  virtual Result<std::uint64_t> log_restored(std::uint64_t snapshot) = 0;
+  virtual Result<void> log_tested(const SnapshotTest& test) = 0;
+  /// The entry of the last restore that replaced this machine's volumes, or 0.
+  virtual Result<std::uint64_t> replaced_at(const std::string& machine) = 0;
   /// After a handover: true if the successor has restored this final snapshot, and asks for its volumes' deletion.
   virtual Result<bool> is_deletion_asked(std::uint64_t snapshot) = 0;
   virtual Result<void> report_deleted(std::uint64_t snapshot) = 0;

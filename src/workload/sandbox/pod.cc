@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/rootfs.h"
 
 namespace holdfast::workload {
@@ -25,28 +26,8 @@ constexpr std::chrono::seconds kStableAfter{10};
 /// After a run shorter than this, a container must also outlast that run before it counts as running again.
 constexpr std::chrono::seconds kShortRunMax{300};
 constexpr std::size_t kOutputLineBytesMax = 16U << 10;
+constexpr std::uint64_t kTaskRestartsMax = 6;
 constexpr int kStartFailed = 125;
-
-/// A killed runc leaves its container's control groups behind. All hierarchies are searched, because an earlier gateway
-/// may have run in another group than this one. The kernel refuses to remove a group that has processes.
-void remove_cgroups(const std::vector<std::string>& names) {
-  if (names.empty()) return;
-  namespace fs = std::filesystem;
-  std::vector<fs::path> pending{"/sys/fs/cgroup"};
-  while (!pending.empty()) {
-    const fs::path folder = std::move(pending.back());
-    pending.pop_back();
-    std::error_code failed, ignored;
-    for (fs::directory_iterator it(folder, failed), end; !failed && it != end; it.increment(failed)) {
-      if (it->is_symlink(ignored) || !it->is_directory(ignored)) continue;
-      if (std::ranges::count(names, it->path().filename().string()) > 0) {
-        rmdir(it->path().c_str());
-      } else {
-        pending.push_back(it->path());
-      }
-    }
-  }
-}
 
 Command runc_command(const std::string& runc, const Bundle& bundle, int network, std::vector<std::string> words) {
   words.insert(words.begin(), {runc, "--root", std::string(kExposedFolder) + "/state"});
@@ -177,6 +158,26 @@ bool Pod::is_up() const {
     if (each.bundle->spec.restart == sealed::Restart::on_failure) return each.has_finished;
     return each.runtime != 0 && each.started_at < before;
   });
+}
+
+bool Pod::has_running_task() const {
+  const std::lock_guard lock(mutex_);
+  const Time before = std::chrono::steady_clock::now() - kStableAfter;
+  return std::ranges::any_of(containers_, [before](const Container& each) {
+    return each.bundle->spec.restart == sealed::Restart::on_failure && !each.has_finished &&
+           (each.restarts < kTaskRestartsMax || (each.runtime != 0 && each.started_at < before));
+  });
+}
+
+Result<bool> Pod::while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work) {
+  const std::lock_guard changing(change_mutex_);
+  std::vector<std::string> cgroups;
+  std::unique_lock lock(mutex_);
+  for (const Container& each : containers_) {
+    if (each.runtime != 0) cgroups.push_back(each.bundle->cgroups.at(static_cast<std::size_t>(each.bundle->slot)));
+  }
+  lock.unlock();
+  return while_frozen(cgroups, longest, work);
 }
 
 Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::string>& words,

@@ -2,11 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
-#include "base/json_access.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
+#include "workload/snapshots/restore_trial.h"
 
 namespace holdfast::workload {
 namespace {
@@ -15,37 +13,29 @@ using SaveMethod = sealed::VolumeSpec::Method;
 
 constexpr std::chrono::milliseconds kAgentStepEvery{500}, kUpCheckEvery{100};
 constexpr std::chrono::milliseconds kAgentRetryMin{1000}, kAgentRetryMax{600'000}, kUrgentRetryMax{30'000};
-constexpr std::chrono::seconds kUpWithin{60};
+constexpr std::chrono::seconds kUpWithin{60}, kMigrationCheckEvery{2};
+/// After this time, a snapshot is taken in spite of a migration, and marked.
+constexpr std::chrono::hours kMigrationWithin{1};
 
-std::set<std::string> containers_for_saving(const sealed::WorkloadSpec& spec) {
+std::set<std::string> containers_for_saving(const VolumeState& state) {
   std::set<std::string> out;
-  for (const sealed::VolumeSpec& each : spec.volumes) {
+  for (const sealed::VolumeSpec& each : state.saved_volumes()) {
     if (each.method == SaveMethod::command) out.insert(each.container);
     out.insert(each.needs.begin(), each.needs.end());
   }
   return out;
 }
 
-void add_image_parts(const SnapshotSetup& setup, const std::vector<Hash>& images, const std::stop_token& stop,
-                     std::vector<SnapshotPart>& parts) {
-  for (const Hash& image : std::set(images.begin(), images.end())) {
-    if (ByteSource source = setup.data.image_source(image, stop)) {
-      parts.push_back({image_part(image), std::move(source), true});
-    } else {
-      setup.notify(
-          fmt::format("the snapshot lacks the image {}, because an earlier build did not keep its layers; "
-                      "restart with its file as --image",
-                      sealed::image_digest_text(image)));
-    }
-  }
-}
-
 }  // namespace
 
-SnapshotAgent::SnapshotAgent(const SnapshotSetup& setup, Runtime& runtime, const PodEvents& events, OnEnd on_end)
-    : setup_(setup), runtime_(runtime), events_(events), on_end_(std::move(on_end)), state_(setup.state) {
+SnapshotAgent::SnapshotAgent(const Launch& launch, Runtime& runtime, OnEnd on_end)
+    : launch_(launch), setup_(*launch.snapshots), runtime_(runtime), on_end_(std::move(on_end)), state_(setup_.state) {
+  // A release may have come while no gateway ran.
+  const bool has_new_release =
+      !launch.cluster && state_.phase == Phase::serving && state_.applied && state_.applied != launch.spec;
   // Nothing has started, so neither call can block or fail.
-  static_cast<void>(state_.phase == Phase::loading || state_.is_handing_over() ? run_only({}, {}) : run_all({}));
+  static_cast<void>(state_.phase == Phase::loading || state_.is_handing_over() || has_new_release ? run_only({}, {})
+                                                                                                  : run_all({}));
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
@@ -59,13 +49,38 @@ void SnapshotAgent::interrupt() { std::exchange(interruption_, std::stop_source(
 void SnapshotAgent::set_release(std::shared_ptr<const sealed::WorkloadSpec> release) {
   const std::lock_guard lock(mutex_);
   release_ = std::move(release);
+  announced_.reset();
   interrupt();
   has_news_ = true;
   changed_.notify_all();
 }
 
-void SnapshotAgent::set_demand(SnapshotDemand demand, Moment asked) {
+void SnapshotAgent::announce_release(std::shared_ptr<const sealed::WorkloadSpec> release) {
   const std::lock_guard lock(mutex_);
+  delays_release_ = release_ && state_.phase == Phase::serving && demand_ != SnapshotDemand::off;
+  if (!delays_release_) return;
+  announced_ = std::move(release);
+  interrupt();
+  has_news_ = true;
+  changed_.notify_all();
+}
+
+bool SnapshotAgent::delays_release() const {
+  const std::lock_guard lock(mutex_);
+  return delays_release_ && !is_handover(demand_);
+}
+
+std::optional<Hash> SnapshotAgent::applied_release() const {
+  const std::lock_guard lock(mutex_);
+  if (!state_.applied) return {};
+  return state_.applied->hash(setup_.workload);
+}
+
+void SnapshotAgent::set_policy(const Policy& policy, Moment asked) {
+  const std::lock_guard lock(mutex_);
+  const SnapshotDemand demand = policy.snapshot;
+  endpoints_.clear();
+  for (const Policy::Entry& each : policy.endpoints) endpoints_.push_back(each.rule);
   has_moved_ = false;
   if (asked < saved_at_ || demand_ == demand) return;
   // The ports are closed meanwhile, so neither a handover nor its cancellation waits for a snapshot.
@@ -94,7 +109,7 @@ void SnapshotAgent::run(const std::stop_token& stop) {
     if (stop.stop_requested()) return;
     const auto release = release_;
     if (!release) continue;
-    const Work work{*release, demand_, has_moved_, interruption_.get_token()};
+    const Work work{*release, demand_, has_moved_, interruption_.get_token(), announced_, endpoints_};
     lock.unlock();
     const Result<void> done = step(work);
     if (stop.stop_requested()) return;
@@ -107,31 +122,89 @@ void SnapshotAgent::run(const std::stop_token& stop) {
 }
 
 Result<void> SnapshotAgent::step(const Work& work) {
+  const auto save_last = [&] { return save(work, Occasion::handover, prepare_save(work, true)); };
+  if (state_.is_restoring()) runtime_.permit(work.spec);
   if (state_.phase == Phase::loading) HF_CHECK(load(work));
-  if (state_.phase == Phase::checking)
-    return work.demand == SnapshotDemand::final ? save(work, true) : finish_restore(work);
+  if (state_.phase == Phase::checking) return work.demand == SnapshotDemand::final ? save_last() : finish_restore(work);
   if (work.has_moved) {
     HF_TRY(has_ended_, delete_volumes_if_asked(setup_, state_));
     return {};
   }
   if (!work.demand) return {};
   if (work.demand == SnapshotDemand::frozen) return stay_frozen(work);
-  if (work.demand == SnapshotDemand::final) return save(work, true);
+  if (!state_.applied) HF_CHECK(note_applied(work.spec));
+  if (work.demand == SnapshotDemand::final) return save_last();
   if (state_.is_handing_over()) {
     HF_CHECK(enter(Phase::serving));
     setup_.notify("no handover waits any more; starting the containers again");
   }
+  const Result<void> followed = follow_release(work);
   if (is_held_) HF_CHECK(run_all(work.stop));
+  HF_CHECK(followed);
+  if (work.announced || work.stop.stop_requested()) return {};
+  HF_CHECK(note_applied(work.spec));
   if (work.demand == SnapshotDemand::off) return {};
   if (state_.phase == Phase::unknown) HF_CHECK(enter(Phase::starting));
   has_been_up_ = has_been_up_ || runtime_.is_up();
   if (state_.phase == Phase::starting && has_been_up_) HF_CHECK(enter(Phase::serving));
-  return work.demand == SnapshotDemand::due ? save(work, false) : Result<void>();
+  if (const std::lock_guard lock(mutex_); !demand_) return {};  // The release's snapshot has met the demand.
+  if (work.demand == SnapshotDemand::due) return save_when_due(work);
+  deferred_since_.reset();
+  if (work.demand != SnapshotDemand::test) return {};
+  HF_CHECK(setup_.store.log_tested(test_snapshot(launch_, work.spec, work.endpoints, work.stop)));
+  forget_demand();
+  return {};
+}
+
+/// Takes the snapshot before a release, and then lets that release go ahead whatever the result is.
+Result<void> SnapshotAgent::follow_release(const Work& work) {
+  const sealed::WorkloadSpec& release = work.announced ? *work.announced : work.spec;
+  const std::string hash = to_hex(release.hash(setup_.workload).view());
+  Result<void> noted;
+  if (work.demand != SnapshotDemand::off && state_.phase == Phase::serving && state_.applied &&
+      state_.applied != release && state_.saved_before != hash) {
+    const Rollout rollout = work.announced ? Rollout::awaits_snapshot : runtime_.rollout();
+    if (rollout == Rollout::earlier_serves) return {};
+    if (const Result<void> saved = save_before_release(work, rollout); !saved)
+      setup_.notify(saved.error().text() + "; the release goes ahead");
+    VolumeState next = state_;
+    next.saved_before = hash;
+    noted = store(std::move(next));
+  }
+  runtime_.permit(release);
+  const std::lock_guard lock(mutex_);
+  if (work.announced == announced_) delays_release_ = false;
+  return noted;
+}
+
+Result<void> SnapshotAgent::note_applied(const sealed::WorkloadSpec& spec) {
+  if (runtime_.rollout() != Rollout::applied && (launch_.cluster || state_.applied)) return {};
+  VolumeState next = state_;
+  if (next.applied != spec && !next.replaced) next.replaced = next.applied;
+  if (!launch_.cluster || next.replaced == spec || (next.replaced && !is_held_ && runtime_.is_up()))
+    next.replaced.reset();
+  next.applied = spec;
+  next.saved_before.clear();
+  return next == state_ ? Result<void>() : store(std::move(next));
+}
+
+void SnapshotAgent::forget_demand() {
+  const std::lock_guard lock(mutex_);
+  saved_at_ = steady_now();
+  demand_.reset();
 }
 
 Result<void> SnapshotAgent::enter(Phase phase, std::set<std::string> volumes, std::uint64_t last) {
-  VolumeState next{phase, state_.restored, last, std::move(volumes), state_.finished_jobs};
-  HF_CHECK(setup_.data.write_state(next));
+  VolumeState next = state_;
+  next.phase = phase;
+  next.last = last;
+  next.volumes = std::move(volumes);
+  return store(std::move(next));
+}
+
+Result<void> SnapshotAgent::store(VolumeState next) {
+  // A workload without snapshots stores no state.
+  if (next.phase != Phase::unknown) HF_CHECK(setup_.data.write_state(next));
   const std::lock_guard lock(mutex_);
   state_ = std::move(next);
   return {};
@@ -149,42 +222,28 @@ Result<void> SnapshotAgent::run_all(const std::stop_token& stop) {
 }
 
 Result<void> SnapshotAgent::load(const Work& work) {
-  HF_TRY(const boost::json::value contents, read_json_part(setup_.store, state_.restored, kContentsPart));
-  std::vector<sealed::VolumeSpec> volumes = work.spec.volumes;
-  std::erase_if(volumes, [&](const auto& each) {
-    return json_string(json_member(contents, "volumes"), each.name) != form_of(each);
-  });
-  if (volumes.size() != json_object(contents, "volumes").size())
-    return fail(Code::conflict, "workload.restore.release", "",
-                "the release changed during the restore; run this again");
-  std::ranges::stable_partition(volumes, [](const auto& each) { return each.restore.empty(); });
-  HF_CHECK(run_only({}, work.stop));
-  VolumeCopier copier(setup_, runtime_, events_, work.stop);
-  std::set<std::string> written, running;
-  for (const sealed::VolumeSpec& volume : volumes) {
-    HF_CHECK(setup_.data.require_unused(volume.name, work.stop));
-    written.insert(volume.name);
-    HF_CHECK(enter(Phase::loading, written));
-    if (volume.restore.empty()) HF_CHECK(copier.restore(volume, state_.restored));
-  }
-  setup_.data.detach();
-  for (const sealed::VolumeSpec& volume : volumes) {
-    if (volume.restore.empty()) continue;
-    running.insert(volume.container);
-    HF_CHECK(run_only(running, work.stop));
-    HF_CHECK(copier.restore(volume, state_.restored));
-  }
+  std::set<std::string> written = state_.volumes;
+  const auto before_writing = [&](const std::string& volume) {
+    written.insert(volume);
+    return enter(Phase::loading, written);
+  };
+  VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
+  HF_CHECK(copier.load(work.spec, state_.restored, before_writing,
+                       [&](const std::set<std::string>& containers) { return run_only(containers, work.stop); }));
   return enter(Phase::checking);
 }
 
 Result<void> SnapshotAgent::finish_restore(const Work& work) {
   HF_CHECK(run_all(work.stop));
-  VolumeCopier copier(setup_, runtime_, events_, work.stop);
+  VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
   for (const sealed::VolumeSpec& volume : work.spec.volumes) HF_CHECK(copier.await_ready(volume));
-  const Result<void> logged = setup_.store.log_restored(state_.restored);
+  const Result<std::uint64_t> logged = setup_.store.log_restored(state_.restored);
   // A version that ends the snapshots meanwhile must not keep the ports closed.
   if (!logged && logged.error().slug != "workload.snapshot.undeclared") HF_CHECK(logged);
-  HF_CHECK(enter(Phase::serving));
+  VolumeState next = state_;
+  next.phase = Phase::serving;
+  next.confirmed = logged.value_or(0);
+  HF_CHECK(store(std::move(next)));
   setup_.notify(fmt::format("restored snapshot {}", state_.restored));
   return {};
 }
@@ -201,7 +260,7 @@ Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
     return true;
   };
   const bool was_held = is_held_;
-  if (!was_held && !has_been_up_) {
+  if (!was_held && !has_been_up_ && (!state_.applied || state_.applied == work.spec)) {
     HF_TRY(has_been_up_, await_up());
   }
   if (!has_been_up_ && (state_.phase == Phase::unknown || state_.phase == Phase::starting)) {
@@ -211,71 +270,95 @@ Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
                   "the workload has never started completely on these volumes; see 'holdfast workload list'");
     }
   }
+  HF_CHECK(note_applied(work.spec));
+  if (!state_.applied)
+    return fail(Code::unavailable, "workload.snapshot.unstarted", "",
+                "the release in force is not applied, and no earlier one is known; correct its rollout");
   if (!is_final) return {};
+  // A cluster's Jobs get time to finish.
+  if (!launch_.cluster && state_.phase == Phase::serving && runtime_.is_migrating()) return rollout_advanced();
   HF_CHECK(enter(Phase::freezing));
   setup_.notify("a handover waits; stopping the containers for the last snapshot");
-  HF_CHECK(run_only(containers_for_saving(work.spec), work.stop));
+  HF_CHECK(run_only(containers_for_saving(state_), work.stop));
   if (was_held) HF_CHECK(await_up());
   return {};
 }
 
-Result<std::string> SnapshotAgent::describe_contents(const sealed::WorkloadSpec& spec) const {
-  HF_TRY(const std::set<std::string> jobs, setup_.data.finished_jobs());
-  boost::json::object forms;
-  for (const sealed::VolumeSpec& each : spec.volumes) {
-    if (each.method != SaveMethod::none) forms[each.name] = form_of(each);
+Result<void> SnapshotAgent::save_before_release(const Work& work, Rollout rollout) {
+  Result<void> prepared;
+  if (rollout == Rollout::applied || (is_held_ && !containers_for_saving(state_).empty())) {
+    prepared = fail(Code::unavailable, "workload.snapshot.unstarted", "",
+                    "the containers of the earlier release have stopped");
+  } else if (runtime_.is_migrating()) {
+    prepared = rollout_advanced();
   }
-  return boost::json::serialize(
-      boost::json::object{{"volumes", std::move(forms)}, {"finished_jobs", boost::json::value_from(jobs)}});
+  if (prepared) setup_.notify("taking a snapshot before the new release");
+  std::stop_source late;
+  const std::stop_callback on_stop(work.stop, [&late] { late.request_stop(); });
+  // While the containers are held, the site is down.
+  const std::jthread timer(
+      [&late, within = is_held_ ? kUpWithin : kReleaseSnapshotWithin](const std::stop_token& done) {
+        if (sleep_unless_stopped(done, within)) late.request_stop();
+      });
+  return save({work.announced ? *work.announced : work.spec, work.demand, false, late.get_token(), {}, {}},
+              Occasion::release, prepared);
 }
 
-Result<void> SnapshotAgent::save(const Work& work, bool is_final) {
-  const Result<void> prepared = prepare_save(work, is_final);
-  if (work.stop.stop_requested()) return {};
-  VolumeCopier copier(setup_, runtime_, events_, work.stop);
-  std::vector<SnapshotPart> parts;
-  const auto add_part = [&parts](std::string name, ByteSource source) {
-    parts.push_back({std::move(name), std::move(source)});
-  };
-  std::string contents;
-  add_part(kContentsPart, [&](const ByteSink& sink) -> Result<void> {
-    HF_CHECK(prepared);  // The store logs the failure of a part.
-    HF_TRY(contents, describe_contents(work.spec));
-    return sink(contents);
-  });
-  add_image_parts(setup_, work.spec.images(), work.stop, parts);
-  std::vector<sealed::VolumeSpec> volumes = work.spec.volumes;
-  std::erase_if(volumes, [](const auto& each) { return each.method == SaveMethod::none; });
-  // The last snapshot reads the files after the commands' containers have stopped too.
-  if (is_final)
-    std::ranges::stable_partition(volumes, [](const auto& each) { return each.method == SaveMethod::command; });
-  std::set<std::string> names;
-  for (const sealed::VolumeSpec& volume : volumes) {
-    names.insert(volume.name);
-    add_part(volume_part(volume.name), [&](const ByteSink& sink) -> Result<void> {
-      if (volume.method == SaveMethod::command) return copier.save_by_command(volume, sink);
-      if (is_final) HF_CHECK(run_only({}, work.stop));
-      return copier.save_files(volume, !is_final, sink);
-    });
+Result<void> SnapshotAgent::save_when_due(const Work& work) {
+  Occasion occasion = Occasion::due;
+  if (state_.phase == Phase::serving && runtime_.is_migrating()) {
+    if (!deferred_since_) {
+      deferred_since_ = steady_now();
+      setup_.notify("a snapshot is due, and waits until the release's migration has ended");
+    }
+    if (steady_now() < *deferred_since_ + kMigrationWithin) {
+      static_cast<void>(sleep_unless_stopped(work.stop, kMigrationCheckEvery).has_value());
+      return {};
+    }
+    occasion = Occasion::long_migration;
   }
-  add_part(kSecretsPart, [&](const ByteSink& sink) -> Result<void> {
-    if (is_final) HF_CHECK(run_only({}, work.stop));
-    // The volumes may have the results of a Job that the contents do not list, and a restore would repeat it.
-    if (!is_final && describe_contents(work.spec) != contents)
-      return fail(Code::unavailable, "workload.snapshot.rollout", "", "a rollout advanced meanwhile; trying again");
-    HF_TRY(const auto secrets, setup_.data.secrets(work.spec));
-    return sink(boost::json::serialize(boost::json::value_from(secrets)));
-  });
-  Result<std::uint64_t> saved = setup_.store.save(parts, is_final);
-  if (!saved) saved.error().what.insert(0, "no snapshot was saved: ");
+  deferred_since_.reset();
+  return save(work, occasion, prepare_save(work, false));
+}
+
+Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Result<void>& prepared) {
+  if (work.stop.stop_requested() && occasion != Occasion::release) return {};
+  const bool is_final = occasion == Occasion::handover;
+  const Hash release = applied_release().value_or(Hash());
+  HF_TRY(const auto writer, setup_.store.begin(count_progress(setup_.notify, "reading the data for a snapshot")));
+  SnapshotSaver::Request request{state_, work.spec, work.stop};
+  if (is_final) request.stop_containers = [&] { return run_only({}, work.stop); };
+  bool is_good = false;
+  Result<std::uint64_t> saved = [&]() -> Result<std::uint64_t> {
+    HF_CHECK(prepared);
+    HF_TRY(const bool has_settled, SnapshotSaver(setup_, runtime_, launch_.events, request, *writer, known_).write());
+    HF_CHECK(sleep_unless_stopped(work.stop, {}));
+    if (!is_final && occasion != Occasion::long_migration && runtime_.is_migrating()) return rollout_advanced();
+    is_good = has_settled && occasion != Occasion::long_migration;
+    return writer->end(is_final ? "final" : is_good ? "saved" : "marked", release);
+  }();
+  if (!saved) {
+    // The snapshot before a release continues this one, so it has not failed.
+    if (const std::lock_guard lock(mutex_); occasion == Occasion::due && work.stop.stop_requested() &&
+                                            !thread_.get_stop_token().stop_requested() &&
+                                            (announced_ || release_.get() != &work.spec))
+      return {};
+    saved.error().what.insert(0, "no snapshot was saved: ");
+    if (!writer->end("failed", release)) saved.error().what += ". This failure could not be logged";
+  }
   HF_TRY(const std::uint64_t id, std::move(saved));
-  {
-    const std::lock_guard lock(mutex_);
-    saved_at_ = steady_now();
-    demand_.reset();
+  forget_demand();
+  VolumeState next = state_;
+  next.confirmed = id;
+  if (is_final) {
+    next.phase = Phase::frozen;
+    next.last = id;
+    for (const sealed::VolumeSpec& each : state_.saved_volumes()) next.volumes.insert(each.name);
   }
-  if (is_final) HF_CHECK(enter(Phase::frozen, std::move(names), id));
-  setup_.notify(fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : ""));
+  HF_CHECK(store(std::move(next)));
+  setup_.notify(
+      is_good ? fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : "")
+              : fmt::format("snapshot {} is marked, because its data kept changing; it does not count as good", id));
   return {};
 }
 

@@ -3,7 +3,7 @@
 #include <condition_variable>
 #include <thread>
 
-#include "workload/snapshots/volume_copier.h"
+#include "workload/snapshots/saver.h"
 
 namespace holdfast::workload {
 
@@ -14,15 +14,19 @@ class SnapshotAgent {
   using OnEnd = std::function<void(const Result<void>&)>;
   /// Create it before the containers start. Its thread calls `on_end` if the instance must end, because a restore has
   /// failed or the volumes are deleted.
-  SnapshotAgent(const SnapshotSetup& setup, Runtime& runtime, const PodEvents& events, OnEnd on_end);
+  SnapshotAgent(const Launch& launch, Runtime& runtime, OnEnd on_end);
   SnapshotAgent(const SnapshotAgent&) = delete;
   SnapshotAgent& operator=(const SnapshotAgent&) = delete;
   ~SnapshotAgent();
 
   /// Names the release that has started; null during an upgrade. It interrupts the work for the previous one.
   void set_release(std::shared_ptr<const sealed::WorkloadSpec> release);
-  /// Passes on the demand of a policy that was requested at `asked`, and that the gateway has applied.
-  void set_demand(SnapshotDemand demand, Moment asked);
+  /// Has the snapshot before a release under runc taken, while the started one still serves.
+  void announce_release(std::shared_ptr<const sealed::WorkloadSpec> release);
+  bool delays_release() const;
+  std::optional<Hash> applied_release() const;
+  /// Passes on a policy that was requested at `asked`, and that the gateway has applied.
+  void set_policy(const Policy& policy, Moment asked);
   /// The server says that the service has moved to a successor.
   void set_moved();
   /// Why ports and destinations must be closed; empty if they may be open.
@@ -36,34 +40,47 @@ class SnapshotAgent {
     std::optional<SnapshotDemand> demand;
     bool has_moved;
     std::stop_token stop;
+    std::shared_ptr<const sealed::WorkloadSpec> announced;
+    std::vector<EndpointRule> endpoints;
   };
 
   void run(const std::stop_token& stop);
   Result<void> step(const Work& work);
   Result<void> load(const Work& work);
   Result<void> finish_restore(const Work& work);
-  Result<void> save(const Work& work, bool is_final);
+  Result<void> follow_release(const Work& work);
+  Result<void> note_applied(const sealed::WorkloadSpec& spec);
+  Result<void> save_before_release(const Work& work, Rollout rollout);
+  Result<void> save_when_due(const Work& work);
+  enum class Occasion : std::uint8_t { due, long_migration, release, handover };
+  /// An error in `prepared` is logged as the snapshot's failure.
+  Result<void> save(const Work& work, Occasion occasion, const Result<void>& prepared);
+  void forget_demand();
+  Result<void> store(VolumeState next);
   Result<void> prepare_save(const Work& work, bool is_final);
-  Result<std::string> describe_contents(const sealed::WorkloadSpec& spec) const;
   Result<void> stay_frozen(const Work& work);
   Result<void> enter(Phase phase, std::set<std::string> volumes = {}, std::uint64_t last = 0);
   Result<void> run_only(std::set<std::string> containers, const std::stop_token& stop);
   Result<void> run_all(const std::stop_token& stop);
   void interrupt();
 
+  const Launch& launch_;
   const SnapshotSetup& setup_;
   Runtime& runtime_;
-  const PodEvents& events_;
   OnEnd on_end_;
-  bool is_held_ = false, has_ended_ = false, has_been_up_ = false;  ///< Only `thread_` uses them.
+  // Only `thread_` uses the members from here to the mutex.
+  bool is_held_ = false, has_ended_ = false, has_been_up_ = false;
+  std::optional<Moment> deferred_since_;
+  std::map<std::string, KnownGroups> known_;
 
   mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
   std::condition_variable_any changed_;
   VolumeState state_;  ///< Only `thread_` changes it, and reads it without the mutex.
-  std::shared_ptr<const sealed::WorkloadSpec> release_;
+  std::shared_ptr<const sealed::WorkloadSpec> release_, announced_;
+  std::vector<EndpointRule> endpoints_;
   std::optional<SnapshotDemand> demand_;  ///< empty until a policy is newer than `saved_at_`
   Moment saved_at_;
-  bool has_moved_ = false, has_news_ = false;
+  bool has_moved_ = false, has_news_ = false, delays_release_ = false;
   std::stop_source interruption_;
   std::jthread thread_;
 };

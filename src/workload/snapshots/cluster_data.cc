@@ -8,6 +8,7 @@
 #include "workload/cluster/jobs.h"
 #include "workload/cluster/rollout.h"
 #include "workload/cluster/secrets.h"
+#include "workload/manifests/claims.h"
 #include "workload/manifests/fields.h"
 #include "workload/snapshots/format.h"
 
@@ -47,6 +48,13 @@ class ClusterData final : public WorkloadData {
   Result<void> write_state(const VolumeState& state) override { return save_volume_state(kubectl_, state.encode()); }
 
   Result<std::set<std::string>> volumes() override { return existing_claims(kubectl_); }
+
+  Result<std::set<std::string>> provided_volumes(const sealed::WorkloadSpec& spec) override {
+    HF_TRY(const ClusterRelease release, fetch_release(spec));
+    std::set<std::string> out = mounted_claims(release.objects);
+    for (const auto& each : claims_of(release.objects)) out.erase(each.first);
+    return out;
+  }
 
   Result<CommandEnd> run_tool(const std::string& volume, std::vector<std::string> words,
                               const Streams& streams) override {
@@ -96,8 +104,7 @@ class ClusterData final : public WorkloadData {
   }
 
   Result<std::map<std::string, std::string>> secrets(const sealed::WorkloadSpec& spec) override {
-    HF_TRY(const std::string document, setup_.fetch_manifests(to_hex(spec.hash(kubectl_.workload).view())));
-    HF_TRY(const auto release, ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{})));
+    HF_TRY(const ClusterRelease release, fetch_release(spec));
     // A restore would turn a saved signed key into a file of the trustee's, which later releases could not change.
     HF_TRY(const auto provided, read_trustee_secrets(release, setup_.secrets_folder));
     std::map<std::string, std::string> out;
@@ -114,6 +121,11 @@ class ClusterData final : public WorkloadData {
   }
 
  private:
+  Result<ClusterRelease> fetch_release(const sealed::WorkloadSpec& spec) const {
+    HF_TRY(const std::string document, setup_.fetch_manifests(to_hex(spec.hash(kubectl_.workload).view())));
+    return ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{}));
+  }
+
   Result<std::string> delete_pod(const char* wait) const {
     return kubectl_.run({"delete", "pod", kSnapshotPod, "--ignore-not-found", wait});
   }

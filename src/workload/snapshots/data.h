@@ -7,10 +7,12 @@
 #include "base/stream.h"
 #include "sealed/provenance/workload_spec.h"
 #include "workload/host/snapshot_store.h"
+#include "workload/snapshots/local_disk.h"
 #include "workload/snapshots/state.h"
 
 namespace holdfast::workload {
 
+class AheadCopy;
 struct Launch;
 struct ClusterSetup;
 
@@ -22,6 +24,16 @@ class WorkloadData {
   virtual Result<void> write_state(const VolumeState& state) = 0;
 
   virtual Result<std::set<std::string>> volumes() = 0;
+  /// The volumes that the trustee must create, because the release only mounts them.
+  virtual Result<std::set<std::string>> provided_volumes(const sealed::WorkloadSpec& /*spec*/) { return {}; }
+  /// The volume's files that a process has open for reading and writing, as databases do. A cluster does not show them.
+  virtual std::set<std::uint64_t> open_inodes(const std::string& /*volume*/) { return {}; }
+  virtual bool can_copy_atomically(const std::set<std::string>& /*volumes*/) { return false; }
+  using WhilePaused = std::function<Result<void>(const std::function<Result<void>()>&)>;
+  /// run_tool takes the path of a volume in the copy in place of its name.
+  virtual Result<std::unique_ptr<DisposableFolder>> copy_atomically(const WhilePaused& /*while_paused*/) {
+    return nullptr;
+  }
   /// Runs a system tool, never the release's, as root in the volume's folder. No link leads from there to the host.
   virtual Result<CommandEnd> run_tool(const std::string& volume, std::vector<std::string> words,
                                       const Streams& streams) = 0;
@@ -50,9 +62,10 @@ std::unique_ptr<WorkloadData> open_cluster_data(const ClusterSetup& setup);
 struct SnapshotSetup {
   SnapshotStore& store;
   WorkloadData& data;
-  std::string machine;
+  std::string workload, machine;
   std::function<void(const std::string&)> notify;  ///< gets nothing that the workload chose
   VolumeState state{};                             ///< with which the instance starts
+  const AheadCopy* ahead = nullptr;
 };
 
 }  // namespace holdfast::workload

@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "workload/manifests/confine.h"
 #include "workload/manifests/job_history.h"
 #include "workload/snapshots/format.h"
 
@@ -43,7 +44,7 @@ Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted)
   bool is_ambiguous = false;
   for (const SnapshotInfo& each : all) {
     if (each.id == wanted) return each;
-    if (!machines.insert(each.machine).second) continue;
+    if (each.is_marked || !machines.insert(each.machine).second) continue;
     newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
     // A machine whose last snapshot was restored has been replaced.
     is_ambiguous = is_ambiguous || (machines.size() > 1 && !each.is_restored);
@@ -52,14 +53,21 @@ Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted)
     return fail(Code::not_found, "workload.restore.unknown", "",
                 fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
   }
-  if (!is_ambiguous || !has_volumes(all)) return all.front();
+  const auto good = std::ranges::find(all, false, &SnapshotInfo::is_marked);
+  if (good == all.end()) {
+    return fail(
+        Code::conflict, "workload.restore.marked", "",
+        fmt::format("every snapshot is marked, so files may be missing or torn. Pass --restore {} for the newest",
+                    all.front().id));
+  }
+  if (!is_ambiguous || !has_volumes(all)) return *good;
   return fail(Code::conflict, "workload.restore.ambiguous", "",
               fmt::format("several machines have snapshots. Pass {}--restore none to start empty", newest));
 }
 
 /// Volumes that are incomplete, or of unknown origin, would be served and then saved as the newest snapshot.
 Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& state, const Snapshots& all,
-                                const VolumeNames& missing, std::uint64_t wanted) {
+                                const VolumeNames& missing, std::uint64_t wanted, std::uint64_t replaced_at) {
   const auto refuse = [](const std::string& reason) {
     return fail(Code::conflict, "workload.restore.exists", "",
                 reason +
@@ -67,6 +75,12 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
                     "--restore none to start with those that exist");
   };
   if (wanted != 0 && wanted != state.restored) return refuse("this workload already has volumes here");
+  // A gateway of 0.5.0 confirmed nothing.
+  const auto last = std::ranges::find(all, setup.machine, &SnapshotInfo::machine);
+  const std::uint64_t confirmed =
+      state.confirmed != 0 ? state.confirmed : std::max(state.restored + 1, last == all.end() ? 0 : last->id);
+  if (state.phase != VolumeState::Phase::unknown && !state.is_restoring() && replaced_at > confirmed)
+    return refuse("another machine has continued from the volumes here");
   if (!has_volumes(all)) return {};
   if (state.phase == VolumeState::Phase::unknown)
     return refuse("the volumes here do not stem from " + describe(all.front()));
@@ -90,15 +104,17 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
 
 /// An earlier release may have made the snapshot.
 Result<void> check_forms(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const SnapshotInfo& snapshot,
-                         const boost::json::object& forms) {
+                         const boost::json::value& contents) {
   const VolumeNames saved = volumes_in(snapshot);
-  for (const std::string& name : saved) {
-    const auto volume = std::ranges::find(spec.volumes, name, &sealed::VolumeSpec::name);
-    if (volume != spec.volumes.end() && form_of(*volume) == json_string(forms, name)) continue;
+  if (const std::string name = unrestorable_volume(contents, spec); !name.empty()) {
     return fail(Code::conflict, "workload.restore.release", name,
                 fmt::format("{} needs '{}' for this volume. Release the 'volumes' of version {} again, or choose "
                             "another snapshot with --restore",
-                            describe(snapshot), json_text(forms, name), snapshot.version));
+                            describe(snapshot), json_text(json_member(contents, "volumes"), name), snapshot.version));
+  }
+  for (const std::string& name : saved) {
+    if (std::ranges::count(spec.volumes, name, &sealed::VolumeSpec::name) == 0)
+      setup.notify("not in the release, so not restored: " + name);
   }
   std::vector<std::string> absent = spec.unsaved_volumes();
   for (const sealed::VolumeSpec& each : spec.volumes) {
@@ -139,10 +155,35 @@ Result<void> fetch_image(const SnapshotSetup& setup, std::uint64_t snapshot, con
   return setup.store.read(snapshot, image_part(image), [&](ByteView bytes) { return write_all(file.get(), bytes); });
 }
 
+/// The trustee creates these before a restore, which checks that they are empty.
+Result<void> leave_out_provided(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const VolumeNames& wanted,
+                                VolumeNames& existing) {
+  HF_TRY(const VolumeNames provided, setup.data.provided_volumes(spec));
+  for (const std::string& name : provided) {
+    if (existing.erase(name) > 0 || !wanted.contains(name)) continue;
+    return fail(Code::not_found, "workload.restore.claim", name,
+                "the release only mounts this claim; create it empty, and run this again");
+  }
+  return {};
+}
+
+}  // namespace
+
 Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                   const SnapshotInfo& snapshot, const RestoreRequest& request) {
   HF_TRY(const boost::json::value contents, read_json_part(setup.store, snapshot.id, kContentsPart));
-  HF_CHECK(check_forms(setup, spec, snapshot, json_object(contents, "volumes")));
+  HF_CHECK(check_forms(setup, spec, snapshot, contents));
+  JobHistory history;
+  for (const auto& each : json_items(contents, "finished_jobs")) history.marks.insert(json_string(each));
+  if (request.snapshot == 0 && history.has_failed(label_value(spec.hash(setup.workload)))) {
+    return fail(
+        Code::conflict, "workload.restore.release", "",
+        fmt::format("a hook of the release in force failed before {}, and would run again on what it has changed. "
+                    "Release corrected or earlier files, or pass --restore {} to repeat the hook",
+                    describe(snapshot), snapshot.id));
+  }
+  if (snapshot.is_marked)
+    setup.notify("warning: this snapshot is marked, because its data kept changing; files may be missing or torn");
   setup.notify("restoring " + describe(snapshot));
   HF_CHECK(fetch_secrets(setup, snapshot.id, request.secrets_folder));
   const std::vector<Hash> images = spec.images();
@@ -154,19 +195,16 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
   }
   VolumeState out{VolumeState::Phase::loading, snapshot.id};
   const bool has_data = !volumes_in(snapshot).empty();
-  // Jobs must fill volumes that start empty. A workload without any has its data elsewhere, where it survives.
-  if (!has_data && !spec.volumes.empty()) return out;
+  // The data may be outside, where it has survived, and an install hook would empty it.
+  if (!has_data && spec.cluster)
+    setup.notify("finished Jobs and install hooks do not run again; for a new installation, pass --restore none");
   if (has_data && !snapshot.is_final &&
       std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
     setup.notify("no volume has a 'ready' command, so the app may serve people who were erased after this snapshot");
-  JobHistory history;
-  for (const auto& each : json_items(contents, "finished_jobs")) history.marks.insert(json_string(each));
   if (spec.cluster && !history.has_begun()) history.assume_installed();
   out.finished_jobs = std::move(history.marks);
   return out;
 }
-
-}  // namespace
 
 Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                     const RestoreRequest& request) {
@@ -176,6 +214,8 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   // It matters only to a machine without volumes that all snapshots have expired.
   if (!listed && listed.error().slug != "workload.snapshot.expired") HF_CHECK(listed);
   const Snapshots all = listed.value_or(Snapshots());
+  HF_TRY(const std::uint64_t replaced_at, setup.store.replaced_at(setup.machine));
+  if (request.is_declined) state.confirmed = std::max(state.confirmed, replaced_at);
   if (state.is_restoring() && request.is_declined) {
     setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
     state.phase = Phase::starting;
@@ -193,17 +233,21 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (each.method != sealed::VolumeSpec::Method::none) wanted.insert(each.name);
   }
-  HF_TRY(const VolumeNames existing, wanted.empty() ? setup.data.volumes() : existing_among(setup.data, wanted));
+  HF_TRY(VolumeNames existing, wanted.empty() ? setup.data.volumes() : existing_among(setup.data, wanted));
+  if (state.phase == Phase::unknown && (has_volumes(all) || !listed))
+    HF_CHECK(leave_out_provided(setup, spec, wanted, existing));
   const bool has_nothing_to_lose = wanted.empty() && state.phase != Phase::unknown && !has_volumes(all);
   if (!existing.empty() || has_nothing_to_lose) {
+    const bool has_data = !wanted.empty();
     for (const std::string& name : existing) wanted.erase(name);
-    HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot));
+    HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot, has_data ? replaced_at : 0));
     if (state.phase == Phase::unknown && request.is_declined) state.phase = Phase::starting;
     return state;
   }
   HF_CHECK(listed);
   if (all.empty() && request.snapshot == 0)
-    return VolumeState{request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown};
+    return VolumeState{.phase = request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown,
+                       .confirmed = replaced_at};
   HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot));
   if (request.snapshot == 0 && snapshot.is_machine_running && snapshot.machine != setup.machine && has_volumes(all)) {
     return fail(
@@ -212,6 +256,7 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
                     "of its data, or --restore none to start empty",
                     snapshot.id));
   }
+  if (request.snapshot == 0 && all.front().is_marked) setup.notify("skipping the marked " + describe(all.front()));
   return begin_restore(setup, spec, snapshot, request);
 }
 

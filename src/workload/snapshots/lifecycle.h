@@ -6,7 +6,7 @@
 namespace holdfast::workload {
 
 struct RestoreRequest {
-  std::uint64_t snapshot = 0;  ///< 0: the newest
+  std::uint64_t snapshot = 0;  ///< 0: the newest good one
   bool is_declined = false;    ///< The workload starts with the volumes that exist, or with empty ones.
   std::string secrets_folder;
   std::string archives_folder;  ///< gets the missing images, whose import verifies them
@@ -16,6 +16,10 @@ struct RestoreRequest {
 /// what an interrupted restore wrote. Errors: "workload.restore.*"; those of the store.
 Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                     const RestoreRequest& request);
+
+/// Checks that `spec` can restore the snapshot, and fetches the missing images and secrets.
+Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
+                                  const SnapshotInfo& snapshot, const RestoreRequest& request);
 
 /// True if the successor may still ask for the volumes' deletion.
 bool awaits_deletion(const VolumeState& state);

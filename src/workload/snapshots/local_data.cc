@@ -1,4 +1,7 @@
 // A workload's data under runc: folders in the machine's state folder.
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <filesystem>
 
 #include "base/file.h"
@@ -10,7 +13,8 @@ namespace {
 
 class LocalData final : public WorkloadData {
  public:
-  explicit LocalData(const Launch& launch) : pod_(launch.pod), images_(launch.images_folder) {}
+  explicit LocalData(const Launch& launch)
+      : pod_(launch.pod), images_(launch.images_folder), notify_(launch.gateway.notify) {}
 
   Result<VolumeState> read_state() override {
     const Result<std::string> text = read_file(state_file());
@@ -41,6 +45,50 @@ class LocalData final : public WorkloadData {
     return stream_command(
         {.words = std::move(words), .is_isolated = true, .exposed = folder_of(volume), .distrusts_exposed = true},
         streams);
+  }
+
+  std::set<std::uint64_t> open_inodes(const std::string& volume) override {
+    std::set<std::uint64_t> out;
+    const auto facts_of = [](const std::string& path, int flags) {
+      struct statx facts {};
+      statx(AT_FDCWD, path.c_str(), flags | AT_STATX_DONT_SYNC, STATX_MODE | STATX_INO, &facts);
+      return facts;
+    };
+    const auto folder = facts_of(folder_of(volume), 0);
+    std::error_code ignored;
+    for (const auto& process : std::filesystem::directory_iterator("/proc", ignored)) {
+      std::error_code ended;
+      for (std::filesystem::directory_iterator each(process.path() / "fd", ended), end; !ended && each != end;
+           each.increment(ended)) {
+        // The link's mode is that of the descriptor (proc(5)).
+        if ((facts_of(each->path(), AT_SYMLINK_NOFOLLOW).stx_mode & 0600U) != 0600) continue;
+        const auto file = facts_of(each->path(), 0);
+        if (file.stx_dev_major == folder.stx_dev_major && file.stx_dev_minor == folder.stx_dev_minor)
+          out.insert(file.stx_ino);
+      }
+    }
+    return out;
+  }
+
+  bool can_copy_atomically(const std::set<std::string>& volumes) override {
+    const auto is_inside = [this](const std::string& each) {
+      return is_in_subvolume(pod_.volumes_folder, folder_of(each));
+    };
+    if (std::ranges::all_of(volumes, is_inside)) return true;
+    if (is_on_btrfs(pod_.volumes_folder))
+      notify_(
+          "this snapshot is not atomic, because the volumes are not plain folders of one subvolume; see 'Btrfs' in "
+          "move-in/snapshots.md");
+    return false;
+  }
+
+  Result<std::unique_ptr<DisposableFolder>> copy_atomically(const WhilePaused& while_paused) override {
+    HF_TRY(auto out, DisposableFolder::create(pod_.volumes_folder));
+    // A snapshot writes all dirty pages first, which must not happen during the pause.
+    const Descriptor subvolume(open(pod_.volumes_folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!subvolume || syncfs(subvolume.get()) != 0) return system_failure("sync " + pod_.volumes_folder);
+    HF_CHECK(while_paused([&] { return out->take_snapshot(subvolume); }));
+    return out;
   }
 
   void detach() override {}
@@ -79,12 +127,13 @@ class LocalData final : public WorkloadData {
   Result<std::set<std::string>> finished_jobs() override { return {}; }
 
  private:
-  std::string folder_of(const std::string& volume) const { return pod_.volumes_folder + "/" + volume; }
+  std::string folder_of(const std::string& volume) const { return std::filesystem::path(pod_.volumes_folder) / volume; }
   /// It is among the volumes, so that it is moved or deleted with them.
   std::string state_file() const { return pod_.volumes_folder + "/.snapshot-state"; }
 
   const PodSetup& pod_;
   ImageStore images_;
+  std::function<void(const std::string&)> notify_;
 };
 
 }  // namespace

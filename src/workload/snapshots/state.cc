@@ -12,13 +12,57 @@ namespace {
 constexpr std::array<std::string_view, 7> kPhaseNames{"unknown",  "starting", "serving", "loading",
                                                       "checking", "freezing", "frozen"};
 
+boost::json::value encode_release(const std::optional<sealed::WorkloadSpec>& spec) {
+  if (!spec) return nullptr;
+  boost::json::object out{{"containers", sealed::spec_to_json(*spec)},
+                          {"volumes", sealed::volumes_to_json(spec->volumes)}};
+  if (!spec->cluster) return out;
+  out["manifests"] = sealed::image_digest_text(spec->cluster->manifests);
+  boost::json::array& images = out["images"].emplace_array();
+  for (const Hash& image : spec->images()) images.emplace_back(sealed::image_digest_text(image));
+  return out;
+}
+
+std::optional<sealed::WorkloadSpec> decode_release(const boost::json::value& stored) {
+  if (!stored.is_object()) return {};
+  sealed::WorkloadSpec out = sealed::spec_from_json(json_items(stored, "containers")).value_or(sealed::WorkloadSpec());
+  if (const auto manifests = sealed::parse_image_digest(json_string(stored, "manifests"))) {
+    sealed::ClusterSpec& cluster = out.cluster.emplace(sealed::ClusterSpec{*manifests, {}});
+    for (const auto& each : json_items(stored, "images"))
+      cluster.images.push_back(sealed::parse_image_digest(json_string(each)).value_or(Hash()));
+  }
+  if (!json_items(stored, "volumes").empty()) {
+    const auto volumes = sealed::volumes_from_json(json_items(stored, "volumes"));
+    if (!volumes) return {};
+    out.volumes = *volumes;
+  }
+  return out;
+}
+
 }  // namespace
+
+std::vector<sealed::VolumeSpec> VolumeState::saved_volumes() const {
+  std::vector<sealed::VolumeSpec> out;
+  for (const auto& release : {applied, replaced}) {
+    if (!release) continue;
+    for (const sealed::VolumeSpec& each : release->volumes) {
+      if (each.method != sealed::VolumeSpec::Method::none &&
+          std::ranges::count(out, each.name, &sealed::VolumeSpec::name) == 0)
+        out.push_back(each);
+    }
+  }
+  return out;
+}
 
 std::string VolumeState::encode() const {
   return boost::json::serialize(
       boost::json::object{{"phase", std::string(kPhaseNames.at(static_cast<std::size_t>(phase)))},
                           {"restored", restored},
                           {"last", last},
+                          {"confirmed", confirmed},
+                          {"applied", encode_release(applied)},
+                          {"replaced", encode_release(replaced)},
+                          {"saved_before", saved_before},
                           {"volumes", boost::json::value_from(volumes)},
                           {"finished_jobs", boost::json::value_from(finished_jobs)}});
 }
@@ -35,6 +79,10 @@ Result<VolumeState> VolumeState::parse(const std::string& text) {
   }
   VolumeState out{static_cast<Phase>(name - kPhaseNames.begin()), json_number(stored, "restored"),
                   json_number(stored, "last")};
+  out.confirmed = json_number(stored, "confirmed");
+  out.applied = decode_release(json_member(stored, "applied"));
+  out.replaced = decode_release(json_member(stored, "replaced"));
+  out.saved_before = json_string(stored, "saved_before");
   for (const auto& each : json_items(stored, "volumes")) out.volumes.insert(json_string(each));
   for (const auto& each : json_items(stored, "finished_jobs")) out.finished_jobs.insert(json_string(each));
   return out;

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "base/result.h"
+#include "sealed/provenance/workload_spec.h"
 
 namespace holdfast::workload {
 
@@ -22,6 +22,15 @@ struct VolumeState {
   Phase phase = Phase::unknown;
   std::uint64_t restored = 0, last = 0;  ///< snapshots; 0: none
   std::set<std::string> volumes{}, finished_jobs{};
+  /// The entry at which these volumes were last known to be current. A later restore elsewhere has replaced them.
+  std::uint64_t confirmed = 0;
+  std::optional<sealed::WorkloadSpec> applied{};   ///< the release that uses the volumes
+  std::optional<sealed::WorkloadSpec> replaced{};  ///< In a cluster, it serves too until `applied` is ready.
+  std::string saved_before{};                      ///< the next release's hash, once its snapshot has been attempted
+  bool operator==(const VolumeState&) const = default;
+
+  /// Those of `applied`, and the others of `replaced`.
+  std::vector<sealed::VolumeSpec> saved_volumes() const;
 
   bool is_restoring() const { return phase == Phase::loading || phase == Phase::checking; }
   bool is_handing_over() const { return phase == Phase::freezing || phase == Phase::frozen; }

@@ -4,7 +4,8 @@
 
 #include <sstream>
 
-#include "workload/filter/volume_scanner.h"
+#include "base/json_access.h"
+#include "workload/snapshots/ahead_copy.h"
 #include "workload/snapshots/format.h"
 
 namespace holdfast::workload {
@@ -14,14 +15,11 @@ constexpr std::chrono::milliseconds kRepeatAfterMin{100}, kRepeatAfterMax{2000};
 constexpr std::chrono::seconds kAcceptsSaveWithin{60};
 
 /// A new volume has the image's files, which the workload may have deleted since.
-constexpr const char* kExtractScript = R"(find . -mindepth 1 ! -path ./lost+found -delete
-tar --extract --file=- --numeric-owner --same-owner --same-permissions --warning=no-timestamp)";
-constexpr const char* kCompareScript = "tar --compare --file=- --numeric-owner";
+constexpr const char* kEmptyScript = "find . -mindepth 1 ! -path ./lost+found -delete";
 /// The file and its folders get the volume's owner. If that is root, the user who will open the file is not known.
 constexpr const char* kWriteFileScript = R"sh(if [ -O . ]; then umask 0; else umask 077; fi
 path=./$0; mkdir -p "${path%/*}"; rm -f "$path"; cat >"$path"
 while [ "$path" != . ]; do chown --reference=. "$path"; path=${path%/*}; done)sh";
-constexpr const char* kCompareFileScript = R"(cmp - "./$0")";
 
 std::chrono::seconds timeout_of(const sealed::VolumeSpec& volume) { return std::chrono::seconds(volume.timeout_s); }
 
@@ -59,28 +57,6 @@ Result<void> VolumeCopier::repeat(const sealed::VolumeSpec& volume, const char* 
   }
 }
 
-Result<void> VolumeCopier::save_files(const sealed::VolumeSpec& volume, bool is_in_use, const ByteSink& sink) {
-  VolumeScanner scanner;
-  const ByteSink scan = [&](ByteView bytes) -> Result<void> {
-    scanner.add(bytes);
-    if (!is_in_use || scanner.database().empty()) return sink(bytes);
-    record(volume, "tar", "a database's file: " + scanner.database_file());
-    return fail(Code::refused, "workload.snapshot.database", volume.name,
-                fmt::format("this volume has a {} database, and a copy of its files would be torn. Give the volume a "
-                            "'save' command, such as the database's dump tool or 'holdfast mirror save'",
-                            scanner.database()));
-  };
-  Result<CommandEnd> end = setup_.data.run_tool(volume.name, archive_words(), {{}, scan, stop_});
-  // tar exits with 1 if files changed or vanished meanwhile. It pads one that shrank with zeros, which it never had.
-  if (end && end->exit_code == 1 && is_in_use && scanner.is_complete() &&
-      end->messages.find("File shrank by") == std::string::npos) {
-    end->exit_code = 0;
-  }
-  HF_CHECK(check(volume, "tar", std::move(end)));
-  if (scanner.is_complete()) return {};
-  return fail(Code::unavailable, "workload.command.failed", volume.name, "this volume's archive ended early");
-}
-
 Result<void> VolumeCopier::save_by_command(const sealed::VolumeSpec& volume, const ByteSink& sink) {
   // A database that is still being initialised would give an empty dump.
   HF_CHECK(repeat(volume, "restore-when", volume.restore_when,
@@ -98,17 +74,29 @@ Result<void> VolumeCopier::save_by_command(const sealed::VolumeSpec& volume, con
 }
 
 Result<void> VolumeCopier::restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot) {
-  const ByteSource part = [&](const ByteSink& sink) {
-    return setup_.store.read(snapshot, volume_part(volume.name), sink);
+  const AheadCopy::Difference* const difference = setup_.ahead ? setup_.ahead->difference_of(volume.name) : nullptr;
+  const ByteSink progress = count_progress(setup_.notify, fmt::format("restoring volume '{}'", volume.name));
+  const ByteSource part = [&](const ByteSink& sink) -> Result<void> {
+    const ByteSink pass = [&](ByteView bytes) -> Result<void> {
+      HF_CHECK(progress(bytes));
+      return sink(bytes);
+    };
+    for (const PieceRange& range : difference ? difference->pieces : std::vector<PieceRange>(1))
+      HF_CHECK(setup_.store.read(snapshot, volume_part(volume.name), pass, range));
+    return {};
   };
   const auto run_script = [&](const char* step, const char* script, const ByteSource& input) {
     return check(volume, step,
                  setup_.data.run_tool(volume.name, {"sh", "-ec", script, volume.restore_to}, {input, {}, stop_}));
   };
-  if (volume.restore.empty()) {
-    const bool is_archive = volume.restore_to.empty();
-    HF_CHECK(run_script("extract", is_archive ? kExtractScript : kWriteFileScript, part));
-    HF_CHECK(run_script("compare", is_archive ? kCompareScript : kCompareFileScript, part));
+  if (difference) {
+    HF_CHECK(run_script("delete", "xargs -0r rm -f", [&](const ByteSink& sink) { return sink(difference->files); }));
+    HF_CHECK(run_script("delete", "xargs -0r rmdir --ignore-fail-on-non-empty",
+                        [&](const ByteSink& sink) { return sink(difference->folders); }));
+    HF_CHECK(run_script("extract", kExtractScript, part));
+  } else if (volume.restore.empty()) {
+    if (volume.restore_to.empty()) HF_CHECK(run_script("delete", kEmptyScript, {}));
+    HF_CHECK(run_script("extract", volume.restore_to.empty() ? kExtractScript : kWriteFileScript, part));
   } else {
     HF_CHECK(repeat(volume, "restore-when", volume.restore_when, steady_now() + timeout_of(volume)));
     HF_CHECK(check(volume, "restore",
@@ -117,11 +105,45 @@ Result<void> VolumeCopier::restore(const sealed::VolumeSpec& volume, std::uint64
   return run_script("sync", "sync -f .", {});
 }
 
-Result<void> VolumeCopier::await_ready(const sealed::VolumeSpec& volume) {
+Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot,
+                                const std::function<Result<void>(const std::string&)>& before_writing,
+                                const std::function<Result<void>(const std::set<std::string>&)>& run_only) {
+  HF_TRY(const boost::json::value contents, read_json_part(setup_.store, snapshot, kContentsPart));
+  if (!unrestorable_volume(contents, spec).empty())
+    return fail(Code::conflict, "workload.restore.release", "",
+                "the release changed during the restore; run this again");
+  std::vector<sealed::VolumeSpec> volumes = spec.volumes;
+  std::erase_if(volumes, [&](const auto& each) {
+    return json_string(json_member(contents, "volumes"), each.name) != form_of(each);
+  });
+  std::ranges::stable_partition(volumes, [](const auto& each) { return each.restore.empty(); });
+  HF_CHECK(run_only({}));
+  for (const sealed::VolumeSpec& volume : volumes) {
+    HF_CHECK(setup_.data.require_unused(volume.name, stop_));
+    HF_CHECK(before_writing(volume.name));
+    if (volume.restore.empty()) HF_CHECK(restore(volume, snapshot));
+  }
+  setup_.data.detach();
+  std::set<std::string> running, to_restart;
+  for (const sealed::VolumeSpec& volume : volumes) {
+    if (volume.restore.empty()) continue;
+    std::set<std::string> used(volume.needs.begin(), volume.needs.end());
+    used.insert(volume.container);
+    running.insert(used.begin(), used.end());
+    HF_CHECK(run_only(running));
+    HF_CHECK(restore(volume, snapshot));
+    // PostgreSQL applies a restored wal_level only at its start. Another database may keep its data in memory.
+    if (fmt::format("{}", fmt::join(volume.restore, " ")).find("psql") != std::string::npos) to_restart.merge(used);
+  }
+  std::erase_if(running, [&](const std::string& each) { return to_restart.contains(each); });
+  return to_restart.empty() ? Result<void>() : run_only(running);
+}
+
+Result<void> VolumeCopier::await_ready(const sealed::VolumeSpec& volume, Moment until) {
   if (volume.ready.empty()) return {};
   setup_.notify(
       fmt::format("waiting until volume '{}' is ready; the workload's output file shows for what", volume.name));
-  return repeat(volume, "ready", volume.ready, Moment::max());
+  return repeat(volume, "ready", volume.ready, until);
 }
 
 }  // namespace holdfast::workload

@@ -5,7 +5,7 @@
 
 namespace holdfast::workload {
 
-/// Saves and restores single volumes, by tar or by the release's commands. What those print, and their exit codes, go
+/// Runs the release's commands, and restores volumes. What the commands print, and their exit codes, go
 /// only to the workload's output file. All calls block until they are done or `stop` is requested.
 class VolumeCopier {
  public:
@@ -15,19 +15,21 @@ class VolumeCopier {
   VolumeCopier& operator=(const VolumeCopier&) = delete;
   ~VolumeCopier() { setup_.data.detach(); }
 
-  /// With `is_in_use`, files may change meanwhile, and a database among them is refused.
-  Result<void> save_files(const sealed::VolumeSpec& volume, bool is_in_use, const ByteSink& sink);
   Result<void> save_by_command(const sealed::VolumeSpec& volume, const ByteSink& sink);
-  /// Only a volume with a `restore` command needs its container. The others are read back and compared.
-  Result<void> restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot);
+  /// Restores the snapshot's volumes. It calls `before_writing` for each, and starts the containers that the `restore`
+  /// commands need through `run_only`.
+  Result<void> load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot,
+                    const std::function<Result<void>(const std::string&)>& before_writing,
+                    const std::function<Result<void>(const std::set<std::string>&)>& run_only);
   /// Repeats the `ready` command until it succeeds.
-  Result<void> await_ready(const sealed::VolumeSpec& volume);
+  Result<void> await_ready(const sealed::VolumeSpec& volume, Moment until = Moment::max());
+  void record(const sealed::VolumeSpec& volume, const char* step, const std::string& messages);
 
  private:
+  Result<void> restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot);
   Result<void> repeat(const sealed::VolumeSpec& volume, const char* step, const std::vector<std::string>& words,
                       Moment until);
   Result<void> check(const sealed::VolumeSpec& volume, const char* step, Result<CommandEnd> end);
-  void record(const sealed::VolumeSpec& volume, const char* step, const std::string& messages);
 
   const SnapshotSetup& setup_;
   const Runtime& runtime_;

@@ -10,18 +10,10 @@ import sys
 import pytest
 
 from holdfast import ROOT
-from snapshot_rig import Machine, SnapshotTrustee
+from snapshot_rig import Machine, SnapshotTrustee, put, service, sh, tree
 from workload_rig import Image, Site, descendants, needs_root, program_of, wait_until
 
 pytestmark = needs_root
-
-
-def sh(script):
-    return ["sh", "-ec", script]
-
-
-def service(script, **settings):
-    return {"image": "web.tar", "command": sh(f"trap exit TERM; {script}; echo up; sleep 3600 & wait"), **settings}
 
 
 CONTAINERS = {
@@ -40,12 +32,6 @@ VOLUMES = {
                "ready": sh("echo erasing; test ! -e /cache/erasing; test -w /state/own/state.db")}}
 
 
-def put(folder, files):
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(content)
-
-
 @pytest.fixture
 def old(tmp_path):
     Image().save(tmp_path / "web.tar")
@@ -59,14 +45,6 @@ def start_first(old, **changes):
     one = Machine(old, "one", ("--image", old.folder / "web.tar")).says("web: up").says("db: up")
     put(one.volumes, {"database/rows": "mira\n", "uploads/index.html": "Zoë"})
     return one
-
-
-def tree(folder):
-    def facts(path):
-        status = path.lstat()
-        content = path.readlink() if path.is_symlink() else path.is_file() and (path.read_bytes(), int(status.st_mtime))
-        return status.st_mode, status.st_uid, status.st_gid, status.st_nlink, content
-    return {path.relative_to(folder): facts(path) for path in (folder, *folder.rglob("*"))}
 
 
 def test_signers_see_how_each_volume_is_saved(old):

@@ -56,7 +56,7 @@ def test_a_release_is_unpacked_while_the_port_serves_and_restarts_only_what_chan
     site.submit(second.save(site.folder / "second.tar"), 2, "    volumes: {/data: data}\n" + kept + container("new"))
     site.approve()
     wait_until(lambda: "inbox/web.tar" in instance.printed(), instance.printed)
-    assert page(instance) == b"hello\n" and not instance.echoes("api.example", mock.port)
+    assert page(instance) == b"hello\n" and instance.echoes("api.example", mock.port)
     order = site.order("suspend", "app-us")
     wait_until(lambda: "port 'web' is closed" in instance.printed(), instance.printed)
     site.order("resume", order)
@@ -77,7 +77,23 @@ def test_a_release_is_unpacked_while_the_port_serves_and_restarts_only_what_chan
         assert hosts.readline().split()[3:] == ["web", "db", "keyed", "migrate", "new"]
     assert instance.echoes("api.example", mock.port) and instance.printed().count("is published") == 1
     assert [(entry["kind"], entry.get("version")) for entry in site.entries() if entry["kind"] in ("workload.started", "workload.stopped")] == [
-        ("workload.started", 1), ("workload.stopped", None), ("workload.started", 2)]
+        ("workload.started", 1), *[("workload.stopped", None), ("workload.started", 2)] * 2]
+    site.assert_good()
+
+
+def test_a_replaced_release_loses_its_destinations_when_it_is_withdrawn(site, mock):
+    site.release(Image())
+    instance = site.launch(options=("--allow-address", mock.address))
+    second, pipe = Image({"www/index.html": b"second\n"}), instance.state / "workloads/site/inbox/web.tar"
+    os.mkfifo(pipe)
+    site.submit(second.save(site.folder / "second.tar"), 2)
+    site.approve()
+    assert instance.echoes("api.example", mock.port)
+    site.cli("workload", "withdraw", "site", "--release", 1, profile="treasury")
+    wait_until(lambda: not instance.echoes("api.example", mock.port), instance.printed)
+    second.save(pipe)
+    wait_until(lambda: instance.logged().count("web: up") == 2, instance.printed)
+    assert page(instance) == b"second\n"
     site.assert_good()
 
 

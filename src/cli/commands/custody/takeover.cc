@@ -8,6 +8,7 @@
 
 #include "agreement/signing/succession.h"
 #include "base/json_access.h"
+#include "base/process.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
@@ -117,6 +118,11 @@ Result<int> run_takeover(const TakeoverArguments& options, bool as_json) {
     return fail(Code::invalid, "handover.address", "--address",
                 "expected the URL of your own server, such as https://vault.example:8443");
   }
+  if (!options.restores_ahead.empty() && (isatty(STDOUT_FILENO) != 0 || lseek(STDOUT_FILENO, 0, SEEK_CUR) >= 0)) {
+    return fail(Code::invalid, "cli.usage", "--restore-ahead",
+                "this writes people's files unencrypted, and only to a pipe; add '| holdfast workload run NAME "
+                "--restore ahead'");
+  }
   static_cast<void>(harden_process().has_value());  // The server warns if this machine does not allow it.
   HF_TRY(const std::string key_path,
          options.signing_key.empty() ? own_signing_key(options.predecessor.dir) : options.signing_key);
@@ -127,7 +133,7 @@ Result<int> run_takeover(const TakeoverArguments& options, bool as_json) {
   HF_TRY(const json::object result, succession::take_over(options, own, key));
   const ledger::Custody& custody = own.log->ledger().custody();
   if (!custody.gaps.empty() && custody.gaps.back().version == own.plan->version) warn_of_gap(custody.gaps.back().gap);
-  as_json ? print_json(result) : print_takeover(options, own, result);
+  if (options.restores_ahead.empty()) as_json ? print_json(result) : print_takeover(options, own, result);
   return exit_ok;
 }
 
@@ -154,6 +160,11 @@ void add_takeover(CLI::App& program, Session& session) {
   CLI::Option* const copy_only =
       command->add_flag("--copy-only", options->is_copy_only, "Copy the store, and leave the old server running");
   copy_only->excludes(copy);
+  options->write_ahead = [](ByteView bytes) { return workload::write_all(STDOUT_FILENO, bytes); };
+  command
+      ->add_option("--restore-ahead", options->restores_ahead,
+                   "Write this workload's files to a pipe, for 'workload run --restore ahead'")
+      ->needs(copy_only);
   command->add_flag("--confirm", options->confirms, "Have the old server destroy its keys; yours must be running")
       ->excludes(copy)
       ->excludes(copy_only);
@@ -165,10 +176,8 @@ void add_takeover(CLI::App& program, Session& session) {
       ->add_flag("--skip-witness-check", options->skips_witness_check,
                  "Stop the old server although the witnesses may not accept your log key yet")
       ->excludes(copy);
-  command
-      ->add_flag("--skip-damaged-files", options->skips_damaged_files,
-                 "Recover without the files that are damaged in the copy, and list them")
-      ->needs(copy);
+  command->add_flag("--skip-damaged-files", options->skips_damaged_files,
+                    "Take over without the files or snapshots that are damaged in the copy, and list them");
   add_client_options(*command, options->predecessor);
 }
 

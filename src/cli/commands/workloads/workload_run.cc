@@ -27,6 +27,7 @@
 #include "workload/instance_metrics.h"
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
+#include "workload/snapshots/ahead_copy.h"
 #include "workload/snapshots/lifecycle.h"
 
 namespace holdfast::cli {
@@ -128,7 +129,7 @@ Result<void> check_gateway_names(const workload::GatewayOptions& gateway, const 
 }
 
 /// One process runs a workload in a state folder, because two would write to the same volumes.
-Result<Descriptor> lock_workload(const std::string& folder) {
+Result<Descriptor> lock_workload(const std::string& folder, bool has_volumes) {
   HF_CHECK(workload::make_folder(folder));
   Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock || !lock_exclusively(lock.get(), IfLocked::fail)) {
@@ -138,6 +139,7 @@ Result<Descriptor> lock_workload(const std::string& folder) {
   std::error_code ignored;
   std::filesystem::remove_all(folder + "/scratch", ignored);  // A killed process may have left an import behind.
   for (const char* each : {"/scratch", "/inbox"}) HF_CHECK(workload::make_folder(folder + each));
+  if (has_volumes) HF_CHECK(workload::prepare_volumes_folder(folder + "/volumes"));
   return lock;
 }
 
@@ -268,8 +270,8 @@ Result<workload::ClusterSetup> open_cluster(const WorkloadRunOptions& options, c
 
 Result<workload::RestoreRequest> restore_request(const std::string& option, const workload::Launch& launch) {
   const auto snapshot = agreement::parse_count(option);
-  if (!snapshot && !option.empty() && option != "none")
-    return fail(Code::invalid, "cli.usage", "--restore", "expected a snapshot's number, or 'none'");
+  if (!snapshot && !option.empty() && option != "none" && option != "ahead")
+    return fail(Code::invalid, "cli.usage", "--restore", "expected a snapshot's number, 'none' or 'ahead'");
   return workload::RestoreRequest{snapshot.value_or(0), option == "none", launch.pod.secrets_folder,
                                   launch.output_folder + kRestoredImages};
 }
@@ -285,6 +287,22 @@ Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, ServerCo
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
   return fail(Code::unavailable, "workload.interrupted", "", "the server serves again; run this command again");
+}
+
+/// Returns once the successor's server runs. The copy is null if its snapshot has expired by then.
+Result<std::unique_ptr<workload::AheadCopy>> restore_ahead(const workload::Launch& launch, ServerControl& control) {
+  const auto data = workload::open_local_data(launch);
+  HF_TRY(auto copy, workload::AheadCopy::receive(launch, *data, STDIN_FILENO));
+  launch.gateway.notify("restored ahead; waiting for the server. The copy ends with this process, or at " +
+                        to_rfc3339(copy->until()));
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    if (copy && SystemClock().now() >= copy->until()) {
+      copy.reset();
+      launch.gateway.notify("deleted the copy, because its snapshot has expired");
+    }
+    const auto release = control.fetch_release();
+    if (release || release.error().code != Code::unavailable) return copy;
+  }
 }
 
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
@@ -304,11 +322,20 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     return settings.is_cluster && !options.is_gateway_only && !result && result.error().slug == "workload.release" &&
            json_member(control.listed(), "release").is_null();
   };
+  Descriptor lock;
+  std::unique_ptr<workload::AheadCopy> ahead;
+  if (options.restore == "ahead") {
+    if (settings.is_cluster) return fail(Code::invalid, "cli.usage", "--restore", "'ahead' works only under runc");
+    HF_TRY(lock, lock_workload(folder, true));
+    HF_TRY(ahead, restore_ahead(launch, control));
+  }
   const Result<sealed::ModuleStatement> release = control.fetch_release();
   const bool has_moved = !release && release.error().slug == "handover.moved" && !options.is_gateway_only;
   if (!must_remove_pods(release) && !has_moved) HF_CHECK(release);
   if (!has_moved) HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
-  HF_TRY(const Descriptor lock, lock_workload(folder));
+  if (!lock) {
+    HF_TRY(lock, lock_workload(folder, !settings.is_cluster));
+  }
   static_cast<void>(workload::write_stopped_metrics(launch));  // The instance reports a failure to write.
   HF_TRY(const auto network,
          settings.is_cluster ? workload::SandboxNetwork::attach(options.network) : workload::SandboxNetwork::create());
@@ -318,11 +345,12 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     launch.cluster = &cluster;
   }
   const auto data = settings.is_cluster ? workload::open_cluster_data(cluster) : workload::open_local_data(launch);
-  workload::SnapshotSetup snapshots{control.snapshots(), *data, settings.machine, launch.gateway.notify};
+  workload::SnapshotSetup snapshots{control.snapshots(), *data, options.name, settings.machine, launch.gateway.notify};
   if (has_moved) return await_volume_deletion(snapshots, control, release.error());
   if (release && !options.is_gateway_only) {
-    HF_TRY(snapshots.state,
-           workload::prepare_volumes(snapshots, release->workload.value_or(sealed::WorkloadSpec{}), restore));
+    const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
+    HF_TRY(snapshots.state, workload::prepare_volumes(snapshots, spec, restore));
+    if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
     launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));
@@ -377,7 +405,8 @@ void add_workload_run(CLI::App& group, Session& session) {
   run->add_option("--machine", options->machine, "Name of this machine in the public log (default: the host name)");
   CLI::Option* const restore =
       run->add_option("--restore", options->restore,
-                      "Snapshot to restore if there are no volumes: its number, or none (default: the newest)");
+                      "Snapshot to restore if there are no volumes: its number, none, or ahead to read the output of "
+                      "'takeover --restore-ahead' (default: the newest good one)");
   run->add_option("--stop-timeout", options->stop_timeout_s, "Seconds that containers get to stop (default: 10)")
       ->check(whole_number());
   CLI::Option* const kubeconfig = run->add_option("--kubeconfig", options->kubeconfig,

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/json_access.h"
+#include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/progress.h"
 
@@ -13,35 +14,85 @@ namespace {
 
 struct WorkloadSnapshotOptions {
   std::string name;
-  bool only_lists = false;
+  bool only_lists = false, tests = false, checks_pieces = false;
   ClientOptions client;
 };
 
-/// The server forgets the request at a restart, so only a new snapshot of each machine counts as a success.
-Result<boost::json::array> await_snapshots(Client& client, const std::string& path, std::uint64_t newest_before) {
+/// Returns the list once no machine is pending.
+Result<boost::json::value> await_machines(Client& client, const std::string& path, bool is_test) {
+  Progress progress(is_test ? "testing" : "stored", is_test ? "" : std::string(kBytesUnit), std::nullopt);
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
-    HF_TRY(const auto listed, parse_response(client.call("GET", path)));
-    const boost::json::array &machines = json_items(listed, "machines"), &all = json_items(listed, "snapshots");
-    if (machines.empty()) {
+    HF_TRY(boost::json::value listed, parse_response(client.call("GET", path)));
+    if (json_items(listed, "machines").empty()) {
       return fail(Code::conflict, "workload.snapshot.unreachable", "",
                   "a gateway of this workload is not running; 'holdfast workload list' shows the instances");
     }
-    if (std::ranges::any_of(machines, [](const auto& each) { return json_text(each, "last") == "pending"; })) continue;
-    boost::json::array out;
-    for (const boost::json::value& each : machines) {
-      const std::string machine = json_text(each, "machine");
-      const auto* const found = std::ranges::find_if(all, [&](const auto& snapshot) {
-        return json_text(snapshot, "machine") == machine && json_number(snapshot, "snapshot") > newest_before;
-      });
-      if (found == all.end() || json_text(each, "last") == "failed") {
-        return fail(Code::conflict, "workload.snapshot.failed", machine,
-                    "the snapshot failed, and the earlier ones are kept. The gateway on that machine has printed the "
-                    "reason");
-      }
-      out.push_back(*found);
+    std::uint64_t stored = 0;
+    bool is_pending = false;
+    for (const boost::json::value& each : json_items(listed, "machines")) {
+      stored += json_number(each, "stored_bytes");
+      is_pending = is_pending ||
+                   (is_test ? json_text(json_member(each, "test"), "result") : json_text(each, "last")) == "pending";
     }
-    return out;
+    if (!is_pending) return listed;
+    progress.update(stored, stored);
   }
+}
+
+/// The server forgets the request at a restart, so only a new snapshot of each machine counts as a success.
+Result<boost::json::array> await_snapshots(Client& client, const std::string& path, std::uint64_t newest_before) {
+  HF_TRY(const auto listed, await_machines(client, path, false));
+  const boost::json::array& all = json_items(listed, "snapshots");
+  boost::json::array out;
+  for (const boost::json::value& each : json_items(listed, "machines")) {
+    const std::string machine = json_text(each, "machine");
+    const auto* const found = std::ranges::find_if(all, [&](const auto& snapshot) {
+      return json_text(snapshot, "machine") == machine && json_number(snapshot, "snapshot") > newest_before;
+    });
+    if (found != all.end() && json_member(*found, "marked") == true) {
+      return fail(Code::conflict, "workload.snapshot.marked", machine,
+                  fmt::format("snapshot {} is kept but marked, because its data kept changing. Try again at a quieter "
+                              "time, or keep the volumes on Btrfs",
+                              json_number(*found, "snapshot")));
+    }
+    if (found == all.end() || json_text(each, "last") == "failed") {
+      return fail(
+          Code::conflict, "workload.snapshot.failed", machine,
+          "the snapshot failed, and the earlier ones are kept. The gateway on that machine has printed the reason");
+    }
+    out.push_back(*found);
+  }
+  return out;
+}
+
+Result<int> test_newest_snapshot(Client& client, const std::string& path, bool as_json) {
+  HF_CHECK(client.call("POST", path + "?check=restore"));
+  HF_TRY(const auto listed, await_machines(client, path, true));
+  boost::json::array tests;
+  for (const boost::json::value& each : json_items(listed, "machines")) {
+    boost::json::object test = json_object(each, "test");
+    const std::string machine = json_text(each, "machine"), result = json_text(test, "result");
+    if (result == "failed") {
+      return fail(Code::conflict, "workload.snapshot.test", machine,
+                  fmt::format("snapshot {} failed its test. The gateway on that machine has printed the reason",
+                              json_number(test, "snapshot")));
+    }
+    if (result != "passed") {
+      return fail(Code::conflict, "workload.snapshot.untestable", machine,
+                  "the test was interrupted, or lacks a good snapshot or free space. The gateway on that machine has "
+                  "printed the reason");
+    }
+    std::vector<std::string> untested;
+    for (const boost::json::value& word : json_items(test, "untested")) untested.push_back(to_plain(json_string(word)));
+    if (!as_json) {
+      print_line(fmt::format("snapshot {} passed on {}: the data loaded, and the app started. Not tested: {}",
+                             json_number(test, "snapshot"), machine, fmt::join(untested, ", ")));
+    }
+    test["machine"] = machine;
+    tests.push_back(std::move(test));
+  }
+  if (as_json) print_json(boost::json::object{{"tests", std::move(tests)}});
+  return exit_ok;
 }
 
 Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool as_json) {
@@ -50,10 +101,11 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
   HF_TRY(const auto workloads, parse_response(client.call("GET", "/v1/workloads")));
   HF_CHECK(find_listed_workload(workloads, options.name));
   const std::string path = "/v1/workloads/" + options.name + "/snapshots";
+  if (options.tests) return test_newest_snapshot(client, path, as_json);
   HF_TRY(const auto listed, parse_response(client.call("GET", path)));
   boost::json::array snapshots = json_items(listed, "snapshots");
   if (!options.only_lists) {
-    HF_CHECK(client.call("POST", path));
+    HF_CHECK(client.call("POST", path + (options.checks_pieces ? "?check=pieces" : "")));
     if (!as_json)
       fmt::print(stderr, "Waiting for the gateway. The snapshot continues if you interrupt this command.\n");
     HF_TRY(snapshots, await_snapshots(client, path, snapshots.empty() ? 0 : json_number(snapshots[0], "snapshot")));
@@ -67,7 +119,9 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
     print_line(fmt::format("snapshot {}: {}, version {} on {}, {}{}", json_number(each, "snapshot"),
                            json_text(each, "at"), json_number(each, "version"), json_text(each, "machine"),
                            size_text(json_number(each, "size_bytes")),
-                           json_member(each, "final") == true ? ", for a handover" : ""));
+                           json_member(each, "final") == true    ? ", for a handover"
+                           : json_member(each, "marked") == true ? ", MARKED: its data kept changing"
+                                                                 : ""));
   }
   return exit_ok;
 }
@@ -76,13 +130,21 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
 
 void add_workload_snapshot(CLI::App& group, Session& session) {
   const auto options = std::make_shared<WorkloadSnapshotOptions>();
-  CLI::App* command =
-      add_command(group, session, "snapshot", "Save a workload's data now, or list its snapshots (trustee only)",
-                  "  holdfast workload snapshot site --as oracle\n"
-                  "  holdfast workload snapshot site --list --as oracle",
-                  [&session, options] { return take_workload_snapshot(*options, session.json); });
+  CLI::App* command = add_command(group, session, "snapshot",
+                                  "Save a workload's data now, or list or test its snapshots (trustee only)",
+                                  "  holdfast workload snapshot site --as oracle\n"
+                                  "  holdfast workload snapshot site --list --as oracle",
+                                  [&session, options] { return take_workload_snapshot(*options, session.json); });
   command->add_option("NAME", options->name, "Name of the workload")->required();
   command->add_flag("--list", options->only_lists, "List the stored snapshots, and take none");
+  command
+      ->add_flag("--test", options->tests,
+                 "Restore the newest good snapshot into a scratch sandbox, and start the app there")
+      ->excludes("--list");
+  command
+      ->add_flag("--check-pieces", options->checks_pieces,
+                 "Decrypt every stored piece before reusing it, which replaces damaged ones")
+      ->excludes("--list", "--test");
   add_client_options(*command, options->client);
 }
 

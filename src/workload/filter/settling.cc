@@ -1,0 +1,68 @@
+#include "workload/filter/settling.h"
+
+#include <algorithm>
+
+namespace holdfast::workload {
+namespace {
+
+/// Files get their times from a clock that lags by a tick of the kernel.
+constexpr std::int64_t kFileClockLagNs = 10'000'000;
+
+std::pair<std::size_t, std::uint64_t> path_and_inode(const ListedEntry& entry) {
+  return {std::hash<std::string_view>()(entry.path), entry.inode};
+}
+
+}  // namespace
+
+Settling::Settling(const Listing& first) : began_ns_(first.began_ns) {
+  first_.reserve(first.entries.size());
+  for (const ListedEntry& each : first.entries) first_.push_back(path_and_inode(each));
+  std::ranges::sort(first_);
+}
+
+bool Settling::was_listed_first(const ListedEntry& entry) const {
+  return std::ranges::binary_search(first_, path_and_inode(entry).first, {},
+                                    [](const auto& each) { return each.first; });
+}
+
+bool Settling::has_changed(const ListedEntry& entry, const Listing& after) const {
+  const ListedEntry* later = after.find(entry.path);
+  return later && !entry.is_folder() && !later->is_same(entry) && was_listed_first(entry);
+}
+
+bool Settling::is_torn(const ListedEntry& entry, const Listing& copied, const Listing& after) const {
+  // Without its own entry, a folder would be restored with the wrong owner.
+  if (entry.is_folder())
+    return entry.is_unread &&
+           copied.any_with(Bytes(entry.path) + "/", [](const auto& each) { return !each.is_unread; });
+  if (!was_listed_first(entry)) return false;
+  const ListedEntry* later = after.find(entry.path);
+  if (entry.is_unread) return later != nullptr;
+  // A file that was replaced during the listing, such as a branch of git, can name files that the listing missed.
+  if (entry.changed_ns >= copied.began_ns - kFileClockLagNs &&
+      !std::ranges::binary_search(first_, path_and_inode(entry)))
+    return true;
+  return later && (later->inode != entry.inode || (!later->is_same(entry) && later->size <= entry.size));
+}
+
+std::string Settling::find_doubt(const Listing& copied, const Listing& after) {
+  std::string_view out;
+  std::vector<Identity> saved;
+  saved.reserve(copied.entries.size());
+  for (const ListedEntry& each : copied.entries) {
+    if (!each.is_unread) saved.emplace_back(each.inode, each.modified_ns);
+    if (out.empty() && is_torn(each, copied, after)) out = each.path;
+  }
+  std::ranges::sort(saved);
+  for (const ListedEntry& each : after.entries) {
+    if (each.is_folder() || each.modified_ns >= began_ns_) continue;
+    const Identity identity{each.inode, each.modified_ns};
+    if (!std::ranges::binary_search(first_, path_and_inode(each))) moving_.insert(identity);
+    if (!std::ranges::binary_search(saved, identity)) out = each.path;
+  }
+  // A file that keeps moving can be missing from both listings.
+  const auto is_saved = [&saved](const Identity& each) { return std::ranges::binary_search(saved, each); };
+  return std::string(out.empty() && !std::ranges::all_of(moving_, is_saved) ? "." : out);
+}
+
+}  // namespace holdfast::workload

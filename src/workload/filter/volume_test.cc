@@ -1,0 +1,105 @@
+#include <gtest/gtest.h>
+
+#include "workload/filter/settling.h"
+#include "workload/filter/tar_reader.h"
+
+namespace holdfast::workload {
+namespace {
+
+Bytes member(const std::string& name, Bytes content = {}, char type = '0') {
+  Bytes header = name.substr(0, 100);
+  header.resize(512);
+  for (std::size_t at = 134, size = content.size(); at >= 124; --at, size /= 8) header[at] = "01234567"[size % 8];
+  header[156] = type;
+  content.resize((content.size() + 511) / 512 * 512);
+  return (name.size() > 100 ? member("././@LongLink", name + '\0', 'L') : "") + header + content;
+}
+
+struct Split {
+  explicit Split(ByteView archive) {
+    TarReader reader([this](const TarMember& each) { return names.push_back(each.name), Result<void>(); },
+                     [this](ByteView each) { return bytes += each, Result<void>(); });
+    for (std::size_t at = 0; at < archive.size(); at += 333) EXPECT_TRUE(reader.add(archive.substr(at, 333)));
+    is_complete = reader.is_complete();
+  }
+  std::vector<std::string> names;
+  Bytes bytes;
+  bool is_complete = false;
+};
+
+TEST(TarReader, ReadsLongNamesAndLeavesUploadedArchivesAlone) {
+  const Bytes name(700, 'a'), members = member(name, "x") + member("./b.tar", member("./c")) + member("./d/", {}, '5');
+  const Split split(members + Bytes(2048, '\0'));
+  EXPECT_EQ(split.names, (std::vector<std::string>{name, "./b.tar", "./d"}));
+  EXPECT_EQ(split.bytes, members);
+}
+
+TEST(TarReader, ZerosInAFileAreNotTheEnd) {
+  Bytes archive = member("./a", Bytes(4096, '\0'));
+  EXPECT_FALSE(Split(archive).is_complete);
+  archive.append(1024, '\0');
+  EXPECT_TRUE(Split(archive).is_complete);
+  Bytes size("\x80\0\0\0", 4);
+  put_u64(size, 8ULL << 30);
+  EXPECT_FALSE(Split(archive.replace(124, 12, size)).is_complete);
+}
+
+struct File {
+  std::string name;
+  int inode = 2, at = 1, size = 5;
+};
+
+Listing listing_at(int time, const std::vector<File>& files) {
+  using std::to_string;
+  Listing out;
+  out.add(to_string(time) + ".000000000" + '\0' + "d 2 1 0 1.0000000000 1.0000000000 ." + '\0');
+  for (const File& each : files) {
+    out.add("f 1 " + to_string(each.inode) + " " + to_string(each.size));
+    for (int i = 0; i < 2; ++i) out.add(" " + to_string(each.at) + ".0000000000");
+    out.add(" ./" + each.name + '\0');
+  }
+  EXPECT_TRUE(out.finish());
+  return out;
+}
+
+TEST(Listing, ADatabaseCountsOnlyWhileItIsInUse) {
+  const std::pair<std::vector<File>, std::string_view> cases[] = {
+      {{{"a/global/pg_control"}}, "PostgreSQL"},
+      {{{"ibdata1"}}, "MySQL or MariaDB"},
+      {{{"mongod.lock"}}, "MongoDB"},
+      {{{"queue/CURRENT"}, {"queue/LOCK"}}, "LevelDB or RocksDB"},
+      {{{"state.db"}}, "SQLite"},
+      {{{"app"}, {"app-wal"}}, "SQLite"},
+      {{{"7f3a"}, {"my-journal"}, {"CURRENT"}}, ""}};
+  for (const auto& [files, kind] : cases) {
+    EXPECT_EQ(find_database(listing_at(10, files), [](const auto&) { return true; }).kind, kind);
+    EXPECT_EQ(find_database(listing_at(10, files), [](const auto&) { return false; }).kind, "");
+  }
+}
+
+TEST(Settling, UploadsVanishedFilesAndLogsAreNormal) {
+  Listing first = listing_at(10, {{"cache", 2}, {"log", 3}});
+  first.entries[1].is_unread = true;
+  EXPECT_EQ(Settling(first).find_doubt(first, listing_at(20, {{"log", 3, 15, 9}, {"upload", 2, 15}})), "");
+}
+
+TEST(Settling, AMovedFileMustBeSavedUnderOneOfItsNames) {
+  Listing first = listing_at(10, {{"ida/photo"}});
+  const Listing moved = listing_at(20, {{"voss/photo"}}), missed = listing_at(30, {});
+  Settling settling(first);
+  EXPECT_EQ(settling.find_doubt(first, moved), "");
+  first.entries[1].is_unread = true;
+  EXPECT_EQ(settling.find_doubt(first, moved), "./voss/photo");
+  EXPECT_NE(settling.find_doubt(missed, missed), "");
+}
+
+TEST(Settling, ARewrittenOrReplacedFileIsInDoubt) {
+  const Listing first = listing_at(10, {{"main"}}), during = listing_at(20, {{"main", 3, 21}});
+  Settling settling(first);
+  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"main", 2, 15}})), "./main");
+  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"main", 3, 15, 9}})), "./main");
+  EXPECT_EQ(settling.find_doubt(during, during), "./main");
+}
+
+}  // namespace
+}  // namespace holdfast::workload

@@ -1,0 +1,156 @@
+#include "workload/snapshots/restore_trial.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <filesystem>
+
+#include "base/size_text.h"
+#include "workload/snapshots/format.h"
+#include "workload/snapshots/lifecycle.h"
+#include "workload/snapshots/volume_copier.h"
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::chrono::seconds kTestStartsWithin{300}, kTestStaysUpFor{3};
+constexpr std::chrono::milliseconds kTestCheckEvery{200};
+constexpr std::uint64_t kTestRestartsMax = 6;
+
+bool is_mirror(const sealed::VolumeSpec& volume) {
+  return fmt::format("{}", fmt::join(volume.save, " ")).find("mirror save") != std::string::npos;
+}
+
+/// The app that serves keeps 1 GiB, or a twentieth of a small disk.
+Result<void> require_room(const std::string& folder, std::uint64_t bytes) {
+  std::error_code unknown;
+  const auto space = std::filesystem::space(folder, unknown);
+  bytes += std::min<std::uint64_t>(1U << 30, space.capacity / 20);
+  if (!unknown && space.available >= bytes) return {};
+  return fail(Code::unavailable, "workload.snapshot.room", folder,
+              fmt::format("the test needs {} of free space here, and there is {}", size_text(bytes),
+                          size_text(unknown ? 0 : space.available)));
+}
+
+bool accepts_connection(const SandboxNetwork& network, std::uint16_t port) {
+  for (const Tcp::endpoint& to :
+       {Tcp::endpoint(asio::ip::address_v4::loopback(), port), Tcp::endpoint(asio::ip::address_v6::loopback(), port)}) {
+    const Descriptor socket = network.open_socket(to.protocol().family(), SOCK_STREAM);
+    if (!socket || (::connect(socket.get(), to.data(), static_cast<socklen_t>(to.size())) != 0 && errno != EINPROGRESS))
+      continue;
+    pollfd connected{socket.get(), POLLOUT, 0};
+    if (poll(&connected, 1, 1000) == 1 && connected.revents == POLLOUT) return true;
+  }
+  return false;
+}
+
+Result<void> await_started(const Runtime& runtime, const SandboxNetwork& network,
+                           const std::vector<EndpointRule>& endpoints, const std::stop_token& stop) {
+  const auto is_served = [&](const EndpointRule& each) {
+    return !each.host.empty() || accepts_connection(network, each.port);
+  };
+  const auto keeps_failing = [](const ContainerState& each) { return each.restarts > kTestRestartsMax; };
+  Moment down_at = steady_now();
+  for (const Moment until = down_at + kTestStartsWithin;
+       steady_now() < until && std::ranges::none_of(runtime.state().containers, keeps_failing);) {
+    if (!runtime.is_up() || !std::ranges::all_of(endpoints, is_served)) down_at = steady_now();
+    if (steady_now() - down_at > kTestStaysUpFor) return {};
+    HF_CHECK(sleep_unless_stopped(stop, kTestCheckEvery));
+  }
+  return fail(Code::unavailable, "workload.snapshot.unstarted", "",
+              "on the restored data, a container keeps exiting or a port is not served; see the lines with [test] in "
+              "the workload's output file");
+}
+
+Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& spec, const SnapshotInfo& snapshot,
+                               const std::vector<EndpointRule>& endpoints, const std::stop_token& stop) {
+  HF_TRY(const auto copy, DisposableFolder::create(live.pod.volumes_folder));
+  Launch launch = live;
+  // The bundles mount the shared images, so they must be outside the folder that is deleted.
+  launch.pod.runtime_folder += "-test";
+  launch.pod.volumes_folder = copy->volumes();
+  launch.pod.secrets_folder = copy->path() + "/secrets";
+  launch.events.on_output = [&live](const std::string& container, std::string_view line) {
+    live.events.on_output(container, fmt::format("[test] {}", line));
+  };
+  launch.events.on_exit = [&launch](const sealed::ContainerSpec& container, int exit_code) {
+    launch.events.on_output(container.name, fmt::format("[exited with code {}]", exit_code));
+    return exit_code != 0 || container.restart == sealed::Restart::always;
+  };
+  const auto data = open_local_data(launch);
+  const SnapshotSetup setup{live.snapshots->store, *data, live.pod.name, live.snapshots->machine,
+                            [&live](const std::string& text) { live.snapshots->notify("test: " + text); }};
+  HF_CHECK(
+      begin_restore(setup, spec, snapshot, {snapshot.id, false, launch.pod.secrets_folder, copy->path() + "/images"}));
+  // This machine has the images, but a restore elsewhere needs those of the snapshot.
+  for (const std::string& part : snapshot.parts) {
+    if (part.starts_with("image/"))
+      HF_CHECK(setup.store.read(snapshot.id, part, [&stop](ByteView) { return sleep_unless_stopped(stop, {}); }));
+  }
+  HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
+  HF_TRY(const auto runtime, open_runc_runtime(launch, network, launch.events));
+  const auto run_only = [&](const std::set<std::string>& containers) {
+    return runtime->limit({true, containers}, stop);
+  };
+  HF_CHECK(runtime->stage(spec));
+  HF_CHECK(run_only({}));
+  runtime->start_staged();
+  VolumeCopier copier(setup, *runtime, launch.events, stop);
+  HF_CHECK(copier.load(
+      spec, snapshot.id, [](const std::string&) { return Result<void>(); }, run_only));
+  std::set<std::string> containers;
+  for (const sealed::ContainerSpec& each : spec.containers) containers.insert(each.name);
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (is_mirror(each)) containers.erase(each.container);
+  }
+  HF_CHECK(run_only(containers));
+  HF_CHECK(await_started(*runtime, network, endpoints, stop));
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (containers.contains(each.container)) HF_CHECK(copier.await_ready(each, steady_now() + kTestStartsWithin));
+  }
+  return {};
+}
+
+Result<void> run_test(const Launch& launch, const sealed::WorkloadSpec& spec,
+                      const std::vector<EndpointRule>& endpoints, const std::stop_token& stop, SnapshotTest& out) {
+  HF_TRY(std::vector<SnapshotInfo> good, launch.snapshots->store.list());
+  std::erase_if(good, [](const SnapshotInfo& each) { return each.is_marked; });
+  if (good.empty())
+    return fail(Code::not_found, "workload.snapshot.unknown", "", "there is no good snapshot to test; take one first");
+  const auto own = std::ranges::find(good, launch.snapshots->machine, &SnapshotInfo::machine);
+  const SnapshotInfo& snapshot = own == good.end() ? good.front() : *own;
+  out.snapshot = snapshot.id;
+  HF_CHECK(require_room(launch.pod.volumes_folder, snapshot.size_bytes));
+  // A loaded dump can be much larger than its snapshot, and must not fill the disk of the app that serves.
+  std::stop_source ended;
+  const std::stop_callback on_stop(stop, [&ended] { ended.request_stop(); });
+  Result<void> room;
+  std::jthread guard([&](const std::stop_token& done) {
+    while (room && sleep_unless_stopped(done, kTestCheckEvery)) room = require_room(launch.pod.volumes_folder, 0);
+    if (!room) ended.request_stop();
+  });
+  Result<void> started = restore_and_start(launch, spec, snapshot, endpoints, ended.get_token());
+  guard = {};
+  HF_CHECK(room);
+  // A suspension, a lost connection or an interruption says nothing about the snapshot.
+  const bool is_undecided = !started && (stop.stop_requested() || started.error().code == Code::refused ||
+                                         started.error().slug.starts_with("http."));
+  if (!is_undecided) out.result = started ? "passed" : "failed";
+  return started;
+}
+
+}  // namespace
+
+SnapshotTest test_snapshot(const Launch& launch, const sealed::WorkloadSpec& spec,
+                           const std::vector<EndpointRule>& endpoints, const std::stop_token& stop) {
+  SnapshotTest out{0, "skipped", {"vault"}};
+  const auto is_port = [](const EndpointRule& each) { return each.host.empty(); };
+  if (!std::ranges::all_of(endpoints, is_port)) out.untested.emplace_back("destinations");
+  if (std::ranges::any_of(spec.volumes, is_mirror)) out.untested.emplace_back("mirror");
+  if (std::ranges::any_of(endpoints, is_port)) out.untested.emplace_back("ports");
+  const Result<void> ran = run_test(launch, spec, endpoints, stop, out);
+  launch.snapshots->notify(fmt::format("test: {}{}", out.result, ran ? "" : ": " + ran.error().text()));
+  return out;
+}
+
+}  // namespace holdfast::workload
