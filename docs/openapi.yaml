@@ -2672,7 +2672,7 @@ paths:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {name: batch, in: query, required: true, schema: {type: integer}, description: Counts the accepted batches. Batch 0 begins a snapshot and is empty}
         - {name: part, in: query, schema: {type: string, maxLength: 300}}
-        - {name: reuse, in: query, schema: {type: boolean}, description: Take the whole part from the previous snapshot}
+        - {name: reuse, in: query, schema: {type: boolean}, description: 'Take the whole part from the previous snapshot. In batch 0, reuse pieces without decrypting them'}
         - {name: stage, in: query, schema: {type: boolean}, description: 'Only store the pieces, for a later batch or attempt'}
       requestBody:
         description: For each piece, its SHA-256, a varint length and its bytes. A length of 0 leaves the bytes out.

@@ -14,7 +14,11 @@ Result<void> check_copied_snapshots(const TakeoverOptions& options, storage::Sto
   const log_copy::OnProgress progress = options.reporter.progress("check snapshots", "pieces");
   std::set<std::pair<std::string, std::string>> machines;
   for (const vault::SnapshotHeader& each : all) {
-    const bool is_needed = !each.is_marked && machines.emplace(each.workload, each.machine).second;
+    // Another machine continues from a restored snapshot, and has saved since.
+    const bool is_replaced = each.restored_at != 0 && std::ranges::any_of(machines, [&](const auto& newer) {
+                               return newer.first == each.workload;
+                             });
+    const bool is_needed = !each.is_marked && machines.emplace(each.workload, each.machine).second && !is_replaced;
     const Result<void> intact = shelf.check(each, checked, [&] { progress(checked.size(), 0); });
     if (intact) continue;
     if (intact.error().code != Code::corrupt) HF_CHECK(intact);

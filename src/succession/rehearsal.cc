@@ -124,7 +124,8 @@ Result<void> require_good_snapshot(const std::string& workload, const std::vecto
   if (!ledger.workloads().has_run(workload) || std::ranges::any_of(stored, is_good)) return {};
   return fail(Code::corrupt, "escrow.rehearsal.snapshot", workload,
               "the backup has no good snapshot of this workload, so a successor could not recover its data. Ask the "
-              "trustee to run 'holdfast workload snapshot', and then fetch the copy again");
+              "trustee to run 'holdfast workload snapshot', and then fetch the copy again. If the workload has "
+              "ended for good, remove it from the agreement");
 }
 
 /// Each workload's last logged snapshot must be in the backup, unless it is newer or may have expired.

@@ -110,8 +110,8 @@ class ClusterRuntime final : public Runtime {
 
   bool is_migrating() const override {
     if (state().rollout == "rolling-out") return true;
-    return std::ranges::count(released_jobs(setup_.kubectl).value_or(boost::json::array()), Progress::running,
-                              progress_of) > 0;
+    const auto jobs = released_jobs(setup_.kubectl);
+    return !jobs || std::ranges::count(*jobs, Progress::running, progress_of) > 0;
   }
 
   Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,

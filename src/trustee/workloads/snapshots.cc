@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t kSnapshotPageBytes = 4U << 20, kPartNameBytesMax = 300, kSnapshotPartsMax = 1024;
 
+constexpr UnixMillis kDraftIdleMs = 600'000;
+
 using EntryRange = std::pair<std::uint64_t, std::uint64_t>;
 
 /// The entries of the trustee that handed over to the present one.
@@ -95,7 +97,14 @@ void Snapshots::expire_drafts(const agreement::Plan& plan) {
   const UnixMillis now = impl_->clock.now();
   for (auto each = drafts_.begin(); each != drafts_.end();) {
     const agreement::Workload* workload = plan.find_workload(each->first.first);
-    const Draft& draft = each->second;
+    Draft& draft = each->second;
+    // The draft of a gateway that has died must not hold on to an expired snapshot's pieces.
+    if (draft.next_batch > 0 && draft.previous != 0 && draft.used_at + kDraftIdleMs < now &&
+        !find(each->first.first, draft.previous)) {
+      draft.pieces->abandon();
+      draft.next_batch = 0;
+      has_garbage_ = true;
+    }
     const UnixMillis keep =
         workload && workload->snapshots
             ? std::min(draft.until - draft.began_at, std::chrono::milliseconds(workload->snapshots->keep).count())
@@ -186,7 +195,7 @@ Result<Snapshots::Running> Snapshots::authorise(const Caller& caller, const Work
   });
 }
 
-void Snapshots::begin_draft(std::uint64_t index, const Running& running) {
+void Snapshots::begin_draft(std::uint64_t index, const Running& running, bool is_urgent) {
   const vault::SnapshotHeader* previous = newest(running.instance, true);
   // A machine's first snapshot probably continues one that it has restored.
   const auto other = std::ranges::find(headers_, running.instance.workload, &vault::SnapshotHeader::workload);
@@ -195,16 +204,16 @@ void Snapshots::begin_draft(std::uint64_t index, const Running& running) {
   std::unique_lock lock(mutex_);
   schedule_.note_begun(index, std::chrono::steady_clock::now());
   stored_bytes_[running.key()] = 0;
-  // In a handover the app is closed, and the successor checks every piece.
-  const auto usual = schedule_.may_be_final(index, std::chrono::steady_clock::now()) ? none : in_turn;
-  const auto check = suspect_workloads_.contains(running.instance.workload) ? all : usual;
+  // A release or a closed app waits for an urgent snapshot. A successor checks every piece itself.
+  const auto check = is_urgent ? none : suspect_workloads_.contains(running.instance.workload) ? all : in_turn;
   lock.unlock();
   Draft& draft = drafts_[running.key()];
   if (draft.next_batch > 0) has_garbage_ = true;
   if (!draft.pieces) draft.pieces = std::make_unique<vault::SnapshotDraft>(shelf_);
   draft.next_batch = 1;
   draft.checks_all = check == all;
-  draft.began_at = impl_->clock.now();
+  draft.previous = previous ? previous->id : 0;
+  draft.used_at = draft.began_at = impl_->clock.now();
   draft.until = draft.began_at + std::chrono::milliseconds(running.terms.keep).count();
   being_read_ = {};
   draft.pieces->begin(previous, check, draft.began_at);
@@ -223,7 +232,7 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
     if (batch.number == 0) HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
     if (batch.number == 0) {
-      begin_draft(id.index, running);
+      begin_draft(id.index, running, batch.reuses_part);
       return R"({"needed":[]})";
     }
     HF_TRY(Draft* const draft, draft_at(running, batch.number));
@@ -231,6 +240,7 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
         draft->pieces->part_count() > kSnapshotPartsMax) {
       return fail(Code::invalid, "request.query", "part", "expected at most 1,024 names of up to 300 bytes");
     }
+    draft->used_at = impl_->clock.now();
     std::vector<std::size_t> needed;
     if (!batch.reuses_part) {
       auto added = draft->pieces->add(batch.part, batch.pieces, batch.only_stages);

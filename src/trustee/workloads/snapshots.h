@@ -65,6 +65,8 @@ class Snapshots {
     std::unique_ptr<vault::SnapshotDraft> pieces;
     std::uint64_t next_batch = 0;  ///< 0 between attempts
     UnixMillis began_at = 0, until = 0;
+    UnixMillis used_at = 0;
+    std::uint64_t previous = 0;  ///< the snapshot whose pieces it may reuse
     bool checks_all = false;
   };
   struct Running {
@@ -83,7 +85,7 @@ class Snapshots {
   const vault::SnapshotHeader* newest(const ledger::Workloads::Instance& instance, bool may_be_marked) const;
   Result<vault::SnapshotHeader> find(const std::string& workload, std::uint64_t snapshot) const;
   Result<Draft*> draft_at(const Running& running, std::uint64_t batch);
-  void begin_draft(std::uint64_t index, const Running& running);
+  void begin_draft(std::uint64_t index, const Running& running, bool is_urgent);
   Result<std::uint64_t> commit(const Caller& caller, const Running& running, evidence::WorkloadSaved saved,
                                std::uint64_t batches, std::uint32_t version);
   Result<std::uint64_t> log_restored(const Caller& caller, const Running& running, evidence::WorkloadRestored restored);

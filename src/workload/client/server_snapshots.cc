@@ -204,9 +204,9 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   std::size_t waiting_bytes_ = 0;
 };
 
-Result<std::unique_ptr<workload::SnapshotWriter>> ServerSnapshots::begin(workload::ByteSink on_piece) {
+Result<std::unique_ptr<workload::SnapshotWriter>> ServerSnapshots::begin(workload::ByteSink on_piece, bool is_urgent) {
   auto out = std::make_unique<Upload>(*this, std::move(on_piece));
-  HF_CHECK(out->send("", {}));
+  HF_CHECK(out->send(is_urgent ? "&reuse=true" : "", {}));
   return out;
 }
 

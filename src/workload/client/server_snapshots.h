@@ -19,7 +19,7 @@ class ServerSnapshots final : public workload::SnapshotStore {
   Result<std::vector<workload::SnapshotInfo>> list() override;
   Result<void> read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
                     workload::PieceRange range) override;
-  Result<std::unique_ptr<workload::SnapshotWriter>> begin(workload::ByteSink on_piece) override;
+  Result<std::unique_ptr<workload::SnapshotWriter>> begin(workload::ByteSink on_piece, bool is_urgent) override;
   Result<std::uint64_t> log_restored(std::uint64_t snapshot) override;
   Result<void> log_tested(const workload::SnapshotTest& test) override;
   Result<std::uint64_t> replaced_at(const std::string& machine) override;

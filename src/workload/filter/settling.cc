@@ -8,6 +8,16 @@ namespace {
 /// Files get their times from a clock that lags by a tick of the kernel.
 constexpr std::int64_t kFileClockLagNs = 10'000'000;
 
+/// A file that so many listings in a row lack is not merely missed.
+constexpr int kAbsentListings = 4;
+constexpr std::uint64_t kReadAtOnceBytes = 32U << 10;
+
+/// Sessions and heartbeats are such files. A replaced branch of git can get its former inode back, and resemble them.
+bool stands_alone(const ListedEntry& entry) {
+  return entry.size <= kReadAtOnceBytes && entry.path.find("/refs/") == ByteView::npos &&
+         !entry.path.ends_with("/packed-refs");
+}
+
 std::pair<std::size_t, std::uint64_t> path_and_inode(const ListedEntry& entry) {
   return {std::hash<std::string_view>()(entry.path), entry.inode};
 }
@@ -16,8 +26,12 @@ std::pair<std::size_t, std::uint64_t> path_and_inode(const ListedEntry& entry) {
 
 Settling::Settling(const Listing& first) : began_ns_(first.began_ns) {
   first_.reserve(first.entries.size());
-  for (const ListedEntry& each : first.entries) first_.push_back(path_and_inode(each));
+  for (const ListedEntry& each : first.entries) {
+    first_.push_back(path_and_inode(each));
+    first_identities_.emplace_back(each.inode, each.modified_ns);
+  }
   std::ranges::sort(first_);
+  std::ranges::sort(first_identities_);
 }
 
 bool Settling::was_listed_first(const ListedEntry& entry) const {
@@ -42,26 +56,41 @@ bool Settling::is_torn(const ListedEntry& entry, const Listing& copied, const Li
   if (entry.changed_ns >= copied.began_ns - kFileClockLagNs &&
       !std::ranges::binary_search(first_, path_and_inode(entry)))
     return true;
-  return later && (later->inode != entry.inode || (!later->is_same(entry) && later->size <= entry.size));
+  return later &&
+         (later->inode != entry.inode || (!later->is_same(entry) && later->size <= entry.size && !stands_alone(entry)));
 }
 
 std::string Settling::find_doubt(const Listing& copied, const Listing& after) {
+  ++round_;
   std::string_view out;
+  std::map<std::uint64_t, std::uint64_t> unread_sizes;  // by inode
+
   std::vector<Identity> saved;
   saved.reserve(copied.entries.size());
   for (const ListedEntry& each : copied.entries) {
     if (!each.is_unread) saved.emplace_back(each.inode, each.modified_ns);
+    if (each.is_unread && each.type == 'f' && was_listed_first(each)) unread_sizes[each.inode] = each.size;
     if (out.empty() && is_torn(each, copied, after)) out = each.path;
   }
   std::ranges::sort(saved);
   for (const ListedEntry& each : after.entries) {
+    // A file that was moved and also appended to has only its inode left.
+    const auto unread = unread_sizes.find(each.inode);
+    if (unread != unread_sizes.end() && each.size >= unread->second) out = each.path;
     if (each.is_folder() || each.modified_ns >= began_ns_) continue;
     const Identity identity{each.inode, each.modified_ns};
-    if (!std::ranges::binary_search(first_, path_and_inode(each))) moving_.insert(identity);
+    // An upload can keep its old mtime.
+    const bool is_new = round_ > kAbsentListings && each.changed_ns >= began_ns_ && !moving_.contains(identity) &&
+                        !std::ranges::binary_search(first_identities_, identity);
+    if (is_new) continue;
+    if (moving_.contains(identity) || !std::ranges::binary_search(first_, path_and_inode(each)))
+      moving_[identity] = round_;
     if (!std::ranges::binary_search(saved, identity)) out = each.path;
   }
   // A file that keeps moving can be missing from both listings.
-  const auto is_saved = [&saved](const Identity& each) { return std::ranges::binary_search(saved, each); };
+  const auto is_saved = [&](const auto& each) {
+    return round_ - each.second >= kAbsentListings || std::ranges::binary_search(saved, each.first);
+  };
   return std::string(out.empty() && !std::ranges::all_of(moving_, is_saved) ? "." : out);
 }
 

@@ -1,13 +1,13 @@
 #pragma once
 
-#include <set>
+#include <map>
 
 #include "workload/filter/listing.h"
 
 namespace holdfast::workload {
 
 /// Decides whether a copy of a volume that keeps changing is good. Such a copy owes the files that existed when the
-/// snapshot began. New files, vanished files and files that only grow are normal.
+/// snapshot began. New files, vanished files, files that only grow and small ones that are rewritten are normal.
 class Settling {
  public:
   explicit Settling(const Listing& first);
@@ -25,7 +25,9 @@ class Settling {
 
   std::int64_t began_ns_;
   std::vector<std::pair<std::size_t, std::uint64_t>> first_;  ///< hashes of paths, and inodes; sorted
-  std::set<Identity> moving_;
+  std::vector<Identity> first_identities_;                    ///< sorted
+  std::map<Identity, int> moving_;                            ///< the last round that listed each
+  int round_ = 0;
 };
 
 }  // namespace holdfast::workload

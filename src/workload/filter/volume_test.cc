@@ -78,9 +78,11 @@ TEST(Listing, ADatabaseCountsOnlyWhileItIsInUse) {
 }
 
 TEST(Settling, UploadsVanishedFilesAndLogsAreNormal) {
-  Listing first = listing_at(10, {{"cache", 2}, {"log", 3}});
+  Listing first = listing_at(10, {{"cache", 2}, {"log", 3, 1, 50'000}, {"session", 4}});
   first.entries[1].is_unread = true;
-  EXPECT_EQ(Settling(first).find_doubt(first, listing_at(20, {{"log", 3, 15, 9}, {"upload", 2, 15}})), "");
+  EXPECT_EQ(Settling(first).find_doubt(first,
+                                       listing_at(20, {{"log", 3, 15, 60'000}, {"session", 4, 15}, {"upload", 5, 15}})),
+            "");
 }
 
 TEST(Settling, AMovedFileMustBeSavedUnderOneOfItsNames) {
@@ -90,15 +92,17 @@ TEST(Settling, AMovedFileMustBeSavedUnderOneOfItsNames) {
   EXPECT_EQ(settling.find_doubt(first, moved), "");
   first.entries[1].is_unread = true;
   EXPECT_EQ(settling.find_doubt(first, moved), "./voss/photo");
-  EXPECT_NE(settling.find_doubt(missed, missed), "");
+  for (int i = 0; i < 3; ++i) EXPECT_NE(settling.find_doubt(missed, missed), "");
+  EXPECT_EQ(settling.find_doubt(missed, missed), "") << "it was deleted";
+  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"appended", 2, 15, 9}})), "./appended");
 }
 
 TEST(Settling, ARewrittenOrReplacedFileIsInDoubt) {
-  const Listing first = listing_at(10, {{"main"}}), during = listing_at(20, {{"main", 3, 21}});
+  const Listing first = listing_at(10, {{"refs/main"}}), during = listing_at(20, {{"refs/main", 3, 21}});
   Settling settling(first);
-  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"main", 2, 15}})), "./main");
-  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"main", 3, 15, 9}})), "./main");
-  EXPECT_EQ(settling.find_doubt(during, during), "./main");
+  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"refs/main", 2, 15}})), "./refs/main");
+  EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"refs/main", 3, 15, 9}})), "./refs/main");
+  EXPECT_EQ(settling.find_doubt(during, during), "./refs/main");
 }
 
 }  // namespace

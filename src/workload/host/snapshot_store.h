@@ -79,8 +79,8 @@ class SnapshotStore {
   /// The server authenticates each piece before `sink` gets it.
   virtual Result<void> read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink,
                             PieceRange range = {}) = 0;
-  /// `on_piece` sees each piece that is staged.
-  virtual Result<std::unique_ptr<SnapshotWriter>> begin(ByteSink on_piece) = 0;
+  /// `on_piece` sees each piece that is staged. With `is_urgent`, the server reuses pieces without checking them.
+  virtual Result<std::unique_ptr<SnapshotWriter>> begin(ByteSink on_piece, bool is_urgent) = 0;
   /// Returns the entry's index.
   virtual Result<std::uint64_t> log_restored(std::uint64_t snapshot) = 0;
   virtual Result<void> log_tested(const SnapshotTest& test) = 0;

@@ -27,6 +27,7 @@ constexpr std::chrono::seconds kStableAfter{10};
 constexpr std::chrono::seconds kShortRunMax{300};
 constexpr std::size_t kOutputLineBytesMax = 16U << 10;
 constexpr std::uint64_t kTaskRestartsMax = 6;
+constexpr std::chrono::hours kTaskRunsMax{6};
 constexpr int kStartFailed = 125;
 
 Command runc_command(const std::string& runc, const Bundle& bundle, int network, std::vector<std::string> words) {
@@ -165,6 +166,7 @@ bool Pod::has_running_task() const {
   const Time before = std::chrono::steady_clock::now() - kStableAfter;
   return std::ranges::any_of(containers_, [before](const Container& each) {
     return each.bundle->spec.restart == sealed::Restart::on_failure && !each.has_finished &&
+           (each.runtime == 0 || before - each.started_at < kTaskRunsMax) &&
            (each.restarts < kTaskRestartsMax || (each.runtime != 0 && each.started_at < before));
   });
 }

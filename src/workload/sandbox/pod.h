@@ -53,7 +53,7 @@ class Pod {
   std::vector<ContainerState> states() const;
   /// True if each task has finished, and each other container has run for a second.
   bool is_up() const;
-  /// A task that keeps failing does not count, or it would prevent all snapshots.
+  /// A task that keeps failing or never ends does not count, or it would prevent all snapshots.
   bool has_running_task() const;
   /// As while_frozen, for the running containers.
   Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work);

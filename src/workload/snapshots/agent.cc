@@ -325,7 +325,8 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
   if (work.stop.stop_requested() && occasion != Occasion::release) return {};
   const bool is_final = occasion == Occasion::handover;
   const Hash release = applied_release().value_or(Hash());
-  HF_TRY(const auto writer, setup_.store.begin(count_progress(setup_.notify, "reading the data for a snapshot")));
+  HF_TRY(const auto writer, setup_.store.begin(count_progress(setup_.notify, "reading the data for a snapshot"),
+                                               is_final || occasion == Occasion::release));
   SnapshotSaver::Request request{state_, work.spec, work.stop};
   if (is_final) request.stop_containers = [&] { return run_only({}, work.stop); };
   bool is_good = false;
@@ -357,8 +358,9 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
   }
   HF_CHECK(store(std::move(next)));
   setup_.notify(
-      is_good ? fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : "")
-              : fmt::format("snapshot {} is marked, because its data kept changing; it does not count as good", id));
+      is_good
+          ? fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : "")
+          : fmt::format("snapshot {} is marked, because files may be missing or torn; it does not count as good", id));
   return {};
 }
 

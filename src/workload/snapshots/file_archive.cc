@@ -1,6 +1,7 @@
 #include "workload/snapshots/file_archive.h"
 
 #include <algorithm>
+#include <climits>
 
 #include "base/hash.h"
 #include "workload/filter/chunker.h"
@@ -92,7 +93,7 @@ class FileArchive::Reading {
       archive_.inexact_[group.stamp] = {digests_, kept};
     } else {
       const auto is_old = [this](const ListedEntry* each) { return is_safely_before(*each, archive_.began_ns_); };
-      archive_.known_[group.stamp] = {digests_, std::ranges::all_of(members, is_old), true};
+      archive_.known_[group.stamp] = {digests_, std::ranges::all_of(members, is_old), true, true};
     }
     digests_.clear();
     link_target_ = {};
@@ -119,7 +120,9 @@ FileArchive::~FileArchive() {
     std::erase_if(known_, [](const auto& each) { return !each.second.is_lasting || !each.second.is_listed; });
 }
 
-Result<void> FileArchive::begin() {
+/// Asking for a piece keeps it in the server's draft, so the groups of deleted files go first.
+Result<void> FileArchive::forget_unusable() {
+  std::erase_if(known_, [](const auto& each) { return !each.second.is_listed; });
   Bytes digests;
   for (const auto& [stamp, group] : known_) digests += group.digests;
   HF_TRY(const std::vector<bool> is_missing, writer_.find_missing(volume_part(source_.volume), digests));
@@ -146,7 +149,7 @@ Result<void> FileArchive::run(const std::vector<std::string>& words, const ByteS
   };
   const Result<CommandEnd> end = source_.data.run_tool(source_.place, words, streams);
   // After a read error, tar fills the file with zeros, and the file keeps its times.
-  if (input && !fault.empty()) known_.clear();
+  if (input && !fault.empty()) std::erase_if(known_, [](const auto& each) { return each.second.is_fresh; });
   HF_CHECK(end);
   if (fault.empty() && (end->exit_code == 0 || (end->exit_code <= 2 && has_raced))) return {};
   source_.record(fault.empty() ? end->messages : fault);
@@ -165,6 +168,11 @@ Result<Listing> FileArchive::list() {
     }));
     if (began_ns_ == 0) began_ns_ = out.began_ns;
     if (has_lost_way_) continue;
+    const auto is_long = [](const ListedEntry& each) { return each.path.size() >= PATH_MAX - 1; };
+    const auto first_long = std::ranges::find_if(out.entries, is_long);
+    if (first_long != out.entries.end())
+      source_.record("this path is too long to save: " + Bytes(first_long->path.substr(0, 200)));
+    has_long_path_ = std::erase_if(out.entries, is_long) > 0;
     if (out.finish()) return out;
     break;
   }
@@ -191,21 +199,22 @@ Result<void> FileArchive::read(Members order, const std::vector<const Group*>& w
 
 Result<void> FileArchive::update(Listing& listing) {
   const std::vector<ListedEntry*> order = listing.archive_order();
+  const bool is_first = groups_.empty();
   groups_.clear();
   inexact_.clear();
   has_padding_ = false;
-  for (auto& [stamp, group] : known_) group.is_listed = false;
-  std::vector<const Group*> wanted;
+  for (auto& [stamp, group] : known_) group.is_listed = group.is_fresh = false;
   for (std::uint32_t first = 0, end = 1; end <= order.size(); ++end) {
     if (end < order.size() && !is_cut_between(*order[end - 1], *order[end])) continue;
     const Group& group =
         groups_.emplace_back(Group{stamp_of(Members(order).subspan(first, end - first)), first, end - first});
     first = end;
-    if (const auto found = known_.find(group.stamp); found != known_.end()) {
-      found->second.is_listed = true;
-    } else {
-      wanted.push_back(&group);
-    }
+    if (const auto found = known_.find(group.stamp); found != known_.end()) found->second.is_listed = true;
+  }
+  if (is_first) HF_CHECK(forget_unusable());
+  std::vector<const Group*> wanted;
+  for (const Group& each : groups_) {
+    if (!known_.contains(each.stamp)) wanted.push_back(&each);
   }
   // Folders are read first, so that a file which was read has its folder.
   std::ranges::rotate(wanted,

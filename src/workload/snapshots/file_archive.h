@@ -26,8 +26,6 @@ class FileArchive {
   /// Leaves in `known` what the next snapshot can use, also after a failure.
   ~FileArchive();
 
-  /// Forgets the groups whose pieces the server lacks.
-  Result<void> begin();
   Result<Listing> list();
   /// Sets `is_unread` in the listing.
   Result<void> update(Listing& listing);
@@ -35,6 +33,8 @@ class FileArchive {
   bool is_exact() const { return inexact_.empty(); }
   /// True if a file shrank meanwhile. tar pads it with zeros, which it never had.
   bool has_padding() const { return has_padding_; }
+  /// True if the last listing left out a path that is too long for tar to extract.
+  bool has_long_path() const { return has_long_path_; }
   /// Makes the last update the volume's part.
   Result<void> finish();
 
@@ -49,6 +49,7 @@ class FileArchive {
     std::uint64_t members = 0;
   };
   class Reading;
+  Result<void> forget_unusable();
   Result<void> run(const std::vector<std::string>& words, const ByteSource& input, const ByteSink& output);
   Result<void> read(Members order, const std::vector<const Group*>& wanted);
 
@@ -58,7 +59,7 @@ class FileArchive {
   std::deque<Group> groups_;
   std::map<GroupStamp, Inexact> inexact_;
   std::int64_t began_ns_ = 0;
-  bool has_padding_ = false, has_lost_way_ = false;
+  bool has_padding_ = false, has_lost_way_ = false, has_long_path_ = false;
 };
 
 }  // namespace holdfast::workload

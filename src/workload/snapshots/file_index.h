@@ -20,7 +20,7 @@ struct IndexedGroup {
 struct KnownGroup {
   Bytes digests;
   bool is_lasting = true;  ///< False if its files were so new that another change might keep their times.
-  bool is_listed = false;
+  bool is_listed = false, is_fresh = false;  ///< The last round has listed it, and has read it.
 };
 using KnownGroups = std::map<GroupStamp, KnownGroup>;
 

@@ -108,7 +108,8 @@ Result<void> check_forms(const SnapshotSetup& setup, const sealed::WorkloadSpec&
   const VolumeNames saved = volumes_in(snapshot);
   if (const std::string name = unrestorable_volume(contents, spec); !name.empty()) {
     return fail(Code::conflict, "workload.restore.release", name,
-                fmt::format("{} needs '{}' for this volume. Release the 'volumes' of version {} again, or choose "
+                fmt::format("{} needs '{}' for this volume. Release the 'volumes' of version {} again, or of the one "
+                            "before it if that still served, or choose "
                             "another snapshot with --restore",
                             describe(snapshot), json_text(json_member(contents, "volumes"), name), snapshot.version));
   }
@@ -182,8 +183,7 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
                     "Release corrected or earlier files, or pass --restore {} to repeat the hook",
                     describe(snapshot), snapshot.id));
   }
-  if (snapshot.is_marked)
-    setup.notify("warning: this snapshot is marked, because its data kept changing; files may be missing or torn");
+  if (snapshot.is_marked) setup.notify("warning: this snapshot is marked, so files may be missing or torn");
   setup.notify("restoring " + describe(snapshot));
   HF_CHECK(fetch_secrets(setup, snapshot.id, request.secrets_folder));
   const std::vector<Hash> images = spec.images();

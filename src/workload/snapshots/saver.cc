@@ -10,6 +10,7 @@
 namespace holdfast::workload {
 namespace {
 
+constexpr std::int64_t kMirrorStatusNs = 60'000'000'000;
 constexpr int kRoundsMax = 8, kFirstPausedRound = 3, kPausedRoundsMax = 2;
 /// A volume that never rests counts as settled after so many rounds in a row without a doubt.
 constexpr int kCalmRounds = 3;
@@ -24,6 +25,13 @@ bool follows_copy(const sealed::VolumeSpec& volume) { return !volume.restore_to.
 
 Result<void> refuse_database(const FileArchive::Source& source, const FoundDatabase& found) {
   if (found.kind.empty()) return {};
+  // Other programs use this ending too. Their files count as any others, which must settle.
+  constexpr const char* kIsSqliteScript = R"sh([ "$(timeout 10 head -c 15 "$0")" = 'SQLite format 3' ])sh";
+  if (found.file.ends_with(".db")) {
+    HF_TRY(const CommandEnd end,
+           source.data.run_tool(source.place, {"sh", "-c", kIsSqliteScript, found.file}, {{}, {}, source.stop}));
+    if (end.exit_code != 0) return {};
+  }
   source.record("a database's file: " + found.file);
   return fail(
       Code::refused, "workload.snapshot.database", source.volume,
@@ -82,6 +90,12 @@ Result<bool> SnapshotSaver::write() {
     return std::ranges::count(volumes, each.first, &sealed::VolumeSpec::name) == 0;
   });
   HF_TRY(const std::string contents, describe_contents(volumes));
+  if (const std::string name = unrestorable_volume(boost::json::parse(contents), request_.in_force);
+      request_.stop_containers && !name.empty()) {
+    return fail(Code::conflict, "workload.restore.release", name,
+                "the release in force could not restore this volume, which an earlier one still uses; correct the "
+                "release before the handover");
+  }
   HF_CHECK(write_part(writer_, kContentsPart, contents));
   HF_CHECK(write_images_and_secrets());
   HF_TRY(const bool has_settled, write_volumes(volumes));
@@ -161,7 +175,10 @@ Result<void> SnapshotSaver::refuse_databases(const FileArchive::Source& source, 
     }
     if (!each.path.ends_with("/state.db")) continue;
     const Bytes folder(each.path.substr(0, each.path.rfind('/')));
-    if (!listing.find(folder + "/status.json") || !listing.find(folder + "/metrics.prom") || !is_open(each)) continue;
+    if (!listing.find(folder + "/status.json") || !listing.find(folder + "/metrics.prom")) continue;
+    // A cluster does not show open files, but a mirror rewrites its status all the time.
+    const bool is_recent = listing.find(folder + "/status.json")->modified_ns > listing.began_ns - kMirrorStatusNs;
+    if (request_.stop_containers || !(is_recent || is_open(each))) continue;
     return fail(Code::refused, "workload.snapshot.database", source.volume,
                 "this volume has a mirror's state, and a copy of its files would repeat no erasures. Save it with "
                 "'holdfast mirror save'");
@@ -175,7 +192,7 @@ Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const 
                                    [&](const std::string& text) { copier_.record(volume, "tar", text); }};
   recall(volume.name);
   FileArchive archive(source, writer_, known_[volume.name]);
-  HF_CHECK(archive.begin());
+
   HF_TRY(Listing listing, archive.list());
   HF_CHECK(refuse_databases(source, listing));
   bool has_settled = true;
@@ -188,7 +205,13 @@ Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const 
                   "this volume changed although no container runs; stop what else writes to it");
   }
   HF_CHECK(archive.finish());
-  return has_settled;
+  if (!archive.has_long_path()) return has_settled;
+  const Error incomplete{
+      Code::refused, "workload.snapshot.path", volume.name,
+      "a path of over 4,094 bytes cannot be saved; shorten or delete the one that the workload's output file names"};
+  if (request_.stop_containers) return tl::unexpected(incomplete);
+  setup_.notify(incomplete.text());
+  return false;
 }
 
 /// Each round reads what has changed, and lists the volume again. Two equal listings prove that the copy is of one

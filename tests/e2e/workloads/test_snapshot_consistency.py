@@ -103,11 +103,11 @@ def test_a_copy_that_is_restored_ahead_gets_every_later_change(old, seed):
 def test_files_that_never_settle_are_marked_but_uploads_and_caches_are_normal(old):
     one = start(old)
     uploads, numbers = one.volumes / "uploads", iter(range(1, 10**6))
-    put(uploads, {"counter": "0", "cache/0": "", "recipes.db": "SQLite format 3\0", "recipes.db-wal": ""})
+    put(uploads, {"counter": "0" * 50_000, "session": "", "cache/0": "", "recipes.db": "SQLite format 3\0", "recipes.db-wal": ""})
 
     def upload():
         number = next(numbers)
-        put(uploads, {f"new/{number}": "photo", f"cache/{number}": ""})
+        put(uploads, {f"new/{number}": "photo", f"cache/{number}": "", "session": ""})
         (uploads / f"cache/{number - 1}").unlink()
     with repeated(upload):
         good = old.snapshot()
@@ -201,6 +201,14 @@ def test_a_test_starts_the_app_on_a_copy_and_it_and_a_successor_find_a_damaged_p
     assert "[takeover.snapshot]" in new.take_over(check=False).stderr and one.page() == "hello\n"
     assert ask(old, "--check-pieces").returncode == 0
     assert f"snapshot {snapshot} of 'site' is damaged" in new.take_over().stderr
+
+
+@pytest.mark.full
+def test_an_open_file_that_rests_is_saved_and_a_path_that_is_too_long_marks_the_snapshot(old):
+    one = start(old, "exec 3<>/www/bolt.db")
+    assert old.snapshot()
+    subprocess.run(["mkdir", "-p", ("x" * 240 + "/") * 18], cwd=one.volumes / "uploads", check=True)
+    assert "workload.snapshot.marked" in ask(old).stderr and one.says("[workload.snapshot.path]").says("too long to save: ./xxx")
 
 
 @pytest.mark.full

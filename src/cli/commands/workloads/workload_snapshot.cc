@@ -51,8 +51,8 @@ Result<boost::json::array> await_snapshots(Client& client, const std::string& pa
     });
     if (found != all.end() && json_member(*found, "marked") == true) {
       return fail(Code::conflict, "workload.snapshot.marked", machine,
-                  fmt::format("snapshot {} is kept but marked, because its data kept changing. Try again at a quieter "
-                              "time, or keep the volumes on Btrfs",
+                  fmt::format("snapshot {} is kept but marked, because files may be missing or torn; the gateway on "
+                              "that machine has printed why. If files keep changing, keep the volumes on Btrfs",
                               json_number(*found, "snapshot")));
     }
     if (found == all.end() || json_text(each, "last") == "failed") {
@@ -107,7 +107,9 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
   if (!options.only_lists) {
     HF_CHECK(client.call("POST", path + (options.checks_pieces ? "?check=pieces" : "")));
     if (!as_json)
-      fmt::print(stderr, "Waiting for the gateway. The snapshot continues if you interrupt this command.\n");
+      fmt::print(stderr,
+                 "Waiting for the gateway, and for any migration to end. The snapshot continues if you interrupt this "
+                 "command.\n");
     HF_TRY(snapshots, await_snapshots(client, path, snapshots.empty() ? 0 : json_number(snapshots[0], "snapshot")));
   }
   if (as_json) {
@@ -120,7 +122,7 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
                            json_text(each, "at"), json_number(each, "version"), json_text(each, "machine"),
                            size_text(json_number(each, "size_bytes")),
                            json_member(each, "final") == true    ? ", for a handover"
-                           : json_member(each, "marked") == true ? ", MARKED: its data kept changing"
+                           : json_member(each, "marked") == true ? ", MARKED: files may be missing or torn"
                                                                  : ""));
   }
   return exit_ok;
