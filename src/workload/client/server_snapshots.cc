@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <map>
 #include <set>
 #include <thread>
 
@@ -156,11 +157,9 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
     return out;
   }
 
-  Result<void> append(const std::string& part, ByteView digests) override {
-    HF_CHECK(flush(part));
-    for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
-      HF_CHECK(require_accepted(send("&part=" + percent_encode(part), digests.substr(at, kDigestBatchBytes))));
-    return {};
+  Result<void> set_part(const std::string& part, Bytes digests) override {
+    parts_[part] = std::move(digests);
+    return flush(part);
   }
 
   Result<bool> reuse(const std::string& part) override {
@@ -169,10 +168,14 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   }
 
   Result<std::uint64_t> end(const char* result, const Hash& release) override {
-    boost::json::object body{{"result", result}, {"batches", batches_}};
-    // A server of 0.5.0 refuses this member, and must still log a failure.
-    if (std::string_view(result) != "failed") body["serving"] = to_hex(release.view());
-    return store_.report(body);
+    // A server of 0.5.0 refuses `serving`, and must still log a failure.
+    if (std::string_view(result) == "failed") return store_.report({{"result", result}, {"batches", batches_}});
+    for (const auto& [part, digests] : parts_) {
+      for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
+        HF_CHECK(
+            require_accepted(send("&part=" + percent_encode(part), ByteView(digests).substr(at, kDigestBatchBytes))));
+    }
+    return store_.report({{"result", result}, {"batches", batches_}, {"serving", to_hex(release.view())}});
   }
 
  private:
@@ -199,6 +202,7 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   ServerSnapshots& store_;
   workload::ByteSink on_piece_;
   std::uint64_t batches_ = 0;
+  std::map<std::string, Bytes> parts_;
   std::vector<Bytes> waiting_;
   Bytes waiting_digests_;
   std::size_t waiting_bytes_ = 0;

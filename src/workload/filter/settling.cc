@@ -94,4 +94,23 @@ std::string Settling::find_doubt(const Listing& copied, const Listing& after) {
   return std::string(out.empty() && !std::ranges::all_of(moving_, is_saved) ? "." : out);
 }
 
+FolderPlaces::FolderPlaces(const Listing& listing) : listed_ns_(listing.began_ns) {
+  for (const ListedEntry& each : listing.entries) {
+    if (each.is_folder()) paths_[each.inode] = path_and_inode(each).first;
+  }
+}
+
+std::string FolderPlaces::find_moved(const Listing& later) const {
+  // A new folder can get a deleted one's inode, but has nothing old in it.
+  const auto is_old = [this](const ListedEntry& each) { return each.changed_ns < listed_ns_ - kFileClockLagNs; };
+  for (const ListedEntry& each : later.entries) {
+    if (!each.is_folder() || each.changed_ns < listed_ns_ - kFileClockLagNs) continue;
+    const auto before = paths_.find(each.inode);
+    if ((before == paths_.end() || before->second != path_and_inode(each).first) &&
+        later.any_with(Bytes(each.path) + "/", is_old))
+      return Bytes(each.path);
+  }
+  return {};
+}
+
 }  // namespace holdfast::workload

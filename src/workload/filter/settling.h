@@ -30,4 +30,16 @@ class Settling {
   int round_ = 0;
 };
 
+/// Where a volume's folders were at one time.
+class FolderPlaces {
+ public:
+  explicit FolderPlaces(const Listing& listing);
+  /// The present path of a folder that has moved since; empty if there is none.
+  std::string find_moved(const Listing& later) const;
+
+ private:
+  std::int64_t listed_ns_;
+  std::map<std::uint64_t, std::size_t> paths_;  ///< hashes, by inode
+};
+
 }  // namespace holdfast::workload

@@ -41,7 +41,8 @@ class SnapshotWriter {
   /// Stores a piece unless the server has it, and appends its digest. A later attempt can still use it.
   virtual Result<void> stage(const std::string& part, Bytes piece, Bytes& digests) = 0;
   virtual Result<std::vector<bool>> find_missing(const std::string& part, ByteView digests) = 0;
-  virtual Result<void> append(const std::string& part, ByteView digests) = 0;
+  /// Replaces what an earlier call has set for this part.
+  virtual Result<void> set_part(const std::string& part, Bytes digests) = 0;
   /// Takes over a part of the previous snapshot whose name identifies its content. False if there is none.
   virtual Result<bool> reuse(const std::string& part) = 0;
   /// Logs "saved", "final", "marked" or "failed", and returns the snapshot's id.

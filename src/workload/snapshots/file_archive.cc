@@ -237,7 +237,7 @@ Result<void> FileArchive::finish() {
     digests += group.digests;
   }
   HF_CHECK(writer_.stage(volume_part(source_.volume), Bytes(kTarEndBytes, '\0'), digests));
-  HF_CHECK(writer_.append(volume_part(source_.volume), digests));
+  HF_CHECK(writer_.set_part(volume_part(source_.volume), std::move(digests)));
   return write_part(writer_, index_part(source_.volume), index);
 }
 

@@ -57,7 +57,7 @@ Result<void> write_part(SnapshotWriter& writer, const std::string& part, const B
   Chunker chunker([&](Bytes piece) { return writer.stage(part, std::move(piece), digests); });
   HF_CHECK(source([&chunker](ByteView bytes) { return chunker.write(bytes); }));
   HF_CHECK(chunker.finish());
-  return writer.append(part, digests);
+  return writer.set_part(part, std::move(digests));
 }
 
 Result<void> write_part(SnapshotWriter& writer, const std::string& part, ByteView bytes) {

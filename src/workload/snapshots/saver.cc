@@ -4,13 +4,14 @@
 
 #include <boost/json.hpp>
 
-#include "workload/filter/settling.h"
 #include "workload/snapshots/format.h"
 
 namespace holdfast::workload {
 namespace {
 
 constexpr std::int64_t kMirrorStatusNs = 60'000'000'000;
+constexpr int kDumpsMax = 8;
+constexpr std::chrono::minutes kDumpAgainWithin{2};
 constexpr int kRoundsMax = 8, kFirstPausedRound = 3, kPausedRoundsMax = 2;
 /// A volume that never rests counts as settled after so many rounds in a row without a doubt.
 constexpr int kCalmRounds = 3;
@@ -98,11 +99,39 @@ Result<bool> SnapshotSaver::write() {
   }
   HF_CHECK(write_part(writer_, kContentsPart, contents));
   HF_CHECK(write_images_and_secrets());
-  HF_TRY(const bool has_settled, write_volumes(volumes));
+  HF_TRY(const bool has_settled, write_matching_volumes(volumes));
   if (request_.stop_containers) HF_CHECK(request_.stop_containers());
   // The volumes may have the results of a Job that the contents do not list, and a restore would repeat it.
   if (!request_.stop_containers && describe_contents(volumes) != contents) return rollout_advanced();
   return has_settled;
+}
+
+FileArchive::Source SnapshotSaver::source_of(const sealed::VolumeSpec& volume, const std::string& copy) {
+  return {setup_.data, volume.name, copy.empty() ? volume.name : copy + "/" + volume.name, request_.stop,
+          [this, &volume](const std::string& text) { copier_.record(volume, "tar", text); }};
+}
+
+/// If the app renames a folder after its dump began, the saved rows have the old name. Both are then saved again.
+Result<bool> SnapshotSaver::write_matching_volumes(const std::vector<sealed::VolumeSpec>& volumes) {
+  const auto is_dump = [](const sealed::VolumeSpec& each) { return !is_files(each) && !follows_copy(each); };
+  if (request_.stop_containers || std::ranges::none_of(volumes, is_dump)) return write_volumes(volumes);
+  const Moment until = steady_now() + kDumpAgainWithin;
+  for (int dumps = 1;; ++dumps) {
+    for (const sealed::VolumeSpec& each : volumes) {
+      if (!is_files(each)) continue;
+      const FileArchive::Source source = source_of(each, "");
+      KnownGroups none;
+      HF_TRY(const Listing listing, FileArchive(source, writer_, none).list());
+      places_.insert_or_assign(each.name, FolderPlaces(listing));
+    }
+    HF_TRY(const bool has_settled, write_volumes(volumes));
+    if (!std::exchange(has_moved_folder_, false) || !has_settled) return has_settled;
+    if (dumps < kDumpsMax && steady_now() < until) continue;
+    setup_.notify(
+        "warning: a folder was renamed after the dump began, so saved rows may have its old name. On Btrfs, a database "
+        "that is saved as 'files' avoids this");
+    return true;
+  }
 }
 
 Result<bool> SnapshotSaver::write_volumes(std::vector<sealed::VolumeSpec> volumes) {
@@ -187,9 +216,7 @@ Result<void> SnapshotSaver::refuse_databases(const FileArchive::Source& source, 
 }
 
 Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const std::string& copy) {
-  const FileArchive::Source source{setup_.data, volume.name, copy.empty() ? volume.name : copy + "/" + volume.name,
-                                   request_.stop,
-                                   [&](const std::string& text) { copier_.record(volume, "tar", text); }};
+  const FileArchive::Source source = source_of(volume, copy);
   recall(volume.name);
   FileArchive archive(source, writer_, known_[volume.name]);
 
@@ -197,12 +224,17 @@ Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const 
   HF_CHECK(refuse_databases(source, listing));
   bool has_settled = true;
   if (copy.empty() && !request_.stop_containers) {
-    HF_TRY(has_settled, settle(source, archive, std::move(listing)));
+    HF_TRY(has_settled, settle(source, archive, listing));
   } else {
     HF_CHECK(archive.update(listing));
     if (!archive.is_exact() || archive.has_padding())
       return fail(Code::unavailable, "workload.command.failed", volume.name,
                   "this volume changed although no container runs; stop what else writes to it");
+  }
+  if (const auto places = places_.extract(volume.name)) {
+    const std::string moved = places.mapped().find_moved(listing);
+    if (!moved.empty()) source.record("a folder has moved since the dump began: " + moved);
+    has_moved_folder_ = has_moved_folder_ || !moved.empty();
   }
   HF_CHECK(archive.finish());
   if (!archive.has_long_path()) return has_settled;
@@ -216,7 +248,7 @@ Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const 
 
 /// Each round reads what has changed, and lists the volume again. Two equal listings prove that the copy is of one
 /// moment. Where a round is quick, a short pause of the containers brings that about.
-Result<bool> SnapshotSaver::settle(const FileArchive::Source& source, FileArchive& archive, Listing copied) {
+Result<bool> SnapshotSaver::settle(const FileArchive::Source& source, FileArchive& archive, Listing& copied) {
   Settling settling(copied);
   bool is_quick = false;
   for (int round = 1, calm = 0, pauses = 0;; ++round) {

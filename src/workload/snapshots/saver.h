@@ -1,5 +1,6 @@
 #pragma once
 
+#include "workload/filter/settling.h"
 #include "workload/snapshots/file_archive.h"
 #include "workload/snapshots/volume_copier.h"
 
@@ -30,11 +31,13 @@ class SnapshotSaver {
  private:
   Result<std::string> describe_contents(const std::vector<sealed::VolumeSpec>& volumes) const;
   Result<void> write_images_and_secrets();
+  Result<bool> write_matching_volumes(const std::vector<sealed::VolumeSpec>& volumes);
+  FileArchive::Source source_of(const sealed::VolumeSpec& volume, const std::string& copy);
   Result<bool> write_volumes(std::vector<sealed::VolumeSpec> volumes);
   Result<bool> write_files(const sealed::VolumeSpec& volume, const std::string& copy);
   void recall(const std::string& volume);
   Result<void> refuse_databases(const FileArchive::Source& source, const Listing& listing);
-  Result<bool> settle(const FileArchive::Source& source, FileArchive& archive, Listing copied);
+  Result<bool> settle(const FileArchive::Source& source, FileArchive& archive, Listing& copied);
 
   const SnapshotSetup& setup_;
   Runtime& runtime_;
@@ -42,6 +45,8 @@ class SnapshotSaver {
   SnapshotWriter& writer_;
   std::map<std::string, KnownGroups>& known_;
   VolumeCopier copier_;
+  std::map<std::string, FolderPlaces> places_;  ///< before the dumps, by volume
+  bool has_moved_folder_ = false;
 };
 
 }  // namespace holdfast::workload

@@ -28,7 +28,7 @@ def old(tmp_path):
 
 def release(old, script="true", database=DUMP, **others):
     web = service(f"{script}; httpd -p 8000 -h /www", volumes={"/www": "uploads", "/db": "database", "/cache": "cache"})
-    old.release(containers={"web": web, **others}, volumes={"uploads": "files", "database": database, "cache": "none"})
+    old.release(containers={"web": web, **others}, volumes={"database": database, "uploads": "files", "cache": "none"})
 
 
 def start(old, *arguments, **options):
@@ -119,6 +119,14 @@ def test_files_that_never_settle_are_marked_but_uploads_and_caches_are_normal(ol
     Machine(old, "two", ()).says("skipping the marked").says(f"restored snapshot {good}").stop()
     Machine(old, "three", ("--restore", marked["snapshot"])).says("files may be missing").says("restored snapshot")
     Site.assert_good(old)
+
+
+def test_a_folder_that_is_renamed_after_the_dump_has_the_same_name_in_both(old):
+    one = start(old)
+    put(one.volumes, {"uploads/people/ida/photo": "", "cache/script": "cd /www/people; ls; [ ! -e ida ] || mv ida voss"})
+    assert old.snapshot() and one.stop() == 0
+    two = Machine(old, "two", ()).says("restored snapshot")
+    assert (two.volumes / "database/dump").read_text() == "voss\nrows\n" and (two.volumes / "uploads/people/voss/photo").exists()
 
 
 def test_on_btrfs_all_volumes_are_of_one_moment_and_no_copy_outlives_a_kill(old):
