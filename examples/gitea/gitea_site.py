@@ -67,11 +67,12 @@ class Site:
         print(f"The trustee adds this under 'console' in holdfast.yaml, and restarts: mail: {mail}")
         self.deployment.serve(0, self.cleanup)
 
-    def release(self, mapping: str | None, app_image: str = "images/app") -> None:
+    def release(self, mapping: str | None, app_image: str = "images/app", database: str = "postgresql") -> None:
         """Releases workload.yaml under the next version, with one of the mappings in the mirror's image, or without the mirror."""
         text = (HERE / "workload.yaml").read_text().replace("../../build/gitea", "images")
         workload = yaml.safe_load(text.replace("mirror.yaml", mapping or ""))
         workload["containers"]["app"]["image"] = app_image
+        workload["volumes"]["database"] = database
         if not mapping:
             del workload["containers"]["mirror"], workload["volumes"]["mirror"]
             workload["containers"]["database"]["secrets"].remove("mirror.pgpass")
@@ -84,8 +85,10 @@ class Site:
         return self.deployment.wait_while_running(WORKLOAD, self.process, condition, what)
 
     def wait_for_release(self) -> None:
-        log = self.folder / f"{WORKLOAD}.log"
-        self.wait(lambda: f"starting {WORKLOAD} version {self.version}" in log.read_text() and self.port.responds("/api/healthz"), "Gitea")
+        """The earlier release serves until its snapshot is saved, so a response alone does not show the new one."""
+        def has_started() -> bool:
+            return any(each["version"] == self.version for each in self.deployment.status(WORKLOAD)["instances"])
+        self.wait(lambda: has_started() and self.port.responds("/api/healthz"), "Gitea")
 
     def run(self, *options: str) -> None:
         self.process = self.deployment.start(WORKLOAD, PARTY, *options, *self.port.certificates.flags,
