@@ -26,6 +26,7 @@ machine: Any = importlib.import_module("machine")
 NEEDS = ()
 FILES = int(os.environ.get("SNAPSHOT_FILES", "10000"))
 FILE_BYTES, SMALL_FILE_BYTES, PAUSES, PATIENCE_SECONDS = 100_000, 100, 5, 3600
+PIECE_BYTES = 33_000  # The smallest file with a piece of its own, which costs the most memory.
 
 
 def write_files(gateway: Any, numbers: range, size: int) -> None:
@@ -150,7 +151,7 @@ def watch_memory(peaks: dict[str, float], name: str, gateway: Any, work: Callabl
 def measure_memory(folder: pathlib.Path, count: int) -> dict[str, float]:
     peaks: dict[str, float] = {}
     with running(folder) as (old, gateway):
-        write_files(gateway, range(count), SMALL_FILE_BYTES)
+        write_files(gateway, range(count), PIECE_BYTES)
         watch_memory(peaks, "saving gateway", gateway, lambda: (save(old, gateway), save(old, gateway)))
         gateway.stop()
         second = rig.Machine(old, "two", ())

@@ -55,8 +55,9 @@ class RuncRuntime final : public Runtime {
     return pod_->execute(container, words, streams);
   }
 
-  Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work) override {
-    return pod_->while_paused(longest, work);
+  Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
+                            const std::set<std::string>& spared) override {
+    return pod_->while_paused(longest, work, spared);
   }
 
   Rollout rollout() const override {

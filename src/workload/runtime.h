@@ -48,8 +48,10 @@ class Runtime {
   virtual void permit(const sealed::WorkloadSpec& /*spec*/) {}
   /// True while a task, Job or hook of a release may be changing the data. It blocks.
   virtual bool is_migrating() const = 0;
-  /// Runs `work` while the containers are paused, for at most `longest`. Returns true if they were paused throughout.
-  virtual Result<bool> while_paused(std::chrono::milliseconds /*longest*/, const std::function<Result<void>()>& work) {
+  /// Runs `work` while all but the spared containers are paused, for at most `longest`. Returns true if they were
+  /// paused throughout.
+  virtual Result<bool> while_paused(std::chrono::milliseconds /*longest*/, const std::function<Result<void>()>& work,
+                                    const std::set<std::string>& /*spared*/ = {}) {
     HF_CHECK(work());
     return false;
   }

@@ -35,6 +35,7 @@ class Author:
     def __init__(self, site, person):
         self.site, self.person, self.work = site, person, site.folder / f"work-{person.name}"
         self.work.mkdir()
+        self.repairs = 0
         self.git("clone", self.url("clips"), ".")
         self.first = self.commit = self.git("rev-parse", "HEAD")
         self.renamed = person.call("POST", "/user/repos", {"name": "moving-0"})
@@ -71,8 +72,10 @@ class Author:
         [folder] = (self.site.volumes / "uploads/repositories" / self.person.name).glob("moving-*")
         name = self.person.call("GET", f"/repositories/{self.renamed['id']}")["name"]
         if folder.stem != name:
-            # The row and the folder are renamed in two steps, and a dump is older than the files. The example's README has this repair.
+            # The row and the folder are renamed in two steps, and a pause can come between them. The example's README has this repair.
             print(f"the row has {name}, and the folder is {folder.name}")
+            self.repairs += 1
+            assert self.repairs <= SNAPSHOTS // 5
             folder.rename(folder.with_stem(name))
         self.assert_clones(self.url(name), self.first)
         for path, content in files.items():

@@ -171,12 +171,14 @@ bool Pod::has_running_task() const {
   });
 }
 
-Result<bool> Pod::while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work) {
+Result<bool> Pod::while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
+                               const std::set<std::string>& spared) {
   const std::lock_guard changing(change_mutex_);
   std::vector<std::string> cgroups;
   std::unique_lock lock(mutex_);
   for (const Container& each : containers_) {
-    if (each.runtime != 0) cgroups.push_back(each.bundle->cgroups.at(static_cast<std::size_t>(each.bundle->slot)));
+    if (each.runtime != 0 && !spared.contains(each.bundle->spec.name))
+      cgroups.push_back(each.bundle->cgroups.at(static_cast<std::size_t>(each.bundle->slot)));
   }
   lock.unlock();
   return while_frozen(cgroups, longest, work);

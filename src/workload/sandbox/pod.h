@@ -6,6 +6,7 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -55,8 +56,9 @@ class Pod {
   bool is_up() const;
   /// A task that keeps failing or never ends does not count, or it would prevent all snapshots.
   bool has_running_task() const;
-  /// As while_frozen, for the running containers.
-  Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work);
+  /// As while_frozen, for the running containers. A pause within `work` ends this one too.
+  Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
+                            const std::set<std::string>& spared);
   /// Runs a command in a container, with its user, limits and confinement. One call at a time. A container that does
   /// not run gives an exit code other than 0. Errors: those of stream_command.
   Result<CommandEnd> execute(const std::string& name, const std::vector<std::string>& words,
@@ -82,7 +84,7 @@ class Pod {
   const SandboxNetwork& network_;
   PodEvents events_;
   std::chrono::seconds grace_;
-  std::mutex change_mutex_;  ///< held by start(), stop_except() and while_paused(), before mutex_
+  std::recursive_mutex change_mutex_;  ///< held by start(), stop_except() and while_paused(), before mutex_
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::list<Container> containers_;  ///< changed under both mutexes

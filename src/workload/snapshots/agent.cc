@@ -9,22 +9,11 @@
 namespace holdfast::workload {
 namespace {
 
-using SaveMethod = sealed::VolumeSpec::Method;
-
 constexpr std::chrono::milliseconds kAgentStepEvery{500}, kUpCheckEvery{100};
 constexpr std::chrono::milliseconds kAgentRetryMin{1000}, kAgentRetryMax{600'000}, kUrgentRetryMax{30'000};
 constexpr std::chrono::seconds kUpWithin{60}, kMigrationCheckEvery{2};
 /// After this time, a snapshot is taken in spite of a migration, and marked.
 constexpr std::chrono::hours kMigrationWithin{1};
-
-std::set<std::string> containers_for_saving(const VolumeState& state) {
-  std::set<std::string> out;
-  for (const sealed::VolumeSpec& each : state.saved_volumes()) {
-    if (each.method == SaveMethod::command) out.insert(each.container);
-    out.insert(each.needs.begin(), each.needs.end());
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -279,14 +268,14 @@ Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
   if (!launch_.cluster && state_.phase == Phase::serving && runtime_.is_migrating()) return rollout_advanced();
   HF_CHECK(enter(Phase::freezing));
   setup_.notify("a handover waits; stopping the containers for the last snapshot");
-  HF_CHECK(run_only(containers_for_saving(state_), work.stop));
+  HF_CHECK(run_only(state_.containers_for_saving(), work.stop));
   if (was_held) HF_CHECK(await_up());
   return {};
 }
 
 Result<void> SnapshotAgent::save_before_release(const Work& work, Rollout rollout) {
   Result<void> prepared;
-  if (rollout == Rollout::applied || (is_held_ && !containers_for_saving(state_).empty())) {
+  if (rollout == Rollout::applied || (is_held_ && !state_.containers_for_saving().empty())) {
     prepared = fail(Code::unavailable, "workload.snapshot.unstarted", "",
                     "the containers of the earlier release have stopped");
   } else if (runtime_.is_migrating()) {

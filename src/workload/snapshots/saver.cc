@@ -10,7 +10,8 @@ namespace holdfast::workload {
 namespace {
 
 constexpr std::int64_t kMirrorStatusNs = 60'000'000'000;
-constexpr int kDumpsMax = 8;
+constexpr int kDumpsMax = 4;
+constexpr std::chrono::seconds kDumpPauseMax{10};
 constexpr std::chrono::minutes kDumpAgainWithin{2};
 constexpr int kRoundsMax = 8, kFirstPausedRound = 3, kPausedRoundsMax = 2;
 /// A volume that never rests counts as settled after so many rounds in a row without a doubt.
@@ -115,8 +116,8 @@ FileArchive::Source SnapshotSaver::source_of(const sealed::VolumeSpec& volume, c
 Result<bool> SnapshotSaver::write_matching_volumes(const std::vector<sealed::VolumeSpec>& volumes) {
   const auto is_dump = [](const sealed::VolumeSpec& each) { return !is_files(each) && !follows_copy(each); };
   if (request_.stop_containers || std::ranges::none_of(volumes, is_dump)) return write_volumes(volumes);
-  const Moment until = steady_now() + kDumpAgainWithin;
-  for (int dumps = 1;; ++dumps) {
+  bool has_settled = false, is_quick = false;
+  const auto attempt = [&]() -> Result<void> {
     for (const sealed::VolumeSpec& each : volumes) {
       if (!is_files(each)) continue;
       const FileArchive::Source source = source_of(each, "");
@@ -124,7 +125,20 @@ Result<bool> SnapshotSaver::write_matching_volumes(const std::vector<sealed::Vol
       HF_TRY(const Listing listing, FileArchive(source, writer_, none).list());
       places_.insert_or_assign(each.name, FolderPlaces(listing));
     }
-    HF_TRY(const bool has_settled, write_volumes(volumes));
+    HF_TRY(has_settled, write_volumes(volumes));
+    return {};
+  };
+  const Moment until = steady_now() + kDumpAgainWithin;
+  for (int dumps = 1;; ++dumps) {
+    const Moment began = steady_now();
+    // Users notice this pause, so a plain repetition comes first.
+    if (dumps > 2 && is_quick) {
+      setup_.notify("folders keep moving; pausing the app during its dump");
+      HF_CHECK(runtime_.while_paused(kDumpPauseMax, attempt, request_.state.containers_for_saving()));
+    } else {
+      HF_CHECK(attempt());
+    }
+    is_quick = !request_.in_force.cluster && steady_now() - began < kDumpPauseMax;
     if (!std::exchange(has_moved_folder_, false) || !has_settled) return has_settled;
     if (dumps < kDumpsMax && steady_now() < until) continue;
     setup_.notify(

@@ -54,6 +54,15 @@ std::vector<sealed::VolumeSpec> VolumeState::saved_volumes() const {
   return out;
 }
 
+std::set<std::string> VolumeState::containers_for_saving() const {
+  std::set<std::string> out;
+  for (const sealed::VolumeSpec& each : saved_volumes()) {
+    if (each.method == sealed::VolumeSpec::Method::command) out.insert(each.container);
+    out.insert(each.needs.begin(), each.needs.end());
+  }
+  return out;
+}
+
 std::string VolumeState::encode() const {
   return boost::json::serialize(
       boost::json::object{{"phase", std::string(kPhaseNames.at(static_cast<std::size_t>(phase)))},

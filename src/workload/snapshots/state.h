@@ -31,6 +31,7 @@ struct VolumeState {
 
   /// Those of `applied`, and the others of `replaced`.
   std::vector<sealed::VolumeSpec> saved_volumes() const;
+  std::set<std::string> containers_for_saving() const;
 
   bool is_restoring() const { return phase == Phase::loading || phase == Phase::checking; }
   bool is_handing_over() const { return phase == Phase::freezing || phase == Phase::frozen; }
