@@ -18,7 +18,7 @@ def build_database_image(out: pathlib.Path, owner: str, mirror_sql: pathlib.Path
     postgres = package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
     scripts = file_layer({HERE / "database/start.sh": "/srv/database/start.sh", mirror_sql: "/srv/database/mirror.sql"})
     # These are the stock image's variables, which `postgresql` in a release's `volumes` reads too.
-    environment = ["PATH=/usr/bin", f"POSTGRES_USER={owner}", "POSTGRES_PASSWORD_FILE=/run/secrets/database-password"]
+    environment = ["PATH=/usr/bin", f"PGUSER={owner}", f"POSTGRES_USER={owner}", "POSTGRES_PASSWORD_FILE=/run/secrets/database-password"]
     config = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": environment, "StopSignal": "SIGINT"}
     return str(write_layout(out, [postgres, scripts], config))
 
