@@ -1,5 +1,7 @@
 #include "trustee/workloads/snapshots.h"
 
+#include <malloc.h>
+
 #include "base/json_access.h"
 #include "base/json_strict.h"
 #include "base/pause.h"
@@ -289,6 +291,7 @@ Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& run
   HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, saved));
   if (is_complete) {
     if (drafts_.extract(running.key()).mapped().pieces->has_unused_pieces()) has_garbage_ = true;
+    ::malloc_trim(0);  // The draft had a small allocation for each piece, which the allocator would keep.
     header.id = logged.index;
     header.workload = saved.workload;
     header.machine = running.instance.machine;

@@ -36,8 +36,8 @@ struct ListedEntry {
 class Listing {
  public:
   Listing() = default;
-  Listing(Listing&&) = default;
-  Listing& operator=(Listing&&) = default;
+  Listing(Listing&&) noexcept = default;
+  Listing& operator=(Listing&&) noexcept = default;
 
   void add(ByteView bytes);
   /// Returns false if the output was malformed or cut short.
