@@ -6,6 +6,7 @@ import random
 import shutil
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -98,6 +99,25 @@ def test_a_copy_that_is_restored_ahead_gets_every_later_change(old, seed):
     new.start()
     assert tree(two.says("restored snapshot").volumes / "uploads") == tree(one.volumes / "uploads")
     assert (two.volumes / "uploads/kept").stat().st_ctime_ns == kept.st_ctime_ns and not copies(two)
+
+
+def test_a_copy_that_is_restored_ahead_ends_at_keep(old):
+    frames = b"holdfast volumes 1 site", int(time.time() * 1000).to_bytes(8, "big"), b""
+    (old.folder / "stream").write_bytes(b"".join(len(each).to_bytes(4, "big") + each for each in frames))
+    two = Machine(old.successor(), "two", ("--restore", "ahead"), sh(f'exec "$0" "$@" <{old.folder}/stream'))
+    assert not copies(two.says("restored ahead").says("its snapshot has expired"))
+
+
+@pytest.mark.full
+def test_existing_volumes_move_to_btrfs(old):
+    one = start(old)
+    assert old.snapshot() and one.stop() == 0
+    former = one.state.rename(old.folder / "former")
+    with mounted(one.state, "btrfs", "300M"):
+        one.volumes.parent.mkdir(parents=True)
+        subprocess.run(sh(f"btrfs subvolume create {one.volumes}; cp -aT {former} {one.state}"), check=True)
+        one = Machine(old, "one", ()).says("starting the containers")
+        assert old.snapshot() and one.says("paused the containers").stop() == 0
 
 
 def test_files_that_never_settle_are_marked_but_uploads_and_caches_are_normal(old):
