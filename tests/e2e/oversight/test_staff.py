@@ -96,7 +96,8 @@ def test_a_session_of_the_trustees_staff_reaches_only_the_listed_routes(one):
     for path, methods in yaml.load((ROOT / "docs/openapi.yaml").read_text(), yaml.CSafeLoader)["paths"].items():
         for method in set(methods) & {"get", "put", "post", "patch", "delete"}:
             answer = browser.call(method.upper(), re.sub(r"\{.*?\}", "1", path))
-            if path.startswith("/v1/") and b'"staff.route"' not in answer.body:
+            # The status can name the code too, in a finding about these refusals.
+            if path.startswith("/v1/") and (answer.status < 400 or b'"staff.route"' not in answer.body):
                 reached.add(f"{method} {path.removeprefix('/v1/')}")
     assert reached == {"get orders", "post orders", "get tickets", "get status", "get jobs", "get modules", "get proposals", "get proposals/{id}",
                        "get workloads", "get workloads/{workload}/activity", "get workloads/{workload}/rollout",
