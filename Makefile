@@ -31,7 +31,7 @@ help:
 	@echo 'make demo-succession   a refused rollback, a handover to another trustee, and a recovery from escrow'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make test              the unit tests, and one end-to-end path through each capability that needs neither Ceph nor a cluster'
-	@echo 'make test-more         the other end-to-end tests, Ceph, fault campaigns and planted bugs'
+	@echo 'make test-more         the other end-to-end tests, and Ceph; HOLDFAST_FULL=1 adds fault campaigns and planted bugs'
 	@echo 'make test-sanitized    the unit tests and network tests under sanitizers, and each fuzzer on its corpus'
 	@echo '                       These three take ONLY=AREA (a library such as ledger, or a folder such as imports), and FAILED=1 to repeat failures.'
 	@echo 'make check             the unit tests and the tutorial'

@@ -151,9 +151,9 @@ def main() -> int:
     elif options.level == "quick":
         unused = [suite for suite in every if suite not in suites]
         print(f"Left out: {len(unused)} suites, and {counts['deselected']} more tests of those that ran\n"
-              "  make test-more       the other end-to-end tests, Ceph, fault campaigns and planted bugs\n"
+              "  make test-more       the other end-to-end tests, and Ceph\n"
               "  make test-sanitized  the unit tests and network tests under sanitizers, and the fuzzers\n"
-              "  make test-full       also the optimised build, packages, large sizes and Kubernetes")
+              "  make test-full       also fault campaigns, planted bugs, the optimised build, packages, large sizes and Kubernetes")
     if failed:
         print(f"Failed: {' '.join(failed)}\nTo repeat only these, add FAILED=1 to the make command.")
     print(f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")

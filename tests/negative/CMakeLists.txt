@@ -53,5 +53,5 @@ get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)
 list(JOIN mutants "," names)
 add_test(NAME negative
   COMMAND ${CMAKE_SOURCE_DIR}/tests/in_memory.sh ${HOLDFAST_PYTHON} -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_negative.py)
-set_tests_properties(negative PROPERTIES LABELS pytest TIMEOUT 3600 COST 100
+set_tests_properties(negative PROPERTIES LABELS "pytest;full" TIMEOUT 3600 COST 100
   ENVIRONMENT "${environment};HOLDFAST_MUTANTS=${CMAKE_CURRENT_BINARY_DIR}/bin;HOLDFAST_MUTANT_NAMES=${names}")
