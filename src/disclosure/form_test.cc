@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 #include <utf8proc.h>
 
+#include <ctime>
 #include <map>
+#include <random>
 
 #include "agreement/form.h"
 #include "disclosure/unicode.h"
@@ -65,6 +67,38 @@ TEST(Form, FirstCountsCharactersAsPeopleDo) {
   EXPECT_EQ(first(4, "Zoe\u0308y"), "\"Zo\u00eby\"");  // NFC
   EXPECT_EQ(first(3, "Zoe\u0308y"), "\"Zo\u00eb\"");   // the mark right behind the third letter
   EXPECT_EQ(first(2, "\"\n\t"), R"("\"\n")");
+}
+
+TEST(Unicode, NormalisesAsTheLibraryDoes) {
+  const std::vector<std::string> parts{"a", "É", "ß", "\u0f73", "\u0f75", "\u0f81", "\u0301", "\u0300", "\u0323", "\u0345", "\uff9e", "\u00ad", "\u1100", "\u1161", "\uac01", "\ufdfa", "\U0001d160", {'\0'}};
+  std::mt19937 random(1);
+  for (int i = 0; i < 3000; ++i) {
+    std::string text;
+    for (int n = 0; n < i % 30; ++n) text += parts[random() % parts.size()];
+    const auto expected = [&text](int options) {
+      utf8proc_uint8_t* bytes = nullptr;
+      const auto size = utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text), &bytes, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | options));
+      std::string out(bytes, bytes + size);
+      std::free(bytes);
+      return out;
+    };
+    ASSERT_EQ(to_nfc(text), expected(UTF8PROC_COMPOSE));
+    ASSERT_EQ(to_nfd(text), expected(UTF8PROC_DECOMPOSE));
+    ASSERT_EQ(fold_compatible(text), expected(UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE));
+  }
+  EXPECT_EQ(to_nfc("e\u0301\xff"), "e\u0301\xff");
+}
+
+TEST(Unicode, SortsALongRunOfDecomposedMarksQuickly) {
+  const auto run = [](std::string_view part) {
+    std::string out;
+    for (int i = 0; i < 60'000; ++i) out += part;
+    return out;
+  };
+  const std::clock_t start = std::clock();
+  EXPECT_TRUE(to_nfc(run("\u0f73")) == run("\u0f71") + run("\u0f72"));
+  EXPECT_TRUE(fold_compatible(run("\u0301\u00ad\u0323")) == run("\u0323") + run("\u0301"));
+  EXPECT_LT(std::clock() - start, 10 * CLOCKS_PER_SEC);
 }
 
 TEST(Form, FirstIsTheSameForEquivalentTexts) {

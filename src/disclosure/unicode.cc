@@ -3,8 +3,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <memory>
+#include <vector>
 
 #include "base/ascii.h"
 
@@ -51,15 +50,39 @@ void for_each_character(std::string_view text, Each each) {
   });
 }
 
+/// The canonical ordering (Unicode, 3.11).
+void sort_marks(std::vector<utf8proc_int32_t>& points) {
+  const auto class_of = [](utf8proc_int32_t point) -> int { return utf8proc_get_property(point)->combining_class; };
+  for (auto run = points.begin(); run != points.end();) {
+    const auto end = std::ranges::find(run, points.end(), 0, class_of);
+    if (end - run > 1) std::ranges::stable_sort(run, end, {}, class_of);
+    run = end == run ? end + 1 : end;
+  }
+}
+
+/// Gives the result of utf8proc_map, whose own sort is quadratic. A run of marks can arise only on the way, from
+/// characters such as U+0F73 or from dropped ones.
 std::string mapped(std::string_view text, int options) {
-  if (has_long_run_of_marks(text)) return std::string(text);
-  utf8proc_uint8_t* out = nullptr;
-  const auto size =
-      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), static_cast<utf8proc_ssize_t>(text.size()),
-                   &out, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | options));
-  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(out, std::free);
-  if (size < 0) return std::string(text);  // not UTF-8, which no stored text is
-  return {reinterpret_cast<const char*>(out), static_cast<std::size_t>(size)};
+  if (has_long_run_of_marks(text)) return std::string(text);  // Existing tokens depend on this.
+  constexpr utf8proc_ssize_t parts_max = 32;                  // U+FDFA has the most, 18.
+  const auto flags = static_cast<utf8proc_option_t>(UTF8PROC_STABLE | options);
+  std::vector<utf8proc_int32_t> points;
+  points.reserve(text.size() + 1);
+  std::size_t read_bytes = 0;
+  for_each_point(text, [&](std::string_view bytes, utf8proc_int32_t point) {
+    utf8proc_int32_t parts[parts_max];
+    const auto count = utf8proc_decompose_char(point, parts, parts_max, flags, nullptr);
+    if (count < 0 || count > parts_max) return false;
+    points.insert(points.end(), parts, parts + count);
+    read_bytes += bytes.size();
+    return true;
+  });
+  if (read_bytes != text.size()) return std::string(text);  // not UTF-8, which no stored text is
+  sort_marks(points);
+  points.push_back(0);  // The encoder works in place, and appends a zero byte.
+  const auto size = utf8proc_reencode(points.data(), std::ssize(points) - 1, flags);
+  if (size < 0) return std::string(text);
+  return {reinterpret_cast<const char*>(points.data()), static_cast<std::size_t>(size)};
 }
 
 bool shows_nothing(utf8proc_int32_t point) {
