@@ -17,7 +17,7 @@ def with_codes(text, port, relay=RELAY, writer="app-us", mark="boolean"):
     document["parties"]["oracle"]["may-delegate"] = ["read"]
     document["auditors"], document["changes"]["suspend"] = ["treasury"], {"signed-by": "overseer"}
     document["collections"]["login"] = {
-        "from": [writer], "keep": "1y", "find-by": {"address": {"as": "email", "unique": True}},
+        "from": [writer], "keep": "1y", "find-by": {"address": "email"},
         "fields": {"address": {"type": "text", "category": "user.contact.email"}, "verified": {"type": mark, "category": "user.account.settings"}}}
     document["subjects"]["mail-sign-in"] = {"address": "login.address", "verified": "login.verified",
                                             "relay": {"party": relay, "host": Mailbox.host, "port": port}}

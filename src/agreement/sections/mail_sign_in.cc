@@ -24,10 +24,9 @@ void read_sign_in_fields(const Terms& terms, MailSignIn& out, Draft& draft) {
   if (!address || !mark) return;
   const Collection& collection = draft.plan.collections[address->collection];
   const Field& field = collection.fields[address->field];
-  if (!field.find_by || field.find_by->as != FindBy::As::email || !field.find_by->unique) {
+  if (!field.find_by || field.find_by->as != FindBy::As::email) {
     draft.findings.add("agreement.sign-in.address", address_node->at,
-                       fmt::format("an address must identify one person; give '{}' the term "
-                                   "find-by: {{{}: {{as: email, unique: true}}}}",
+                       fmt::format("people must be found by their address; give '{}' the term find-by: {{{}: email}}",
                                    collection.name, field.name));
   }
   const FieldType type = draft.plan.collections[mark->collection].fields[mark->field].type;

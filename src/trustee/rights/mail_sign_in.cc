@@ -68,17 +68,19 @@ Result<Addressee> find_addressee(const Trustee::Impl& self, const agreement::Pla
   const agreement::Collection& collection = plan.collections[terms.collection];
   const Bytes value = disclosure::key_as_value(without_blanks(typed));
   const vault::Wanted wanted{collection.tag, collection.fields[terms.address].tag, value};
-  const vault::Findable includes = [&](const Pseudonym& who) {
-    return !is_withheld(self, who) && !is_being_erased(self, who);
-  };
-  HF_TRY(vault::Found found, self.vault->lookups().find(std::span(&wanted, 1), includes));
-  // A lookup prefers the closest of several spellings, which is not enough for a credential.
-  HF_TRY(const bool is_shared, self.vault->lookups().is_shared(wanted, found.subject.locker()));
-  HF_TRY(std::string address, verified_address(self, plan, found.subject));
-  if (is_shared || address.empty() || found.id.empty() ||
-      address_key(address).value_or("") != address_key(typed).value_or(""))
+  HF_TRY(std::vector<vault::Found> accounts, self.vault->lookups().find_all(wanted));
+  // Anybody can sign up with another's address, so only the accounts that have verified it count.
+  std::optional<Addressee> only;
+  for (vault::Found& each : accounts) {
+    HF_TRY(std::string address, verified_address(self, plan, each.subject));
+    if (address.empty()) continue;
+    if (only) return vault::unknown_subject();
+    only = Addressee{each.subject.pseudonym(), std::move(each.id), std::move(address)};
+  }
+  if (!only || only->id.empty() || is_withheld(self, only->pseudonym) || is_being_erased(self, only->pseudonym) ||
+      address_key(only->address).value_or("") != address_key(typed).value_or(""))
     return vault::unknown_subject();
-  return Addressee{found.subject.pseudonym(), std::move(found.id), std::move(address)};
+  return *std::move(only);
 }
 
 }  // namespace

@@ -268,6 +268,20 @@ Result<bool> LookupIndex::is_shared(const Wanted& wanted, const LockerId& holder
   return finds_somebody(plain.plain) ? impl_->is_taken(plain, holder) : Result<bool>(false);
 }
 
+Result<std::vector<Found>> LookupIndex::find_all(const Wanted& wanted) const {
+  const auto now = impl_->lookup_state.current.load();
+  HF_TRY(const PlainWanted plain, normalised(now.get(), wanted));
+  std::vector<Found> out;
+  if (!finds_somebody(plain.plain)) return out;
+  HF_TRY(const auto lockers, impl_->indexed(plain));
+  if (lockers.size() > kSameMax) return out;
+  for (const LockerId& locker : lockers) {
+    HF_TRY(auto match, impl_->match(locker, {&plain, 1}));
+    if (match) out.push_back(std::move(match->found));
+  }
+  return out;
+}
+
 Result<Found> LookupIndex::find(std::span<const Wanted> wanted, const Findable& includes) const {
   return impl_->find(impl_->lookup_state.current.load().get(), wanted, includes);
 }

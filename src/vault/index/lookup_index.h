@@ -54,6 +54,8 @@ class LookupIndex {
   /// lookups, has changed. unavailable "vault.find.incomplete" until the writer has completed the index for them.
   Result<Found> find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
                                std::span<const Wanted> wanted, const Findable& includes = {}) const;
+  /// Everybody whose value matches, or nobody if more than 1,000 do. unavailable "vault.find.incomplete".
+  Result<std::vector<Found>> find_all(const Wanted& wanted) const;
   /// Does another subject than `holder` have a value that matches this one? unavailable "vault.find.incomplete".
   Result<bool> is_shared(const Wanted& wanted, const LockerId& holder) const;
 

@@ -48,6 +48,14 @@ def assert_gets_no_mail(site, visitor):
     assert auditor.call("GET", f"/v1/entries/{new_entries()[0]}/private").json()["subject"] == "A" * 22
 
 
+def test_only_accounts_that_verified_an_address_count(site):
+    app, visitor = site.client("app-us"), person(site, "uwe", verified=False)
+    set_address(app, "uwe-2", "Uwe@example.org")
+    visitor.sign_in(site.mailbox)
+    assert [visitor.call("GET", f"/v1/subjects/{name}/export").status for name in ("uwe", "uwe-2")] == [403, 200]
+    assert_gets_no_mail(site, person(site, "uwe"))
+
+
 def test_a_person_signs_in_once_in_the_browser_that_asked(site):
     set_address(site.client("app-us"), "zoe", "Zoe.K@Example.org")
     phone, other = Visitor(site, " zoe.k @EXAMPLE.org "), Visitor(site, "Zoe.K@Example.org")
