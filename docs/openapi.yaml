@@ -869,14 +869,15 @@ paths:
         until their first record. The request is logged as a deposit of no records, and can be repeated.
 
         A mirror with a restored state sends a list of pseudonyms instead. The response then has, by pseudonym, the time of each requested
-        erasure of which the mirror was notified, also if that notice is acknowledged.
+        erasure of which the mirror was notified, also if that notice is acknowledged. If it sends a time as a string,
+        `written` lists the collections to which it may have written since then.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content:
           application/json:
             schema:
-              type: [object, array]
+              type: [object, array, string]
               items: {type: string}
               description: By subject id, the last pseudonym that the mirror had. It is empty if the mirror has erased them itself, and null for a stranger
               additionalProperties: {type: [string, 'null']}
@@ -886,7 +887,7 @@ paths:
           description: By subject id, the pseudonym. It is null for an invalid id, and while a pending notice may be about this person.
           content:
             application/json:
-              schema: {type: object, additionalProperties: {type: [string, 'null']}}
+              schema: {type: object, additionalProperties: {type: [string, array, 'null']}}
               example: {person-1: 3q2-7wAAAAAAAAAAAAAAAA}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -1172,6 +1173,12 @@ paths:
                 additionalProperties: true
                 properties:
                   collections: {type: object, description: The subject's own records, additionalProperties: {$ref: '#/components/schemas/ExportedCollection'}}
+                  missing-file-count: {type: integer, description: How many files the records name in `missing-files`. Absent if there are none}
+                  restriction-exceptions: {type: string, description: 'What the subject''s restriction does not stop, in English'}
+                  restored:
+                    type: object
+                    description: Releases before the last restore may be missing. They could reach these foreign `countries`, or with `links` any
+                    properties: {at: {type: string, format: date-time}, detail: {type: string}, countries: {type: array, items: {type: string}}, links: {type: boolean}}
                   referenced-in:
                     type: object
                     description: Other subjects' records that name the subject. Absent if there are none
@@ -1683,11 +1690,13 @@ paths:
       summary: Restrict processing (GDPR Art. 18)
       description: |
         While the restriction is in force, flows refuse this subject. Flows with `to: subject via` a party are exempt, so people can still
-        see their own data. Deposits are still accepted.
+        see their own data. So are flows with `legal-hold: true`. Deposits are still accepted.
       responses: &receipt_responses
         '200':
           description: The change is in force.
-          headers: {Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}}
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Restriction-Exceptions: {description: 'After a restriction, what it does not stop, in English', schema: {type: string}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Receipt'}
@@ -3387,6 +3396,73 @@ paths:
         '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/mirror/reports:
+    post:
+      tags: [governing]
+      operationId: reportMirror
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: State whom to withhold, and what fails or waits (the party in `mirrored-by` only)
+      description: |
+        The start and the end of each condition are logged, without ids or counts, and become findings. The trustee's status has the
+        last report as `mirror`, with `reported`, `pauses` and the number of `withheld` people.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [pauses, failing]
+              properties:
+                pauses: {type: object, additionalProperties: {type: integer}, description: How many wait in each pause. Unknown names are ignored}
+                failing: {type: boolean, description: An erasure fails in the app}
+                copying: {type: boolean, description: The mirror does not know yet what is missing}
+                withheld:
+                  type: object
+                  description: A page of the list of people to withhold (`subject.withheld`). With its last page, the list replaces the stored one.
+                  required: [ids]
+                  properties:
+                    ids: {type: array, items: {type: string}}
+                    offset: {type: integer, description: The number of ids in the earlier pages}
+                    more: {type: boolean, description: Another page follows}
+                    partial: {type: boolean, description: The list is added to the stored one}
+            example: {pauses: {missing-people: 1}, failing: false, withheld: {ids: [person-1]}}
+      responses:
+        '200':
+          description: The counts that the trustee has confirmed since the last report, by pause.
+          content:
+            application/json:
+              schema: {type: object, required: [confirmed], properties: {confirmed: {type: object, additionalProperties: {type: integer}}}}
+              example: {confirmed: {missing-people: 1}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/mirror/confirmations:
+    post:
+      tags: [governing]
+      operationId: confirmMirrorPause
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Let a pause of the mirror go ahead (trustee only)
+      description: It is refused if more than `count` wait. It expires unless the mirror fetches it within 30 seconds.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, required: [pause, count], properties: {pause: {type: string}, count: {type: integer}}}
+            example: {pause: missing-people, count: 1}
+      responses:
+        '200':
+          description: The confirmation is logged. The pause leaves the status once the mirror has applied it.
+          content:
+            application/json:
+              schema: {type: object, required: [receipt], properties: {receipt: {type: integer}}}
+              example: {receipt: 5013}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/recovery/settlement:
     post:
       tags: [governing]
@@ -4430,7 +4506,7 @@ components:
         receipt: {type: integer}
         salt: {type: string}
         data: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies. It is the last member'}
-    ErasureOutcome: {type: string, enum: [checked, residue-found, partly-checked, not-checked, incomplete]}
+    ErasureOutcome: {type: string, enum: [checked, residue-found, partly-checked, not-checked, incomplete, kept]}
     ErasureToken:
       type: string
       description: For the person. With it, `GET /v1/erasures/{token}` shows whether the app and each recipient have finished. Absent if `done` is 0
@@ -4479,6 +4555,13 @@ components:
               key: {type: string}
               deposited: {type: string, format: date-time, description: Absent if `subject` is withheld}
               fields: {type: object, additionalProperties: true, description: 'A file is a `FileDescription` with `path`'}
+              missing-files:
+                type: array
+                description: Files that the app has, and that the vault lacks or has only in an earlier version
+                items:
+                  type: object
+                  required: [field, name, reason, detail]
+                  properties: {field: {type: string}, name: {type: string}, reason: {enum: [queued, failed, too-large]}, detail: {type: string}}
     Bytes: {type: string, format: binary}
     FileDescription:
       type: object
@@ -4718,7 +4801,7 @@ components:
     Archive:
       description: |
         A ZIP archive with `export.json`, as `exportSubject` returns it, and each file at its `path`. It is streamed without a length. If a
-        file is removed meanwhile, the response breaks off. Files that the server cannot read are named in a last entry, `missing-files.txt`.
+        file is removed meanwhile, the response breaks off. Files that the server lacks or cannot read are named in a last entry, `missing-files.txt`.
       headers:
         Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
         Holdfast-Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || export.json), schema: {type: string}}

@@ -209,7 +209,7 @@ holdfast_room(doctor DIR server/doctor
   LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
 # The overseer's monitor.
 holdfast_room(watch DIR audit/watch
-  USES findings report verify fetch ledger agreement evidence_formats base
+  USES findings analysis report verify fetch ledger agreement evidence_formats base
   LIBS Boost::json fmt::fmt Threads::Threads)
 # Checked copies of a log.
 holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)

@@ -9,8 +9,6 @@
 namespace holdfast::analysis {
 namespace {
 
-bool has_browser_border(const agreement::PublishedPort& port) { return port.https && !port.https->is_report_only; }
-
 std::string port_reliance(const agreement::Workload& workload, const agreement::PublishedPort& port) {
   if (port.https && !port.https->is_report_only) {
     return fmt::format(
@@ -32,6 +30,8 @@ bool leads_to_host(const agreement::Plan& plan, const agreement::Channel& channe
 }
 
 }  // namespace
+
+bool has_browser_border(const agreement::PublishedPort& port) { return port.https && !port.https->is_report_only; }
 
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out) {
   for (const agreement::PublishedPort& port : workload.ports) {

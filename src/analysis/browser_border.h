@@ -9,6 +9,7 @@
 
 namespace holdfast::analysis {
 
+bool has_browser_border(const agreement::PublishedPort& port);
 /// Adds an assurance for each HTTPS port that is not report-only.
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out);
 /// Adds what each port leaves to a party's word, also if it has no border.

@@ -535,7 +535,7 @@ Result<void> Ledger::State::readable(const Pseudonym& subject) const {
   if (restricted.contains(subject)) {
     return fail(Code::refused, "subject.restricted", "",
                 "the processing of this subject's data is restricted; until the restriction is lifted, only flows that "
-                "release fields to the subject are allowed");
+                "release fields to the subject, or have 'legal-hold: true', are allowed");
   }
   return {};
 }

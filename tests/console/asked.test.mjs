@@ -84,7 +84,8 @@ test("statistics, jobs and a flow to the person that needs consent each offer a 
 
 test("whether data went abroad covers control, onward sharing and the channels without an entry for each person", async () => {
   const [{ judgeAbroad }, { readPlan }] = await Promise.all([load("/src/pages/my-data/abroad.ts"), load("/src/agreement/plan.ts")]);
-  const plan = ({ trustee = "", app = "" } = {}) => readPlan(`{subjects: {country: DE, region: EU}, parties: {
+  const plan = ({ trustee = "", app = "", port = "" } = {}) => readPlan(`{
+    ${port && `workloads: {site: {party: app, ports: {web: {to: subjects, ${port}}}}},`} subjects: {country: DE, region: EU}, parties: {
     keeper: {role: trustee, country: FR, ${trustee}}, app: {role: recipient, country: DE, ${app}}, maker: {role: operator, country: CN}}}`);
   const app = { to: "app", countries: ["DE"], abroad: false }, maker = { to: "maker", countries: ["CN"], abroad: true };
   const by = (channel) => ({ channels: [{ ...maker, channel }] });
@@ -98,6 +99,12 @@ test("whether data went abroad covers control, onward sharing and the channels w
     ["possible, reachable CN", { holders: [maker] }],
     ["possible", { recipients: [{ ...app, linked: ["posts.video"] }] }],
     ...["destination", "workload-logs", "mirror", "escrow", "module-log", "a-new-kind"].map((channel) => ["possible, reachable CN", by(channel)]),
+    ["possible, lost CN", { restored: { countries: ["CN"], links: false } }],
+    ["possible", { restored: { countries: [], links: true } }],
+    ["unrecorded", { restored: { countries: [], links: false } }],
+    ["unrecorded", {}, [plan({ port: "https: {hosts: [a.example]}" })]],
+    ["possible", {}, [plan(), plan({ port: "https: {hosts: [a.example], report-only: true}" })]],
+    ["possible", {}, [plan({ port: "port: 80" })]],
     ["unrecorded, statistics CN", by("aggregate")],
     ["unrecorded, facts CN", by("audit")],
   ]) {

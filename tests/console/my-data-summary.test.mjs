@@ -1,5 +1,6 @@
 // My data's first screen, display names and choices about statistics. test_my_data.py makes the data.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
 import { fold, showAll, showsWholeExport } from "./my-data-page.mjs";
@@ -46,4 +47,17 @@ test("a person objects to one statistic and consents to another", () =>
     }
     const { choices } = await callAs("app-us", "/v1/subjects/u-2/choices", "GET");
     assert.deepEqual(choices, { "analytics.reporting.campaign_insights": "objected", "analytics.reporting.content_performance": "consented" });
+  }, phone("u-2")));
+
+test("the page, the download and the table name a file that is not copied yet", () =>
+  visit(async (page) => {
+    const line = `${given.markup} (Your settings). It has not been copied from the app yet.`;
+    await page.getByText(line).waitFor();
+    await page.getByRole("button", { name: "Download" }).click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByText(line).waitFor();
+    await looksGood(page);
+    if (process.env.HOLDFAST_SHOTS) await page.screenshot({ path: `${process.env.HOLDFAST_SHOTS}/missing-files.png` });
+    const [table] = await Promise.all([page.waitForEvent("download"), dialog.getByRole("button", { name: "Your settings" }).click()]);
+    assert.match(await readFile(await table.path(), "utf8"), /missing files\r\n.*not copied from the app yet/);
   }, phone("u-2")));

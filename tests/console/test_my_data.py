@@ -29,6 +29,7 @@ collections:
       avatar_url: {type: text, category: user.account}
       geo: {type: text, category: user.location.precise}
       hue: {type: text, category: user.account}
+      clip: {type: file, category: user.content}
 """ + "".join(f"  {name}: {{from: [app-us], keep: 1y, fields: {{note: {{type: text, category: user.content}}}}}}\n" for name in TABLES)
 
 
@@ -51,6 +52,7 @@ def server(tmp_path_factory):
         for subject in ("u-1", "u-2"):
             assert holdfast.deposit(app, subject).status < 300
         bring_in(app, "prefs", [{"subject": "u-1", "p_2_p_enabled": True, "avatar_url": "x" * 300, "geo": "48.1,11.5", "hue": "teal"}])
+        bring_in(app, "prefs", [{"subject": "u-2", "hue": "red", "clip:missing": f"queued {MARKUP}"}])
         for name in TABLES:
             bring_in(app, name, [{"subject": "u-1", "note": f"A note in {name}."}])
         assert disclose(holdfast.client("bytedance"), "support", "u-1").status == disclose(app, "account", "u-1").status == 200

@@ -32,9 +32,19 @@ export const files = {
     save: "Save",
     unplayable:
       "This file cannot be shown here. Your browser may not support its format, or the file is no longer available. You can try to save it.",
+    missing: {
+      title: (count: string) => `Files that your download lacks: ${count}`,
+      reasons: {
+        queued: "It has not been copied from the app yet.",
+        failed: "It could not be copied from the app.",
+        "too-large": "It is too large to be copied from the app.",
+      },
+      outdated: "The copy here may be outdated.",
+      advice: "Try again later, or get them from the app.",
+    },
     zip: "Download all (ZIP)",
     zipText:
-      "The ZIP archive has your data and your files. If a file cannot be read, the archive names it in missing-files.txt. The JSON file only lists the files.",
+      "The ZIP archive has your data and your files. If a file is missing or cannot be read, the archive names it in missing-files.txt. The JSON file only lists the files.",
     json: "Download without files (JSON)",
     downloaded: (what: string) => `It downloaded a file: ${what}.`,
     linked: (what: string) =>

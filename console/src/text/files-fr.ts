@@ -33,9 +33,19 @@ export const files: typeof english.files = {
     save: "Enregistrer",
     unplayable:
       "Ce fichier ne peut pas être affiché ici. Votre navigateur ne prend peut-être pas en charge son format, ou le fichier n’est plus disponible. Vous pouvez essayer de l’enregistrer.",
+    missing: {
+      title: (count) => `Fichiers absents de votre téléchargement : ${count}`,
+      reasons: {
+        queued: "Il n’a pas encore été copié depuis l’application.",
+        failed: "Il n’a pas pu être copié depuis l’application.",
+        "too-large": "Il est trop volumineux pour être copié depuis l’application.",
+      },
+      outdated: "La copie conservée ici peut être périmée.",
+      advice: "Réessayez plus tard, ou récupérez-les dans l’application.",
+    },
     zip: "Tout télécharger (ZIP)",
     zipText:
-      "L’archive ZIP contient vos données et vos fichiers. Si un fichier est illisible, l’archive le signale dans missing-files.txt. Le fichier JSON ne donne que la liste des fichiers.",
+      "L’archive ZIP contient vos données et vos fichiers. Si un fichier manque ou est illisible, l’archive le signale dans missing-files.txt. Le fichier JSON ne donne que la liste des fichiers.",
     json: "Télécharger sans les fichiers (JSON)",
     downloaded: (what) => `Ce destinataire a téléchargé un fichier : ${what}.`,
     linked: (what) =>

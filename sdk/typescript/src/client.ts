@@ -690,7 +690,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     return this.#json({ method: "POST", path: `/v1/subjects/${segment("subject", subject)}/links` }, options);
   }
 
-  /** From now on flows give nothing on this subject but to the subject itself (GDPR 18). */
+  /** From now on flows give nothing on this subject but to the subject itself, or with `legal-hold: true` (GDPR 18). */
   async restrict(subject: string, options?: CallOptions): Promise<{ receipt: number }> {
     return this.#json({ method: "PUT", path: `/v1/subjects/${segment("subject", subject)}/restriction` }, options);
   }

@@ -71,13 +71,21 @@ export interface ExportCollection {
   withheld?: { fields: string[]; reason: string }[];
   /** The terms under which the records would outlast an erasure. */
   "legal-hold"?: { basis: string; "for-seconds": number; reason: string };
-  records: { key?: string; deposited: string; fields: Record<string, unknown> }[];
+  records: { key?: string; deposited: string; fields: Record<string, unknown>; "missing-files"?: MissingFile[] }[];
 }
 
 /** Other subjects' records that name the person. */
 export interface ExportReferences extends Omit<ExportCollection, "records"> {
   /** `as` has the fields that name the person. `subject` is the id of the record's subject. If it is withheld, so is `deposited`. */
-  records: { as: string[]; subject?: string; key?: string; deposited?: string; fields: Record<string, unknown> }[];
+  records: { as: string[]; subject?: string; key?: string; deposited?: string; fields: Record<string, unknown>; "missing-files"?: MissingFile[] }[];
+}
+
+/** The app has this file, and the vault lacks it or has an earlier copy. */
+interface MissingFile {
+  field: string;
+  name: string;
+  reason: "queued" | "failed" | "too-large";
+  detail: string;
 }
 
 export interface SubjectExport {
@@ -87,6 +95,11 @@ export interface SubjectExport {
   version: number;
   exported: string;
   restricted: boolean;
+  /** What the restriction does not stop, in English. */
+  "restriction-exceptions"?: string;
+  "missing-file-count"?: number;
+  /** Releases before the last restore may be missing. They could reach these foreign countries, or by links any. */
+  restored?: { at: string; detail: string; countries: string[]; links: boolean };
   choices: { use: string; choice: "objected" | "consented"; since: string }[];
   collections: Record<string, ExportCollection>;
   "referenced-in"?: Record<string, ExportReferences>;

@@ -251,6 +251,32 @@ void add_collections(json::array& out, const json::object& collections, bool of_
   }
 }
 
+json::array missing_file_rows(const json::object& held) {
+  json::array out;
+  for (const char* const part : {"collections", "referenced-in"}) {
+    if (!held.contains(part)) continue;
+    for (const auto& [name, collection] : held.at(part).as_object()) {
+      for (const json::value& record : collection.at("records").as_array()) {
+        for (const json::value& file : json_items(record, "missing-files")) {
+          json::object& row = out.emplace_back(file).as_object();
+          row["collection"] = name;
+          row["key"] = member_text(record.as_object(), "key");
+        }
+      }
+    }
+  }
+  return out;
+}
+
+std::string restore_text(const json::object& held) {
+  const json::value* const restore = held.if_contains("restored");
+  if (!restore) return "";
+  const std::string countries = restore->at("links") == true ? "any country" : value_text(restore->at("countries"));
+  return fmt::format("The service was restored from a backup on {}, so earlier releases may be missing here.{}",
+                     minute(restore->at("at")),
+                     countries.empty() ? "" : " Data may have gone abroad, to " + countries + ".");
+}
+
 json::object view_of(const json::object& held) {
   json::array collections, recipients;
   add_collections(collections, held.at("collections").as_object(), false);
@@ -288,6 +314,10 @@ json::object view_of(const json::object& held) {
           {"agreement", held.at("agreement")},
           {"version", held.at("version")},
           {"restricted", held.at("restricted")},
+          {"exceptions", member_text(held, "restriction-exceptions")},
+          {"restore", restore_text(held)},
+          {"has_missing_files", held.contains("missing-file-count")},
+          {"missing_files", missing_file_rows(held)},
           {"has_collections", !collections.empty()},
           {"collections", std::move(collections)},
           {"has_recipients", !recipients.empty()},

@@ -18,6 +18,7 @@
 #include "audit/report/countries.h"
 #include "audit/report/custody_text.h"
 #include "audit/report/origins.h"
+#include "audit/report/possible_transfers.h"
 #include "audit/verify/replaced_json.h"
 #include "audit/verify/skipped_checks.h"
 
@@ -361,6 +362,14 @@ class Page {
     tile(releases, "release", "releases");
     tile(abroad.size(), "recipient", "recipients", fmt::format(" abroad, of {}{}", recipients.size(), has_origins(report_) ? ", not counting origins" : ""));
     tile(reached_abroad.count(), "subject", "subjects", " whose data went abroad");
+    const std::set<std::string> possible = possible_transfers(report_, report_.period.from);
+    out["has_possible_transfers"] = !possible.empty();
+    out["possible_transfers"] = json::value_from(possible);
+    if (!possible.empty() || !report_.exposure.custodians.empty()) {
+      tiles.back() =
+          json::object{{"value", reached_abroad.count() > 0 ? "≥ " + with_commas(reached_abroad.count()) : "?"},
+                       {"label", "subjects sent abroad: not every way is logged"}};
+    }
     const auto is_count_abroad = [](const Disclosure& each) { return each.party.abroad && each.channel == "count"; };
     if (std::ranges::any_of(report_.disclosures, is_count_abroad)) {
       tiles.back() =

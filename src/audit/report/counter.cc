@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/plain.h"
+#include "ledger/governance/conditions.h"
 #include "ledger/governance/delegations.h"
 #include "ledger/subjects/disclosed.h"
 #include "ledger/subjects/mail_sign_in.h"
@@ -134,7 +135,9 @@ void Counter::add_channels(const agreement::Plan& plan) {
   if (newest_at_ < options_.period.from) {  // The earlier versions ended before the period.
     report_.channels.clear();
     channels_.clear();
+    report_.exposure = {};
   }
+  report_.exposure.add(plan);
   for (StandingChannel& each : standing_channels(plan)) {
     const Party party = each.party.value_or(Party{});
     const std::string key = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", party.name, party.legal_name,
@@ -371,7 +374,7 @@ void Counter::count(const Heard& heard, const HoldPlaced& placed) {
 }
 
 void Counter::count(const Heard& heard, const Refused& refused) {
-  if (!heard.within) return;
+  if (!heard.within || ledger::conditions::is_condition(refused)) return;
   const std::string figure =
       fmt::format("refused:{}:{}:{}:{}", heard.entry.party, refused.operation, refused.flow, refused.reason);
   const auto place = party_row(heard, figure, report_.refusals, [&](Trace trace, Party party) {

@@ -3,6 +3,7 @@
 
 #include "ledger/subjects/notices_json.h"
 #include "audit/report/countries.h"
+#include "audit/report/possible_transfers.h"
 #include "audit/report/report.h"
 #include "audit/verify/replaced_json.h"
 #include "audit/verify/skipped_checks.h"
@@ -473,6 +474,8 @@ std::string to_json(const Report& report) {
   json::object out = report_json(report);
   out["custody"] = report.custody;
   out["attention"] = report.attention;
+  if (const auto possible = possible_transfers(report, report.period.from); !possible.empty())
+    out["possible_transfers"] = json::value_from(possible);
   if (report.has_workloads()) out["workloads"] = workloads_json(report);
   return json::serialize(out);
 }

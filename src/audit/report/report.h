@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "analysis/abroad.h"
 #include "base/clock.h"
 #include "audit/report/entries.h"
 #include "audit/report/subjects.h"
@@ -372,6 +373,7 @@ struct Report {
   std::vector<Flow> flows;                ///< in order of first use
   std::vector<Disclosure> disclosures;    ///< in order of first use
   std::vector<StandingChannel> channels;  ///< of the agreements in force in the period
+  analysis::Exposure exposure;            ///< likewise
   std::vector<Restore> restores;          ///< in the whole log
   std::vector<Refusal> refusals;
   std::vector<Adoption> adoptions;

@@ -4,9 +4,10 @@
 
 #include <algorithm>
 
+#include "audit/report/possible_transfers.h"
 #include "audit/watch/message.h"
 #include "base/plain.h"
-#include "ledger/governance/custody.h"
+#include "ledger/governance/custody_json.h"
 
 namespace holdfast::watch {
 namespace {
@@ -41,16 +42,16 @@ void add_transfer(Digest& digest, const report::Party& to, const std::string& ro
   sum.is_withheld |= amount.is_withheld;
 }
 
-void add_uncounted(Digest& digest, const std::string& party, const std::vector<std::string>& countries,
-                   const std::string& access) {
-  std::string line = to_plain(fmt::format("{} ({}) {}", party, countries_text(countries), access));
-  if (std::ranges::count(digest.uncounted, line) == 0) digest.uncounted.push_back(std::move(line));
-}
-
-void add_channels(Digest& digest, const std::vector<report::StandingChannel>& channels) {
-  for (const report::StandingChannel& each : channels) {
-    if (each.party && each.party->abroad) add_uncounted(digest, each.party->name, each.party->countries, each.does);
-  }
+void add_uncounted(Digest& digest, const report::Report& counted) {
+  const auto add = [&digest](std::string_view label, const std::set<std::string>& sentences) {
+    for (const std::string& each : sentences) {
+      std::string line = std::string(label) + to_plain(each);
+      if (std::ranges::count(digest.uncounted, line) == 0) digest.uncounted.push_back(std::move(line));
+    }
+  };
+  add(kHeldAbroad, counted.exposure.custodians);
+  add(kPossibleTransfer, report::possible_transfers(counted, digest.since));
+  add("", counted.exposure.lesser);
 }
 
 }  // namespace
@@ -78,12 +79,13 @@ void add_to_digest(Digest& digest, const report::Report& counted, const ledger::
     add_transfer(digest, *each.party, name + " of workload " + traffic.workload, each.holds,
                  {traffic.connections, 0, traffic.sent, traffic.is_withheld}, true);
   }
-  add_channels(digest, counted.channels);
-  if (counted.entries == 0 && ledger.plan()) add_channels(digest, report::standing_channels(*ledger.plan()));
-  for (const ledger::Custody::Holder& holder : ledger.custody().holders) {
-    if (holder.is_abroad && holder.is_current(digest.since))
-      add_uncounted(digest, holder.party, holder.countries, "held all data, or was allowed to copy it");
-  }
+  add_uncounted(digest, counted);
+  if (counted.entries > 0 || !ledger.plan()) return;
+  // The counter learns the agreement only with an entry.
+  report::Report idle;
+  idle.exposure.add(*ledger.plan());
+  idle.custody = ledger::custody_json(ledger, digest.since);
+  add_uncounted(digest, idle);
 }
 
 }  // namespace holdfast::watch

@@ -92,8 +92,11 @@ std::string paragraph_of(const Transfer& transfer, const Amount& amount) {
 }
 
 std::string_view abroad_summary(const Digest& digest) {
-  if (!digest.transfers.empty()) return "data went abroad";
-  if (digest.unlisted > 0) return "data may have gone abroad";
+  const auto has = [&](std::string_view label) {
+    return std::ranges::any_of(digest.uncounted, [&](const std::string& line) { return line.starts_with(label); });
+  };
+  if (!digest.transfers.empty() || has(kHeldAbroad)) return "data went abroad";
+  if (digest.unlisted > 0 || has(kPossibleTransfer)) return "data may have gone abroad";
   if (!digest.uncounted.empty()) return "no transfer abroad is logged, but access from abroad was possible";
   return "no transfer abroad in the verified entries";
 }

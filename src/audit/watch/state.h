@@ -62,6 +62,9 @@ struct Digest {
   std::vector<std::string> uncounted{};  ///< access from abroad that leaves no entry for each person
 };
 
+/// A line of Digest::uncounted begins with one of these, unless it is only about statistics or lesser facts.
+inline constexpr std::string_view kHeldAbroad = "Held abroad: ", kPossibleTransfer = "Possible transfer: ";
+
 enum class Freshness : std::uint8_t { unknown, current, frozen };
 
 struct State {

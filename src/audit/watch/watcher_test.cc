@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "agreement/agreement.h"
 #include "audit/verify/log_builder_test.h"
 #include "audit/watch/digest.h"
 #include "audit/watch/message.h"
@@ -174,6 +175,41 @@ TEST_F(Watching, TheDigestCountsEachEntryOnceAcrossRestartsAndALongAbsence) {
                     HasSubstr("agreement.adopted"), Not(HasSubstr("To app"))));
   clock.advance(std::chrono::days(7));
   EXPECT_THAT(round(), AllOf(HasSubstr("no transfer abroad"), Not(HasSubstr("agreement.adopted"))));
+}
+
+TEST_F(Watching, TheDigestAllowsForEntriesThatARestoreHasLost) {
+  round();
+  log.append("oak", evidence::ServerStarted{{}, "holdfast" + std::string(evidence::ServerStarted::kRestored)});
+  round();
+  restart();
+  clock.advance(std::chrono::days(8));
+  EXPECT_THAT(round(), AllOf(HasSubstr("data may have gone abroad"), HasSubstr("entries of releases to CN")));
+  clock.advance(std::chrono::days(8));
+  EXPECT_THAT(round(), HasSubstr("no transfer abroad"));
+}
+
+TEST_F(Watching, TheDigestAllowsForSharingOpenPortsAndCustody) {
+  const agreement::PlanPtr agreed = agreement::compile_adopted(log.document(1), {}).value();
+  const auto digest_if = [&](const std::function<void(agreement::Plan&)>& change) {
+    agreement::Plan plan = *agreed;
+    change(plan);
+    report::Report counted;
+    counted.exposure.add(plan);
+    counted.flows.emplace_back().party = report::describe_party(plan, 3);
+    counted.flows.back().releases = 1;
+    State state;
+    add_to_digest(state.digest, counted, ledger::Ledger(nullptr));
+    return digest_message(state, 0).text;
+  };
+  EXPECT_THAT(digest_if([](auto& plan) { plan.parties[3].shares_with = {0}; }),
+              AllOf(HasSubstr("data may have gone abroad"), HasSubstr("app received data, and may pass it on to CN")));
+  EXPECT_THAT(digest_if([](auto& plan) { plan.parties[1].countries = {"FR"}; }), HasSubstr("data went abroad"));
+  for (const bool is_open : {false, true}) {
+    const auto publish_port = [&](agreement::Plan& plan) {
+      plan.workloads.emplace_back().ports.emplace_back().https.emplace().is_report_only = is_open;
+    };
+    EXPECT_THAT(digest_if(publish_port), HasSubstr(is_open ? "data may have gone abroad" : "no transfer abroad"));
+  }
 }
 
 TEST(WatchDigest, HasWorkloadsAndOtherChannels) {

@@ -12,6 +12,7 @@
 #include "base/near.h"
 #include "disclosure/value.h"
 #include "vault/names.h"
+#include "importer/ingest/missing_file.h"
 
 namespace holdfast::ingest {
 namespace {
@@ -51,6 +52,23 @@ Result<void> set_field(const agreement::Field& field, Result<Bytes> value, vault
     return tl::unexpected<Error>(std::move(error));
   }
   record.set(field.tag, std::move(*value));
+  return {};
+}
+
+/// The file field whose note is called `name`, or null.
+const agreement::Field* find_noted_field(const agreement::Collection& collection, std::string_view name) {
+  if (!name.ends_with(kMissingSuffix)) return nullptr;
+  const agreement::Field* const field = find_field(collection, name.substr(0, name.size() - kMissingSuffix.size()));
+  return field && field->is_file() ? field : nullptr;
+}
+
+Result<void> set_missing_file(const agreement::Field& field, std::string_view text, vault::Record& record) {
+  if (!MissingFile::parse(text)) {
+    return fail(Code::invalid, "record.file.missing", field.name,
+                "expected 'queued', 'failed' or 'too-large', a space and the file's name, in at most 4096 bytes");
+  }
+  HF_TRY(Bytes value, disclosure::value_from_text(agreement::FieldType::raw_text, text));
+  record.set(missing_file_tag(field), std::move(value));
   return {};
 }
 
@@ -125,10 +143,18 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
     }
     if (taken || (value.is_null() && no_value == NoValue::left_out)) continue;
     const agreement::Field* field = find_field(collection, member);
-    if (field == nullptr) {
+    if (const agreement::Field* const noted = field ? nullptr : find_noted_field(collection, member)) {
+      const std::string_view note = value.is_string() ? std::string_view(value.get_string()) : "";
+      if (value.is_null()) {
+        out.set(missing_file_tag(*noted), {});
+      } else if (auto stored = set_missing_file(*noted, note, out); !stored) {
+        faults.push_back(std::move(stored).error());
+      }
+    } else if (field == nullptr) {
       faults.push_back(unknown_field(collection, member, !aside.empty()).value());
     } else if (value.is_null()) {
       out.set(field->tag, {});
+      if (field->is_file() && !out.find(missing_file_tag(*field))) out.set(missing_file_tag(*field), {});
     } else if (const auto id = aside.empty() ? file_id_in(*field, value) : std::nullopt) {
       out.set(field->tag, *id);
     } else if (auto set = set_field(*field, disclosure::value_from_json(field->type, value, digits), out); !set) {
@@ -332,6 +358,12 @@ class CsvReader final : public RowReader {
     const std::size_t at = cells_++;
     if (at >= columns_.size()) return;
     const std::size_t column = columns_[at];
+    if (column >= collection_.fields.size() && column < kKey) {
+      if (text.empty()) return;  // The stored note stays.
+      const auto set = set_missing_file(collection_.fields[column - collection_.fields.size()], text, incoming_.record);
+      if (!set) faults_.push_back(set.error());
+      return;
+    }
     if (text.empty() && (text.data() == nullptr || quoted_empty_ == QuotedEmpty::no_value)) {
       const bool told = no_value_ == NoValue::told && column != kSubject && column != kKey;
       if (told) incoming_.record.set(collection_.fields[column].tag, {});
@@ -356,6 +388,8 @@ class CsvReader final : public RowReader {
       columns_.push_back(kKey);
     } else if (const agreement::Field* field = find_field(collection_, name)) {
       columns_.push_back(static_cast<std::size_t>(field - collection_.fields.data()));
+    } else if (const agreement::Field* noted = find_noted_field(collection_, name)) {
+      columns_.push_back(collection_.fields.size() + static_cast<std::size_t>(noted - collection_.fields.data()));
     } else {
       failed_ = unknown_field(collection_, name, true);
     }
@@ -398,7 +432,7 @@ class CsvReader final : public RowReader {
   csv_parser parser_{};
   bool at_start_ = true;
   std::string held_;
-  std::vector<std::size_t> columns_;  ///< by cell: index of the field, kSubject or kKey
+  std::vector<std::size_t> columns_;  ///< by cell: index of the field (plus their number for a note), kSubject or kKey
   NoValue no_value_;
   QuotedEmpty quoted_empty_;
   IncomingRow incoming_;

@@ -19,8 +19,13 @@ enum class RowChange : std::uint8_t {
   new_record,  ///< the vault may lack the file
 };
 /// An empty `path` removes the copy. Without a `name`, the copy has the end of the path.
-void queue_file_copy(State& state, const CollectionMapping& mapped, const FileMapping& file, const RecordName& record,
-                     std::string_view path, std::string_view name, RowChange change);
+/// Adds a cell to the row's CSV `line`, so that the vault learns of a missing file together with its row. Returns true
+/// if the cell has a note: the line must then be sent, even if the row is unchanged.
+bool queue_file_copy(State& state, const CollectionMapping& mapped, const FileMapping& file, const RecordName& record,
+                     std::string_view path, std::string_view name, RowChange change, std::string& line);
+class RowSource;
+/// The source's CSV header, with the columns of those cells.
+std::string header_with_file_notes(const RowSource& source);
 
 class FileCopies {
  public:
@@ -37,8 +42,16 @@ class FileCopies {
     const FileMapping* file = nullptr;
     std::optional<std::string>
         tag;  ///< of the vault's copy: empty if it has none, and without a value if that is unknown
-    std::string problem{};
+    RecordName record;
+    std::int64_t collection = 0;
+    std::string problem;    ///< of the last attempt
+    bool is_retry = false;  ///< only the last attempt's failure made it due
+    bool is_too_large = false;
   };
+  /// Tells exports why the file is missing. An empty `reason` says that it is not.
+  Result<void> note_missing(const Copy& copy, std::string_view reason, bool removes_copy = false) const;
+  void attempt(FileStore& store, Copy& copy) const;
+  Result<void> record_result(Copy copy);
   Result<void> transfer(FileStore& store, Copy& copy) const;
   std::vector<Copy> transfer_all(std::vector<Copy> copies) const;
 

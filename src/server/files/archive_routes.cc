@@ -71,8 +71,8 @@ Task<std::string> add_to_archive(Service& service, Exchange& exchange, ZipStream
 Result<void> add_missing_list(ZipStream& zip, const std::string& lines) {
   if (lines.empty()) return {};
   const std::string text =
-      "This archive is incomplete. The server could not read the files below, although export.json lists them.\n"
-      "Everything else is complete. Try again later, or ask the service that holds your data to restore them.\n\n" +
+      "This archive is incomplete. The files below are missing or damaged.\n"
+      "Everything else is complete. Try again later, or ask the service that holds your data for them.\n\n" +
       lines;
   HF_CHECK(zip.begin_file("missing-files.txt", text.size()));
   return zip.write(text);
@@ -85,7 +85,7 @@ Task<void> send_archive(Service& service, Exchange& exchange, const Caller& call
   HF_CO_TRY(const trustee::Archive archive, co_await downloads.export_archive(caller, subject));
   const std::string& json = archive.disclosure.payload;
   std::uint64_t size_bytes = json.size();
-  for (const trustee::ExportedFile& each : archive.files) size_bytes += each.file.size_bytes;
+  for (const trustee::ExportedFile& each : archive.files.stored) size_bytes += each.file.size_bytes;
   ZipStream zip;
   HF_CO_CHECK(zip.begin_file("export.json", json.size()));
   HF_CO_CHECK(zip.write(json));
@@ -96,7 +96,8 @@ Task<void> send_archive(Service& service, Exchange& exchange, const Caller& call
   exchange.watch(archive.check);
   HF_CO_CHECK(co_await exchange.begin_stream("application/zip"));
   std::string missing;
-  for (const trustee::ExportedFile& each : archive.files) {
+  for (const std::string& line : archive.files.missing) missing += line + "\n";
+  for (const trustee::ExportedFile& each : archive.files.stored) {
     HF_CO_TRY(const auto download, co_await downloads.open_exported(subject, each));
     HF_CO_TRY(const std::string line, co_await add_to_archive(service, exchange, zip, each.path, *download));
     missing += line;

@@ -87,6 +87,8 @@ Task<void> restrict(Service& service, Exchange& exchange) {
   for (const std::string& subject : held) {
     HF_CO_TRY(receipt, co_await service.trustee.rights().restrict(exchange.caller(), subject));
   }
+  if (const std::string exceptions = service.trustee.rights().restriction_exceptions(); !exceptions.empty())
+    exchange.set_field("Holdfast-Restriction-Exceptions", exceptions);
   answer_receipt(exchange, receipt);
   co_return Result<void>{};
 }

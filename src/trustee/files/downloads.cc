@@ -189,11 +189,11 @@ Result<Prepared> link_own_file(Trustee::Impl& self, const Caller& caller, const 
                                const std::string& id, FileLink& out) {
   HF_TRY(const vault::Subject subject, open_self(self, caller, subject_id));
   HF_TRY(const auto active, self.active());
-  std::vector<ExportedFile> files;
+  ExportedFiles files;
   HF_CHECK(export_records(*self.vault, *self.declared(), subject, files));
   const auto found =
-      std::ranges::find_if(files, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
-  if (found == files.end()) return no_file("");
+      std::ranges::find_if(files.stored, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
+  if (found == files.stored.end()) return no_file("");
   out = {{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
   out.token = link_to_file(self, own_permit(self, caller, {found->address.owner, subject.pseudonym()}), out.expires,
                            found->address, found->file, active->plan->version);
@@ -319,7 +319,7 @@ Task<Archive> Downloads::export_archive(Caller caller, std::string subject) {
   const Result<vault::Subject> opened =
       co_await impl_->readers.run(open);  // The export reports a failure, if the caller may know it.
   const Permit permit = own_permit(*impl_, caller, {opened ? opened->pseudonym() : Pseudonym()});
-  std::vector<ExportedFile> files;
+  ExportedFiles files;
   HF_CO_TRY(Disclosure disclosure,
             co_await trustee_.rights().export_subject(std::move(caller), std::move(subject), &files));
   co_return Archive{std::move(disclosure), std::move(files), permit.as_check(*impl_)};

@@ -64,7 +64,7 @@ struct FileLink {
 /// A person's export with its files.
 struct Archive {
   Disclosure disclosure;
-  std::vector<ExportedFile> files;
+  ExportedFiles files;
   TransferCheck check;
 };
 

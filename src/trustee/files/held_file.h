@@ -24,4 +24,9 @@ struct ExportedFile {
   FileAddress address;
 };
 
+struct ExportedFiles {
+  std::vector<ExportedFile> stored;
+  std::vector<std::string> missing;  ///< one line for each file that the app has and the vault lacks
+};
+
 }  // namespace holdfast::trustee

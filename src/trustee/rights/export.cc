@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 #include <map>
 
+#include "analysis/abroad.h"
 #include "base/json.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/governance/document.h"
@@ -10,6 +11,7 @@
 #include "trustee/rights/export_records.h"
 #include "trustee/rights/rights.h"
 #include "trustee/rights/subject_history.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -43,11 +45,45 @@ Result<json::array> list_channels(Trustee::Impl& self, const Declared& declared,
   return out;
 }
 
+/// A restore can lose entries about anybody. Somebody who joined after the backup also gets a new pseudonym, which the
+/// recovered entries do not name, and nothing tells such a person from a new one. Empty without a restore.
+json::object describe_restore(const Trustee::Impl& self, const Declared& declared, const ledger::Custody& custody) {
+  const UnixMillis at =
+      std::max(self.vault->lifecycle().restored_at().value_or(0), custody.gaps.empty() ? 0 : custody.gaps.back().at);
+  if (at == 0) return {};
+  analysis::Exposure exposure;
+  for (const auto& [version, plan] : declared.plans) exposure.add(*plan);
+  return {{"at", to_rfc3339(at)},
+          {"detail", "The service was restored from a backup, so earlier releases may be missing from this export."},
+          {"countries", json::value_from(exposure.release_countries)},
+          {"links", !exposure.linking_flows.empty()}};
+}
+
 }  // namespace
 
-Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, std::vector<ExportedFile>* files) {
+std::string Rights::restriction_exceptions() const {
+  const auto active = impl_->state->active();
+  if (!active) return {};
+  const agreement::Plan& plan = *active->plan;
+  constexpr std::size_t kNamedBytesMax = 2000;  // The text must fit into a header field.
+  std::string flows;
+  for (const agreement::Flow& flow : plan.flows) {
+    if (!flow.legal_hold) continue;
+    if (flows.size() > kNamedBytesMax) {
+      flows += " and others";
+      break;
+    }
+    flows += (flows.empty() ? "" : ", ") + plan.parties[flow.to].name + " (flow '" + flow.name + "')";
+  }
+  std::string out = flows.empty() ? "" : "For legal reasons, the agreement still lets records go to " + flows + ".";
+  if (!mirror().empty() || !plan.workloads.empty())
+    out.append(out.empty() ? "" : " ").append("The restriction does not bind the app's own copy of the data.");
+  return out;
+}
+
+Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, ExportedFiles* files) {
   const std::function<Result<Prepared>()> prepare = [&]() -> Result<Prepared> {
-    if (files) files->clear();
+    if (files) *files = {};
     HF_TRY(const auto active, impl_->active());
     const auto party = impl_->serves(*active, caller, subject_id);
     if (!party) {
@@ -58,7 +94,7 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     const agreement::Plan& plan = *active->plan;
 
     const auto declared = impl_->declared();
-    std::vector<ExportedFile> listed;
+    ExportedFiles listed;
     HF_TRY(const std::string records, export_records(*impl_->vault, *declared, subject, files ? *files : listed));
     HF_TRY(const SubjectHistory history,
            read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
@@ -75,6 +111,12 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     out.payload += ",\"exported\":\"" + to_rfc3339(impl_->clock.now()) + "\"";
     const bool restricted = impl_->state->ledger([&](const auto& l) { return l.restricted(subject.pseudonym()); });
     out.payload += std::string(",\"restricted\":") + (restricted ? "true" : "false");
+    if (const std::string exceptions = restricted ? restriction_exceptions() : ""; !exceptions.empty())
+      append_json_string(out.payload += ",\"restriction-exceptions\":", exceptions);
+    if (const std::size_t count = (files ? *files : listed).missing.size(); count > 0)
+      out.payload += ",\"missing-file-count\":" + std::to_string(count);
+    if (const json::object restore = describe_restore(*impl_, *declared, custody); !restore.empty())
+      out.payload += ",\"restored\":" + json::serialize(restore);
     out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
     out.payload += "," + records + ",\"recipients\":" + json::serialize(history.recipients);
     out.payload += ",\"channels\":" + json::serialize(channels);
@@ -90,8 +132,8 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
 
     std::uint64_t size_bytes = out.payload.size();
-    for (std::size_t i = 0; files && i < files->size(); ++i) size_bytes += (*files)[i].file.size_bytes;
-    out.files = (files ? *files : listed).size();
+    for (std::size_t i = 0; files && i < files->stored.size(); ++i) size_bytes += files->stored[i].file.size_bytes;
+    out.files = (files ? *files : listed).stored.size();
     const evidence::SubjectExported event{subject.pseudonym(), salt_payload(out), size_bytes};
     return Prepared{std::move(out), impl_->entry(*active, *party, event)};
   };

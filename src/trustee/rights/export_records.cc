@@ -8,7 +8,9 @@
 #include "agreement/sections/references.h"
 #include "agreement/sections/withholding.h"
 #include "base/json.h"
+#include "base/plain.h"
 #include "disclosure/value.h"
+#include "importer/ingest/missing_file.h"
 #include "trustee/files/file_name.h"
 #include "vault/index/queries.h"
 #include "vault/records/records.h"
@@ -27,8 +29,11 @@ std::string undeclared_name(std::uint32_t tag) {
 /// One collection of an export, under the names that the newest agreement with that collection or field gives.
 class ExportedCollection {
  public:
-  ExportedCollection(const Declared& declared, vault::CollectionId id, std::vector<ExportedFile>& files)
-      : id_(id), collection_(declared.find(id)), files_(&files) {}
+  ExportedCollection(const Declared& declared, vault::CollectionId id, ExportedFiles& files)
+      : id_(id), collection_(declared.find(id)), files_(&files) {
+    if (!collection_) return;
+    for (const agreement::Field& field : collection_->fields) noted_fields_[ingest::missing_file_tag(field)] = &field;
+  }
 
   /// `roles` are the ways in which the record names the person. `owner` is the id of the record's subject, if that is
   /// somebody else.
@@ -49,22 +54,30 @@ class ExportedCollection {
     records_ += records_.empty() ? "{" : ",{";
     if (!is_own) records_ += "\"as\":" + boost::json::serialize(boost::json::array(roles.begin(), roles.end())) + ",";
     if (!owner.empty() && !is_only_named && is_shown(kOwnerRole, roles)) add_text("subject", owner);
-    if (!row.key.empty() && is_shown(collection_ ? collection_->key.value_or("") : "", roles)) add_text("key", row.key);
+    const bool has_key = !row.key.empty() && is_shown(collection_ ? collection_->key.value_or("") : "", roles);
+    if (has_key) add_text("key", row.key);
     if (!is_anonymous) add_text("deposited", to_rfc3339(row.deposited));
     records_ += R"("fields":{)";
+    boost::json::array missing;
     for (const vault::FieldValue& value : row.record.values) {
       const std::string name = name_of(value.tag);
       const auto reference = std::ranges::find(row.referenced, value.tag, &vault::Referenced::field);
       const bool names_erased = reference != row.referenced.end() && reference->is_held();
       if (names_erased || !is_shown(name, roles) || (is_only_named && std::ranges::count(roles, name) == 0)) continue;
+      if (noted_fields_.contains(value.tag)) {
+        add_missing(value, row, has_key, missing);
+        continue;
+      }
       add_field(name, value.value);
       if (auto file = StoredFile::decode(value.value))
         add_file(*std::move(file), {holder.locker(), holder.pseudonym(), id_, Bytes(row.key), value.tag});
     }
-    records_ += "}}";
+    records_ += missing.empty() ? "}}" : R"(},"missing-files":)" + boost::json::serialize(missing) + "}";
   }
 
+  /// The note on a missing file has its field's name, so it is withheld whenever the file would be.
   std::string name_of(vault::FieldTag tag) const {
+    if (const auto noted = noted_fields_.find(tag); noted != noted_fields_.end()) return noted->second->name;
     for (std::size_t i = 0; collection_ && i < collection_->fields.size(); ++i) {
       if (collection_->fields[i].tag == tag) return collection_->fields[i].name;
     }
@@ -104,11 +117,23 @@ class ExportedCollection {
   /// Adds the file's path in the archive to the object that add_field has just written. The number makes it unique.
   void add_file(StoredFile file, FileAddress address) {
     std::string path = "files/" + (collection_ ? collection_->name : undeclared_name(id_)) + "/" +
-                       std::to_string(files_->size() + 1) + "-" + safe_file_name(file.name);
+                       std::to_string(files_->stored.size() + 1) + "-" + safe_file_name(file.name);
     records_.back() = ',';
     add_text("path", path);
     records_.back() = '}';
-    files_->push_back({std::move(path), std::move(file), std::move(address)});
+    files_->stored.push_back({std::move(path), std::move(file), std::move(address)});
+  }
+
+  void add_missing(const vault::FieldValue& note, const vault::StoredRow& row, bool has_key, boost::json::array& out) {
+    const auto file = ingest::MissingFile::parse(ByteView(note.value).substr(1));  // The first byte is its type.
+    if (!file) return;
+    const agreement::Field& field = *noted_fields_.at(note.tag);
+    const bool has_copy = row.record.find(field.tag) != nullptr;
+    const std::string detail = std::string(file->detail) + (has_copy ? "; the stored copy may be outdated" : "");
+    out.push_back(
+        boost::json::object{{"field", field.name}, {"name", file->name}, {"reason", file->reason}, {"detail", detail}});
+    const std::string place = collection_->name + "." + field.name + (has_key ? ", record " + Bytes(row.key) : "");
+    files_->missing.push_back(to_plain(std::string(file->name) + " (" + place + "): " + detail));
   }
 
   boost::json::object description() const {
@@ -136,7 +161,8 @@ class ExportedCollection {
 
   vault::CollectionId id_;
   const agreement::Collection* collection_;
-  std::vector<ExportedFile>* files_;
+  ExportedFiles* files_;
+  std::map<vault::FieldTag, const agreement::Field*> noted_fields_;  ///< by the tag of their note
   std::set<std::string> roles_;
   std::string records_;
 };
@@ -144,8 +170,7 @@ class ExportedCollection {
 /// Collections in the order of their first record.
 class ExportedCollections {
  public:
-  ExportedCollections(const Declared& declared, std::vector<ExportedFile>& files)
-      : declared_(declared), files_(files) {}
+  ExportedCollections(const Declared& declared, ExportedFiles& files) : declared_(declared), files_(files) {}
   ExportedCollection& operator[](vault::CollectionId id) {
     const auto [place, is_new] = places_.try_emplace(id, collections_.size());
     return is_new ? collections_.emplace_back(declared_, id, files_) : collections_[place->second];
@@ -159,7 +184,7 @@ class ExportedCollections {
 
  private:
   const Declared& declared_;
-  std::vector<ExportedFile>& files_;
+  ExportedFiles& files_;
   std::map<vault::CollectionId, std::size_t> places_;
   std::vector<ExportedCollection> collections_;
 };
@@ -167,7 +192,7 @@ class ExportedCollections {
 }  // namespace
 
 Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
-                                   std::vector<ExportedFile>& files) {
+                                   ExportedFiles& files) {
   ExportedCollections own(declared, files), others(declared, files);
   const std::vector<std::string> as_owner{std::string(kOwnerRole)};
   const auto add_row = [&](vault::CollectionId id, const vault::StoredRow& row) {

@@ -12,6 +12,6 @@ namespace holdfast::trustee {
 /// The JSON member "collections", and "referenced-in" if anybody references the subject. Adds the files that they
 /// show to `files`.
 Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
-                                   std::vector<ExportedFile>& files);
+                                   ExportedFiles& files);
 
 }  // namespace holdfast::trustee

@@ -19,7 +19,7 @@ struct Objection {
   bool has_records = false;
 };
 
-struct ExportedFile;
+struct ExportedFiles;
 
 /// What a subject may ask for, directly or through a party that serves them, and the notices that follow an erasure.
 class Rights {
@@ -28,8 +28,10 @@ class Rights {
 
   /// Everything held, with categories, and who received what when: JSON. If the caller is to get the files too,
   /// they are added to `files`, and the entry counts their bytes. The JSON has the hash of each.
-  Task<Disclosure> export_subject(Caller caller, std::string subject, std::vector<ExportedFile>* files = nullptr);
+  Task<Disclosure> export_subject(Caller caller, std::string subject, ExportedFiles* files = nullptr);
   Task<std::uint64_t> restrict(Caller caller, std::string subject);
+  /// What a restriction does not stop under the agreement in force, besides flows to the subject. Often empty.
+  std::string restriction_exceptions() const;
   Task<std::uint64_t> unrestrict(Caller caller, std::string subject);
   /// What the subject chose about a use of their data, and all beneath it: {"choice":"objected"} or "consented". From
   /// its entry on, no flow gives anything against it. Answers the entry's index. invalid choice.value; not_found

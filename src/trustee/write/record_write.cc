@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "importer/ingest/missing_file.h"
 #include "importer/ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/read/release.h"
@@ -88,7 +89,9 @@ Result<void> keep_named_files(const agreement::Collection& collection, const std
 
 Result<vault::Record> attached(const agreement::Collection& collection, const Attachment& attachment) {
   HF_TRY(const agreement::Field* const field, ingest::find_file_field(collection, attachment.field));
-  return vault::Record{{{field->tag, attachment.file.encode()}}};
+  vault::Record out{{{field->tag, attachment.file.encode()}}};
+  out.set(ingest::missing_file_tag(*field), {});
+  return out;
 }
 
 Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> read) {

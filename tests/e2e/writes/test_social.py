@@ -239,7 +239,9 @@ def test_a_legal_hold_outlasts_restriction_and_both_erasures(server):
         return app.query(index, where, flow="moderation")["records"]
 
     expected = {"accused": "troll", "text": "insults"}
-    app.restrict("troll")
+    assert "(flow 'moderation')" in server.cli("restrict", "troll").stdout
+    page = server.cli("export", "troll", "--html").stdout
+    assert "For legal reasons" in page and "only to show" not in page
     assert queue()[0]["data"] == expected and app.rows("reports", "victim", "own-reports") == []
     [kept] = app.erase("troll")["kept"]
     assert (kept["collection"], kept["records"], kept["reason"]) == ("reports", 1, "Reports of abuse are kept as evidence.")

@@ -1,10 +1,10 @@
-// Whether a person's data went abroad, as far as their export and the agreement show.
+// Whether a person's data went abroad, as far as their export and the agreement show. src/analysis/abroad.h has the same rule.
 import { findSpread } from "../../agreement/control";
 import type { Plan } from "../../agreement/plan";
-import type { Held } from "./held";
+import type { Held, Received } from "./held";
 
 /** From the most certain and complete to the least. Only the first two are known of this person. */
-const WAYS = ["held", "released", "reachable", "statistics", "facts"] as const;
+const WAYS = ["held", "released", "reachable", "lost", "statistics", "facts"] as const;
 type Way = (typeof WAYS)[number];
 
 const STATISTICS = ["aggregate", "count"];
@@ -19,7 +19,13 @@ export interface Abroad {
   ways: { way: Way; countries: string[] }[];
   /** Anybody with a link to one of the person's files could open it anywhere. */
   hasLinks: boolean;
+  /** A workload's pages could send data to any site. */
+  hasOpenPort: boolean;
 }
+
+type Evidence = Pick<Held, "channels" | "holders" | "restored"> & {
+  recipients: Pick<Received, "to" | "countries" | "abroad" | "channel" | "linked">[];
+};
 
 interface Place {
   countries?: string[];
@@ -45,7 +51,7 @@ function onwardCountries(plan: Plan): Map<string, string[]> {
 }
 
 /** `plans` has every version of the agreement, newest first. */
-export function judgeAbroad({ recipients, channels = [], holders = [] }: Held, plans: Plan[]): Abroad {
+export function judgeAbroad({ recipients, channels = [], holders = [], restored }: Evidence, plans: Plan[]): Abroad {
   const plan = plans[0]!;
   const spreads = plans.map(onwardCountries);
   const onward = (party = ""): string[] => spreads.flatMap((spread) => spread.get(party) ?? []);
@@ -54,6 +60,7 @@ export function judgeAbroad({ recipients, channels = [], holders = [] }: Held, p
     held: plan.parties.filter(({ role }) => role === "trustee").flatMap(foreign),
     released: recipients.flatMap(foreign),
     reachable: [...recipients.flatMap(({ to }) => onward(to)), ...holders.flatMap(foreign)],
+    lost: restored?.countries ?? [],
     statistics: [],
     facts: [],
   };
@@ -61,13 +68,23 @@ export function judgeAbroad({ recipients, channels = [], holders = [] }: Held, p
 
   // A line is left out where a stronger one about the same country implies it.
   const whole = [...found.held, ...found.reachable];
-  const implied: Record<Way, string[]> = { held: [], released: [], reachable: found.held, statistics: whole, facts: [...whole, ...found.released] };
+  const implied: Record<Way, string[]> = {
+    held: [],
+    released: [],
+    reachable: found.held,
+    lost: [...whole, ...found.released],
+    statistics: whole,
+    facts: [...whole, ...found.released],
+  };
   const ways = WAYS.map((way) => ({ way, countries: [...new Set(found[way])].filter((country) => !implied[way].includes(country)).sort() }));
-  const hasLinks = recipients.some(({ channel, linked }) => channel === "file-link" || linked);
-  const isPossible = hasLinks || found.reachable.length > 0;
+  const hasLinks = restored?.links || recipients.some(({ channel, linked }) => channel === "file-link" || linked);
+  const endpoints = plans.flatMap(({ workloads }) => workloads.flatMap((workload) => workload.endpoints));
+  const hasOpenPort = endpoints.some(({ kind, https }) => kind === "port" && (!https || https.isReportOnly));
+  const isPossible = hasLinks || hasOpenPort || found.reachable.length + found.lost.length > 0;
   return {
     verdict: found.held.length + found.released.length > 0 ? "yes" : isPossible ? "possible" : "unrecorded",
     ways: ways.filter(({ countries }) => countries.length > 0),
     hasLinks,
+    hasOpenPort,
   };
 }

@@ -7,6 +7,7 @@ import { save } from "../../parts/save";
 import { useWords } from "../../state";
 import { EraseDialog } from "./erase";
 import { hasFiles, type Held, toCsv, typesOf } from "./held";
+import { MissingFiles } from "./missing-files";
 import { SaveArchive } from "./save-archive";
 import { useNames } from "./use-names";
 
@@ -37,6 +38,7 @@ function DownloadDialog({ held, plan, saveAll, close }: Properties & { close: ()
   return (
     <Dialog title={t.title} close={close}>
       <p>{t.text}</p>
+      <MissingFiles held={held} />
       <div class="buttons save-all">
         {isArchive && <SaveArchive subject={held.subject} look="main" />}
         <button type="button" class={isArchive ? "" : "main"} onClick={saveAll}>

@@ -14,6 +14,7 @@ import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
 import { ErasureProgress } from "./erasure-receipt";
 import type { Held } from "./held";
 import { Holds } from "./holds";
+import { MissingFiles } from "./missing-files";
 import { SaveArchive } from "./save-archive";
 import { useNames } from "./use-names";
 
@@ -114,6 +115,7 @@ export function EraseDialog({ held, hasFiles, close, saveAll }: Properties): VNo
         {held.workloads && !mirrorErasure && <li>{workloads.mine.erasure}</li>}
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
+      <MissingFiles held={held} />
       {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>
         : <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>}
       <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isGoing} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>

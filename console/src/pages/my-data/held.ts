@@ -25,6 +25,8 @@ export interface Kept {
   /** Absent if the record is another person's whose id is withheld, because the time could identify them. */
   deposited?: string;
   fields: Record<string, Value>;
+  /** The app has these files, and the vault lacks them or has an earlier copy. */
+  "missing-files"?: { field: string; name: string; reason: "queued" | "failed" | "too-large"; detail: string }[];
 }
 
 export interface Collection {
@@ -108,6 +110,8 @@ export interface Held {
   subject: string;
   pseudonym?: string;
   restricted: boolean;
+  /** Releases before the last restore may be missing. They could reach these foreign countries, or by links any. */
+  restored?: { at: string; countries: string[]; links: boolean };
   choices?: Choice[];
   collections: Record<string, Collection>;
   /** Other people's records that reference this person. */
@@ -198,7 +202,9 @@ const cell = (text: string): string => {
 export function toCsv(collection: Collection, types: FieldTypes = {}): string {
   const names = fieldsOf(collection), hasKeys = collection.records.some(({ key }) => key !== undefined);
   const isOthers = collection.records.some((record) => record.as);
-  const rows = collection.records.map(({ subject = "", as: roles = [], key, deposited = "", fields }) =>
-    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => fileOf(fields[name], types[name])?.path ?? toText(fields[name], "true", "false"))]);
-  return `\ufeff${[[...(isOthers ? ["subject", "as"] : []), ...(hasKeys ? ["key"] : []), "deposited", ...names], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
+  const lacksFiles = collection.records.some((record) => record["missing-files"]);
+  const rows = collection.records.map(({ subject = "", as: roles = [], key, deposited = "", fields, "missing-files": missing = [] }) =>
+    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => fileOf(fields[name], types[name])?.path ?? toText(fields[name], "true", "false")),
+     ...(lacksFiles ? [missing.map(({ name, detail }) => `${name}: ${detail}`).join("\n")] : [])]);
+  return `\ufeff${[[...(isOthers ? ["subject", "as"] : []), ...(hasKeys ? ["key"] : []), "deposited", ...names, ...(lacksFiles ? ["missing files"] : [])], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
 }

@@ -19,9 +19,10 @@ import { Fold, ShowAll } from "./fold";
 import { type Held, readHeld } from "./held";
 import { Keyholders } from "./keyholders";
 import { Kinds } from "./kinds";
+import { MissingFiles } from "./missing-files";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { Recipients } from "./recipients";
-import { Says } from "./says";
+import { PauseExceptions, Says } from "./says";
 import { Summary } from "./summary";
 
 /** As the server wrote it: the evidence has the digest of these very bytes. */
@@ -48,12 +49,13 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <h1>{t.title}</h1>
       <Summary held={held} plans={log.adoptions.map((one) => one.plan)} />
       <Actions held={held} plan={plan} saveAll={() => save("my-data.json", "application/json", copy.text)} />
-      {held.restricted && <p class="panel off" role="status">{t.paused}</p>}
+      {held.restricted && <p class="panel off" role="status">{t.paused} <PauseExceptions plan={plan} /></p>}
       <ShowAll />
       <Recipients held={held} plan={plan} own={own.value} />
       <OwnVerdict own={own} />
       <Destinations workloads={workloads} />
       <Kinds held={held} plan={plan} />
+      <MissingFiles held={held} />
       <Says held={held} plan={plan} again={again} />
       <h2>{mySummary.more}</h2>
       <div class="fold-lines">

@@ -77,10 +77,16 @@ function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: H
   );
 }
 
-export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () => void }): VNode {
-  const { t: { myData: t, mySummary, workloads, dataModel: { mine } }, list } = useWords(), called = useNames().collection;
+/** Belongs in each paragraph that says what a pause does. */
+export function PauseExceptions({ plan }: { plan: Plan }): VNode | null {
+  const { t: { dataModel: { mine } }, list } = useWords(), called = useNames().collection;
   const unpaused = plan.flows.filter((flow) => flow.readsHolds && !hasEnded(lastDayOf(plan, flow), Date.now()));
   const parties = new Set(unpaused.map(({ to }) => plain(to))), collections = new Set(unpaused.flatMap(({ fields }) => fields.map(({ collection }) => called(collection))));
+  return unpaused.length > 0 ? <span>{mine.pause(list([...parties]), list([...collections]))}</span> : null;
+}
+
+export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () => void }): VNode {
+  const { myData: t, mySummary, workloads } = useWords().t;
   const pause = useChange(again);
   const path = `v1/subjects/${encodeURIComponent(held.subject)}/restriction`;
   return (
@@ -91,8 +97,7 @@ export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () 
         {usesOf(plan, held.choices ?? []).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} again={again} /></li>)}
         <li>
           <Fold title={t.pause.title} note={held.restricted ? mySummary.choices.paused : ""}>
-            <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text}</p>
-            {unpaused.length > 0 && <p>{mine.pause(list([...parties]), list([...collections]))}</p>}
+            <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text} <PauseExceptions plan={plan} /></p>
             <p>
               <button type="button" disabled={pause.isBusy} onClick={() => pause.change(() => call(path, { method: held.restricted ? "DELETE" : "PUT" }))}>
                 {held.restricted ? t.pause.end : t.pause.start}

@@ -9,11 +9,11 @@ import type { Held } from "./held";
 
 /** Who holds the data, and whether any went abroad. `plans` has the newest version first. */
 export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
-  const { t: all, countries, home } = useWords();
+  const { t: all, countries, home, day } = useWords();
   const t = all.mySummary;
   const plan = plans[0]!;
   const trustee = trusteeOf(plan);
-  const { verdict, ways, hasLinks } = judgeAbroad(held, plans);
+  const { verdict, ways, hasLinks, hasOpenPort } = judgeAbroad(held, plans);
   const mayHaveCopy = Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
   return (
     <>
@@ -29,6 +29,8 @@ export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
             <li key={one.way}>{t.abroad.ways[one.way](countries(one.countries))}</li>
           ))}
           {hasLinks && verdict === "yes" && <li>{t.abroad.links}</li>}
+          {hasOpenPort && <li>{t.abroad.pages}</li>}
+          {held.restored && <li>{t.abroad.restored(day(held.restored.at))}</li>}
           {mayHaveCopy && verdict === "unrecorded" && <li>{t.abroad.app}</li>}
         </ul>
         <details>

@@ -28,6 +28,7 @@ import { MirrorNotice } from "../mirror-notice";
 import { WorkloadTraffic } from "../workloads/endpoints";
 import { Bars } from "./bars";
 import { narrowTo } from "./narrow";
+import { PossibleTransfers } from "./possible-transfers";
 import { savePage } from "./save-page";
 
 const DAY = 86_400_000;
@@ -195,6 +196,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
       <td class="n">{handled.count === null ? common.partial.unknown : number(handled.count)}</td><td><Source of={handled.from} all={sources} /></td></tr>;
   };
   const [plan = first, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
+  const changes = log.adoptions.filter(({ at }) => Date.parse(at) >= since && Date.parse(at) < until).length;
   const reached = [
     ...told.recipients.map(({ party: { name }, abroad }) => ({ name, abroad })),
     ...traffic.filter((passage) => passage.party).map((passage) => ({ name: passage.party, abroad: passage.place?.abroad })),
@@ -219,6 +221,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+      <PossibleTransfers recipients={reached.map(({ name }) => name)} plans={[plan, ...earlier.slice(0, changes)]} />
       <Bars since={since} until={until} days={days} />
       <ErasureOutcomes log={log} />
 

@@ -211,7 +211,7 @@ ${withheld.map(({ reason }) => html`<p class="under">The download leaves somethi
 <section><h2>Say yes or no to a use</h2><p>On the trustee's own page you can turn personalisation off or on, and see the proof of who got what.</p>
 <p class="actions"><a class="button quiet" href="/me/my-data">Open My data</a></p></section>
 <section><h2>${restricted ? "Its use is paused" : "Pause its use"}</h2>
-<p>${restricted ? "It is kept, and only you see it. There is no feed, others do not see your posts or messages, and support cannot find you." : "It is kept, but only you see it: no feed, no posts or messages, and no support on the phone until you go on."}</p>
+<p>${restricted ? "It is kept, and only you see it. There is no feed, others do not see your posts or messages, and support cannot find you." : "It is kept, but only you see it: no feed, no posts or messages, and no support on the phone until you go on."} Moderators can still read reports of abuse.</p>
 <form method="post" action="/me/data"><input type="hidden" name="paused" value="${restricted ? "no" : "yes"}"><button class="button quiet">${restricted ? "Go on" : "Pause"}</button></form></section>
 <section><h2>Who has seen it</h2><ul class="seen">${othersFirst.map(recipientRow)}</ul></section></main>`;
   return page({ title: "Your data", links: MEMBER, body });

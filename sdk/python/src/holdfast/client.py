@@ -805,7 +805,7 @@ class Holdfast:
         return _made(ConsoleLink, self._send(Call("POST", f"/v1/subjects/{_segment('subject', subject)}/links")))
 
     def restrict(self, subject: str) -> int:
-        """From now on flows give nothing on this subject but to the subject itself (GDPR 18). Answers the receipt."""
+        """Stops all flows, except those to the subject and those with `legal-hold: true` (GDPR 18). Answers the receipt."""
         return self._restriction("PUT", subject)
 
     def unrestrict(self, subject: str) -> int:

@@ -34,10 +34,13 @@ std::string path_of(const SubjectOptions& options, std::string_view what) {
   return fmt::format("/v1/subjects/{}{}", percent_encode(options.subject), what);
 }
 
-bool lists_workloads(const std::string& exported) {
+/// Empty unless `exported` is a JSON object.
+boost::json::object parse_export(const std::string& exported) {
   boost::system::error_code wrong;
-  const boost::json::value parsed = boost::json::parse(exported, wrong);
-  return parsed.is_object() && parsed.get_object().contains("workloads");
+  boost::json::parse_options options;
+  options.max_depth = 128;  // A field of the type json has up to 64 levels of its own.
+  boost::json::value parsed = boost::json::parse(exported, wrong, {}, options);
+  return parsed.is_object() ? std::move(parsed.get_object()) : boost::json::object();
 }
 
 /// `workloads` is the response header Holdfast-Workloads.
@@ -85,8 +88,8 @@ Result<int> save_archive(const SubjectOptions& options, bool as_json) {
   fmt::print(stderr, "receipt {}, salt {}\n", receipt, salt);
   if (is_complete) return exit_ok;
   return fail(Code::corrupt, "cli.export.incomplete", options.out,
-              "the archive was saved, but some of its files are missing or damaged on the server. The archive lists "
-              "them in missing-files.txt, and contains everything else. Ask the trustee to restore them, and export again");
+              "the archive was saved, but some files are not copied from the app, or are missing or damaged on the server. "
+              "The archive lists them in missing-files.txt, and contains everything else. Export again later, or ask the trustee");
 }
 
 Result<int> export_subject(const SubjectOptions& options, bool as_json) {
@@ -95,6 +98,8 @@ Result<int> export_subject(const SubjectOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const auto answer, client.call("GET", path_of(options, "/export"), {}, {kIdsAsWritten}));
+  const boost::json::object exported = parse_export(answer.body);
+  const boost::json::value* const missing = exported.if_contains("missing-file-count");
   std::string text = answer.body + "\n";
   if (options.html) {
     HF_TRY(text, page::export_page(answer.body));
@@ -106,11 +111,15 @@ Result<int> export_subject(const SubjectOptions& options, bool as_json) {
     print_line(as_json ? fmt::format(R"({{"receipt":{},"salt":"{}"}})", answer.header("holdfast-receipt"),
                                      answer.header("holdfast-salt"))
                        : fmt::format("{}: everything held {}on this subject", options.out,
-                                     lists_workloads(answer.body) ? "in the vault " : ""));
+                                     exported.contains("workloads") || missing ? "in the vault " : ""));
   }
   fmt::print(stderr, "receipt {}, salt {}\n", answer.header("holdfast-receipt"), answer.header("holdfast-salt"));
   if (const std::string_view files = answer.header("holdfast-files"); !files.empty())
     fmt::print(stderr, "this export only describes the subject's files ({}); add --zip to get them\n", to_plain(files));
+  if (missing) {
+    print_warning(fmt::format("some of the subject's files ({}) are not copied from the app; the export names them",
+                              boost::json::serialize(*missing)));
+  }
   if (!answer.header("holdfast-other-spellings").empty()) {
     fmt::print(
         stderr,
@@ -266,6 +275,8 @@ Result<int> restrict(const SubjectOptions& options, bool as_json) {
   const std::string_view receipt = answer.header("holdfast-receipt");
   if (as_json) {
     print_line(fmt::format(R"({{"restricted":{},"receipt":{}}})", !options.lift, receipt));
+  } else if (const std::string_view exceptions = answer.header("holdfast-restriction-exceptions"); !exceptions.empty()) {
+    print_line(fmt::format("restricted, flows to the subject continue: log entry {}\n{}", receipt, to_plain(exceptions)));
   } else {
     print_line(fmt::format(
         "{}: log entry {}",
@@ -312,7 +323,7 @@ void add_subject(CLI::App& program, Session& session) {
   erasing->add_flag("--yes", options->yes, "Do not prompt for confirmation");
   add_client_options(*erasing, options->client);
   add("restrict",
-      "Block all flows of a subject's data except to the subject (GDPR Article 18), or lift the restriction",
+      "Block a subject's flows, except to the subject or with legal-hold (GDPR Article 18), or lift that",
       "  holdfast restrict u-1007 --as app-us\n"
       "  holdfast restrict u-1007 --lift --as app-us",
       [&session, options] { return restrict(*options, session.json); })

@@ -1,0 +1,68 @@
+#include "analysis/abroad.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agreement/checks/channels.h"
+#include "agreement/checks/spread.h"
+#include "analysis/browser_border.h"
+
+namespace holdfast::analysis {
+namespace {
+
+/// These channels carry no stored values of a person. A new kind counts as one that does.
+constexpr std::string_view kLesserChannels[] = {
+    "aggregate",      "count",   "audit",         "change-feed", "choices",    "flow-errors",     "listing",
+    "missing-parent", "notices", "parent-status", "receipts",    "references", "request-results", "workload-status"};
+
+Exposure::Names onward_countries(const agreement::Plan& plan, const agreement::Spread& spread,
+                                 agreement::PartyIndex from) {
+  Exposure::Names out;
+  for (const agreement::PartyIndex to : spread.from(from)) {
+    for (const std::string& country : plan.parties[to].countries) {
+      if (!plan.is_home(country) && std::ranges::count(plan.parties[from].countries, country) == 0) out.insert(country);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+void Exposure::add(const agreement::Plan& plan) {
+  using Kind = agreement::Channel::Kind;
+  const agreement::Spread spread(plan.parties);
+  std::vector<Names> further(plan.parties.size());
+  for (std::size_t i = 0; i < further.size(); ++i) {
+    further[i] = onward_countries(plan, spread, static_cast<agreement::PartyIndex>(i));
+    if (!further[i].empty()) onward[plan.parties[i].name].insert(further[i].begin(), further[i].end());
+  }
+  for (const agreement::Channel& channel : plan.channels) {
+    if (channel.kind == Kind::file_link && channel.flow) linking_flows.insert(plan.flows[*channel.flow].name);
+    if (!channel.to) continue;
+    const agreement::PartyIndex to = *channel.to;
+    const agreement::Party& party = plan.parties[to];
+    if (!plan.is_abroad(to) && further[to].empty()) continue;
+    if (agreement::is_logged_per_subject(channel.kind)) {
+      release_countries.insert(further[to].begin(), further[to].end());
+      for (const std::string& country : party.countries) {
+        if (!plan.is_home(country)) release_countries.insert(country);
+      }
+      continue;
+    }
+    const bool is_lesser = std::ranges::count(kLesserChannels, to_string(channel.kind)) > 0;
+    Names& list = channel.kind == Kind::custody && plan.is_abroad(to) ? custodians : is_lesser ? lesser : standing;
+    list.insert(fmt::format("{} ({}{}{}) {}", party.name, fmt::join(party.countries, ", "),
+                            further[to].empty() ? "" : "; may pass data on to ", fmt::join(further[to], ", "),
+                            describe(plan, channel)));
+  }
+  for (const agreement::Workload& workload : plan.workloads) {
+    for (const agreement::PublishedPort& port : workload.ports) {
+      if (has_browser_border(port)) continue;
+      standing.insert(fmt::format("port '{}' of workload '{}' {}, so pages that it serves can send data to any country",
+                                  port.name, workload.name, port.https ? "is report-only" : "lacks 'https'"));
+    }
+  }
+}
+
+}  // namespace holdfast::analysis

@@ -1,0 +1,27 @@
+// How people's data can get abroad without a log entry that says so. The report, the digest and exports use this
+// rule, and My data has it in console/src/pages/my-data/abroad.ts.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "agreement/plan.h"
+
+namespace holdfast::analysis {
+
+/// What any of some versions of an agreement allows.
+struct Exposure {
+  using Names = std::set<std::string>;
+
+  Names custodians;  ///< a sentence for each trustee abroad
+  Names standing;    ///< a sentence for each way by which anybody's values can get abroad at any time
+  Names lesser;      ///< likewise for statistics, and for facts such as whether a person is known
+  std::map<std::string, Names> onward;  ///< by party, the further foreign countries that its data can reach
+  Names linking_flows;                  ///< their links to files work in any country
+  Names release_countries;              ///< the foreign countries that a logged release can reach
+
+  void add(const agreement::Plan& plan);
+};
+
+}  // namespace holdfast::analysis
