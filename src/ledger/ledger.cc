@@ -173,12 +173,14 @@ class Effects {
     if (!state_.judge(entry_)) return;
     const auto before = state_.notices.backlogs(at_);
     state_.notices.acknowledge(entry_.party, acknowledged.through);
+    note_unchecked(acknowledged.notices);
     state_.incidents.take_notices(entry_.party, before, state_.notices, position());
   }
   void operator()(const NoticesReported& reported) const {
     // Without the private parts, the rules accept any name as the party.
     if (!state_.judge(entry_) || (state_.partial && !state_.knows(entry_.party))) return;
     state_.incidents.take_outcome(entry_.party, reported, state_.partial, position());
+    if (parse_outcome(reported.outcome) == Outcome::not_checked) note_unchecked(reported.erasures.size());
     if (state_.partial) return;
     const auto before = state_.notices.backlogs(at_);
     state_.notices.report(entry_.party, reported);
@@ -205,12 +207,20 @@ class Effects {
     state_.custody.hand_over(event.successor, *next->plan, index_, at_);
     state_.custody.is_stopped = std::holds_alternative<HandoverStopped>(entry_.event);
   }
+  void operator()(const RecoverySettled&) const {
+    if (state_.judge(entry_)) state_.incidents.take_settlement(at_);
+  }
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, RecoverySettled, SignInMailed> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, SignInMailed> auto&) const {}
 
  private:
+  /// Only a mirror is expected to check its erasures.
+  void note_unchecked(std::uint64_t count) const {
+    if (state_.plan && state_.plan->is_mirror(entry_.party))
+      state_.incidents.take_unchecked(entry_.party, count, position());
+  }
   LogPosition position() const { return {index_, at_}; }
 
   Ledger::State& state_;

@@ -1,7 +1,9 @@
 #include "mirror/mirror.h"
 
 #include "base/plain.h"
+#include "mirror/server_report.h"
 #include "mirror/session.h"
+#include "mirror/state/withheld.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -29,8 +31,11 @@ void note_failure(Mirror& mirror, const Error& error) {
 }  // namespace
 
 Result<void> Mirror::report() {
+  HF_CHECK(publish_withheld(folder, state));
   HF_TRY(std::vector<std::string> lines, write_status(folder, state, mapping, health));
   for (const std::string& problem : health.problems) lines.push_back("error: " + problem);
+  for (const std::string& why : erasure_failures(state))
+    lines.push_back("error: an erasure has failed, and will be retried: " + to_plain(why));
   for (const std::string& text : health.attention) lines.push_back("attention: " + text);
   for (const std::string& warning : health.warnings) lines.push_back("warning: " + warning);
   for (const std::string& line : lines) {
@@ -65,6 +70,9 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
     if (mirror.health.current_at != before || has_yielded(error)) delay = kDelayMin;
     mirror.health.activity = "reconnecting";
     mirror.health.may_open_app = false;
+    mirror.health.reported = {};
+    // No session starts during this pause, and the trustee must still be able to decide it.
+    if (error.slug == "mirror.pause") static_cast<void>(report_to_server(folder, mirror.state, vault, mirror.health));
     if (has_yielded(error)) {
       log("gave way to a statement that waits for a lock, such as a migration");
     } else if (is_restart(error)) {

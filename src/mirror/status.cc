@@ -189,7 +189,44 @@ std::string why_behind(const json::object& status) {
   return "it is " + json_text(status, "activity");
 }
 
+/// The folder's path is of no use outside the mirror's container, so the line also names the way through the server.
+std::string pause_line(const std::string& folder, std::string_view pause, std::int64_t count) {
+  return fmt::format(
+      "paused: {0}. To confirm, run 'holdfast mirror confirm {1} {2} --state {3}' here, or 'holdfast mirror confirm "
+      "{1} {2} --as TRUSTEE' anywhere",
+      describe_pause(pause), pause, count, folder);
+}
+
 }  // namespace
+
+std::string_view describe_pause(std::string_view name) {
+  const auto* const found = std::ranges::find(kPauses, name, &Pause::name);
+  return found == kPauses.end() ? std::string_view() : found->text;
+}
+
+std::map<std::string, std::int64_t> count_pauses(State& state) {
+  std::map<std::string, std::int64_t> out;
+  // During a copy, a missing row may only not have been read yet.
+  const bool is_copying = !state.setting("copying").is_null;
+  for (const Pause& pause : kPauses) {
+    const std::int64_t count = is_copying && pause.name.starts_with("missing") ? 0 : state.value(pause.count).number;
+    if (count > 0) out.emplace(pause.name, count);
+  }
+  return out;
+}
+
+std::vector<std::string> erasure_failures(State& state) {
+  // A hook's error no longer matters once the account is gone.
+  return state.texts(R"(
+    SELECT DISTINCT coalesce(iif(deleted_at IS NULL, problem, NULL), failure) AS why
+    FROM checks LEFT JOIN people USING (subject) WHERE why IS NOT NULL ORDER BY why LIMIT 10)");
+}
+
+Result<void> request_confirmation(const std::string& folder, const std::string& pause, std::int64_t count) {
+  if (describe_pause(pause).empty()) return {};
+  HF_CHECK(replace_file(request_path(folder, pause), std::to_string(count), 0644, true));
+  return replace_file(request_path(folder, "refresh"), "", 0644, true);
+}
 
 Result<Descriptor> lock_folder(const std::string& folder) {
   // Others may pass through the folder, so that an exporter can read the metrics. All other files are private.
@@ -209,14 +246,14 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                                               const Health& health) {
   json::object pauses;
   std::vector<std::string> paused;
-  // During a copy, a missing row may only not have been read yet.
   const bool is_copying = !state.setting("copying").is_null;
+  auto counts = count_pauses(state);
   for (const Pause& pause : kPauses) {
-    const std::int64_t count = is_copying && pause.name.starts_with("missing") ? 0 : state.value(pause.count).number;
+    const std::int64_t count = counts[std::string(pause.name)];
     if (count == 0) continue;
     pauses[pause.name] = {{"count", count},
                           {"text", std::string(pause.text) + clean_up_note(state, mapping, pause.name)}};
-    paused.push_back(fmt::format("paused: {}; see 'holdfast mirror status'", pause.text));
+    paused.push_back(pause_line(folder, pause.name, count));
   }
   json::object status{
       {"retained_wal_bytes", health.retained_bytes},
@@ -349,6 +386,16 @@ Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixM
   return out;
 }
 
+std::vector<std::string> awaited_decisions(const std::string& folder) {
+  std::vector<std::string> out;
+  const json::object status = read_status(folder).value_or(json::object());
+  for (const char* const pause :
+       {"first-copy", "returned", "requests", "same-people", "other-people", "unchecked", "unfinished"}) {
+    if (const std::int64_t count = paused_count(status, pause)) out.push_back(pause_line(folder, pause, count));
+  }
+  return out;
+}
+
 Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadline) {
   const auto not_saved = [&](const std::string& why) {
     return fail(Code::unavailable, "mirror.save", folder,
@@ -388,8 +435,7 @@ Result<void> confirm_pause(const std::string& folder, const std::string& pause, 
                 "nothing waits under this name; 'holdfast mirror status' lists the pauses");
   const std::string path = request_path(folder, pause);
   if (paused_count(status, pause) <= count) {
-    HF_CHECK(replace_file(path, std::to_string(count), 0644, true));
-    HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+    HF_CHECK(request_confirmation(folder, pause, count));
     for (UnixMillis pending_at = now(); number_in(status, "updated_at_ms") <= pending_at;
          std::this_thread::sleep_for(kStatusPoll)) {
       HF_TRY(status, read_status(folder));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <map>
 
 #include "base/descriptor.h"
 #include "mirror/source/mapping.h"
@@ -19,6 +20,11 @@ struct Health {
   std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
   std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing
   std::vector<std::string> warnings;
+  /// What the server has accepted in this session (server_report.h).
+  struct Reported {
+    std::string summary;
+    std::int64_t doubts = 0;  ///< a hash of the ids
+  } reported;
 };
 
 // ---- for the mirror
@@ -27,6 +33,12 @@ Result<Descriptor> lock_folder(const std::string& folder);
 /// Writes status.json and metrics.prom. Returns the description of each pause.
 Result<std::vector<std::string>> write_status(const std::string& folder, State& state, const Mapping& mapping,
                                               const Health& health);
+/// How many wait in each pause that has any.
+std::map<std::string, std::int64_t> count_pauses(State& state);
+/// Why erasures fail at present. The reasons name nobody.
+std::vector<std::string> erasure_failures(State& state);
+/// Leaves a confirmation for take_requests. It ignores an unknown pause.
+Result<void> request_confirmation(const std::string& folder, const std::string& pause, std::int64_t count);
 /// Applies the requests that wait in the folder. Returns true if there were any.
 Result<bool> take_requests(const std::string& folder, State& state);
 bool is_save_asked(const std::string& folder);
@@ -41,6 +53,10 @@ Result<boost::json::object> read_status(const std::string& folder);
 Result<boost::json::object> await_status(const std::string& folder, UnixMillis deadline = INT64_MAX);
 /// What an app on a restored database must still wait for, in sentences that name nobody.
 Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixMillis deadline);
+/// The pauses that can keep a restored app closed, each with the command that decides it.
+std::vector<std::string> awaited_decisions(const std::string& folder);
+/// Empty for an unknown pause.
+std::string_view describe_pause(std::string_view name);
 /// Waits until the mirror has caught up as far as it can, and returns a copy of its state as a file without a name.
 /// Errors: unavailable "mirror.save".
 Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadline);

@@ -61,6 +61,8 @@ Task<evidence::Appended> Replication::take_entry(evidence::Entry entry) {
   }
   if (is_recovery_unsettled(*impl_))
     co_return fail(Code::refused, "cluster.entry", "", "a recovery is unsettled; the leader handles this request");
+  if (is_anybody_doubted(*impl_))
+    co_return fail(Code::refused, "cluster.entry", "", "people are withheld; the leader handles this request");
   // A follower that has stalled holds records against a time that is long past.
   std::chrono::microseconds lag_max = std::chrono::seconds(2);
   if (impl_->runs && release && release->run) lag_max += impl_->runs->options().run_max;

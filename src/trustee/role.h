@@ -17,6 +17,7 @@
 #include "trustee/refusals.h"
 #include "trustee/rights/erasure_queue.h"
 #include "trustee/upkeep/key_upkeep.h"
+#include "trustee/upkeep/mirror_reports.h"
 #include "trustee/upkeep/sweeper.h"
 #include "trustee/write/subject_turns.h"
 
@@ -30,6 +31,7 @@ struct LeaderRole {
 
   Followers followers;
   SubjectTurns writers;
+  MirrorReports mirror;
   std::unique_ptr<evidence::Log> log;
   std::unique_ptr<evidence::subjects::Index> subject_index;
   std::unique_ptr<evidence::Witnesses> witnesses;  ///< null if none is configured

@@ -7,6 +7,7 @@
 #include "base/random_buffer.h"
 #include "storage/shared.h"
 #include "escrow/transfer_key.h"
+#include "ledger/governance/conditions.h"
 #include "trustee/custody/rollback.h"
 #include "trustee/custody/succession.h"
 #include "trustee/files/downloads.h"
@@ -132,6 +133,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   LeaderRole& leader = impl->role.leader();
   HF_CHECK(check_whole(store));
   HF_CHECK(impl->open_vault());
+  HF_CHECK(leader.mirror.doubted.load(store));
   const auto& handover = impl->options.handover;
   evidence::LogOptions log_options;
   log_options.on_snapshot_failure = [notice = impl->options.notice](const Error& error) {
@@ -210,6 +212,7 @@ Result<void> Trustee::Impl::start() {
   if (restored) HF_CHECK(restore_holds(*this));
   HF_CHECK(refresh_lookups());
   if (restored) HF_CHECK(match_recovered_rights(*this));
+  HF_CHECK(log_condition(*this, own_name(), ledger::conditions::kUnsettledRecovery, is_recovery_unsettled(*this)));
   HF_CHECK(record_begun_erasures());
   // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.
   if (restored) HF_CHECK(finish_erasures());
@@ -324,6 +327,13 @@ Result<std::string> Trustee::Impl::serves(const Active& active, const Caller& ca
 Result<std::string> Trustee::Impl::speaks_for(const Caller& caller, const char* operation, const std::string& subject) {
   HF_TRY(const auto now, active());
   auto party = serves(*now, caller, subject);
+  // The request may come from the id's next owner. A party can still erase the former one, as the mirror does.
+  const bool is_partys_erasure = caller.kind == Caller::Kind::party && std::string_view(operation) == "erase";
+  if (party && !is_partys_erasure && is_anybody_doubted(*this)) {
+    const auto held = vault->open(subject);
+    const auto allowed = held ? require_not_doubted(*this, held->pseudonym()) : Result<void>();
+    if (!allowed) party = tl::unexpected<Error>(allowed.error());
+  }
   if (!party) refuse(caller, operation, {}, party.error());
   return party;
 }

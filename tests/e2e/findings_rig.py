@@ -28,7 +28,8 @@ BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "em
         "proposal.waiting", "release.waiting", "suspension.ordered", "suspension.lifted", "certificate.revoked", "erasure.incomplete",
         "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
         "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated",
-        "snapshot.missed", "snapshot.unrestorable"}
+        "snapshot.missed", "snapshot.unrestorable", "erasure.unchecked", "erasure.failing", "erasure.returned", "mirror.paused",
+        "mirror.withholding"}
 RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
 KINDS = LATE | BUSY | RECOVERED
 
@@ -149,7 +150,7 @@ def stages(folder, prepare=lambda server: None):
         with mock.patch.dict(os.environ, past):
             prepare(old)
             app = old.start().client("app-us")
-        for subject in ("ana", "ben", "eve", "joe"):
+        for subject in ("ana", "ben", "eve", "joe", "kim", "lou"):
             must(old.deposit(app, subject))
             must(disclose(app, "account", subject))
         yield Stage(old, set(), past)
@@ -160,7 +161,7 @@ def stages(folder, prepare=lambda server: None):
             gateway = Gateway(old)
             must(gateway.start(approve(old, objects=[SERVICE])))
             gateway.save(b"rows")
-        erasures = [must(app.call("DELETE", f"/v1/subjects/{subject}"))["done"] for subject in ("eve", "joe")]
+        erasures = [must(app.call("DELETE", f"/v1/subjects/{subject}"))["done"] for subject in ("eve", "joe", "kim")]
         old.stop()
         old.start().cli("clock", "confirm", "--yes", profile="oracle")
         yield Stage(old, LATE, dict(os.environ))
@@ -173,8 +174,9 @@ def stages(folder, prepare=lambda server: None):
         trouble_workload(old, gateway)
         be_refused(old)
         give_orders(old)
-        for outcome, erasure in zip(("incomplete", "residue-found"), erasures):
+        for outcome, erasure in zip(("incomplete", "residue-found", "not-checked"), erasures):
             post(old, "app-us", "/v1/notices/outcomes", outcome=outcome, notices=[erasure])
+        post(old, "app-us", "/v1/mirror/reports", pauses={"returned": 1, "missing-people": 1}, failing=True, withheld={"ids": ["lou"]})
         must(old.client("bytedance").call("POST", "/v1/proposals", old.agreement(4), {"Content-Type": "text/plain"}))
         new = start_handover(old)
         yield Stage(old, BUSY, dict(os.environ))

@@ -96,6 +96,10 @@ export interface Entry {
 /** True for the first start after a restore. The entries made between the backup and this one may be missing. */
 export const isRestore = ({ kind, software = "" }: Entry): boolean => kind === "server.started" && software.endsWith("restored from a backup");
 
+/** True for the start, end or confirmation of a finding's condition. Its kind is `refused`, but it counts no request. */
+export const isCondition = ({ kind, count, operation = "" }: Pick<Entry, "kind" | "count" | "operation">): boolean =>
+  kind === "refused" && count === 0 && operation.startsWith("condition-");
+
 export function isKind(kind: string): kind is Kind {
   return (KINDS as readonly string[]).includes(kind);
 }

@@ -2,7 +2,7 @@ import { gapOfOrder } from "../agreement/gap";
 import type { Plan } from "../agreement/plan";
 import { isMailedToNobody } from "../log/disclosed";
 import type { Entry, Kind } from "../log/entry";
-import { isKind, isRestore } from "../log/entry";
+import { isCondition, isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
 import { isOutcome } from "../log/outcomes";
 import { isAboutPerson, isWithheld } from "../log/private";
@@ -45,7 +45,9 @@ function ordered(entry: Entry, { t, list, duration, number }: Words): string {
 }
 
 /** The name of an entry's kind. Workloads share the entries of modules, so `plans` decide which of the two is meant. */
-export function kindOf({ kind, module }: Pick<Entry, "kind" | "module">, { t }: Words, plans: Plan[]): string {
+export function kindOf(entry: Pick<Entry, "kind" | "module" | "count" | "operation">, { t }: Words, plans: Plan[]): string {
+  if (isCondition(entry)) return t.findings.condition;
+  const { kind, module } = entry;
   if (!isKind(kind)) return plain(kind);
   const isMeant = (name: string): boolean => name !== "" && (module === undefined || name === module);
   if (!(kind in t.workloads.kinds) || !plans.some(({ workloads }) => workloads.some(({ name }) => isMeant(name)))) return t.kinds[kind];
@@ -117,6 +119,8 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
     case "aggregate.released":
       return t.says.aggregate(plain(entry.to ?? ""), flow);
     case "refused": {
+      const step = isCondition(entry) && t.findings.conditionSteps[entry.operation ?? ""];
+      if (step) return step(party, plain(entry.reason ?? ""));
       const reason = words.reason(entry.reason ?? "");
       return (entry.count ?? 1) > 1 ? t.says.refusedMany(party, number(entry.count ?? 1), reason) : t.says.refused(party, reason);
     }

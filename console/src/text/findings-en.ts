@@ -64,6 +64,12 @@ export const findings = {
    * A title and a text for each kind, or "kind:variant". {name} is one of the finding's values, and a part in [brackets] is left out if its
    * value is absent. Kinds that stay listed once they are resolved use the past tense.
    */
+  condition: "Condition",
+  conditionSteps: {
+    "condition-begun": (party, name) => `${party} reported the condition “${name}”`,
+    "condition-ended": (party, name) => `${party} reported the end of the condition “${name}”`,
+    "condition-confirmed": (party, name) => `${party} confirmed the mirror’s pause “${name}”`,
+  } as Record<string, (party: string, name: string) => string>,
   kinds: {
     "emergency.open": ["Emergency access is open", "{by} opened the flow “{flow}” to {to} until {until}. Releases so far: {releases}."],
     "emergency.unreviewed": [
@@ -110,6 +116,30 @@ export const findings = {
     ],
     "erasure.incomplete": ["An erasure was reported as incomplete", "{party} could not delete all of a person’s data.[ Erasures affected: {count}.]"],
     "erasure.residue": ["Data was found after an erasure", "{party} found remains of an erased person’s data.[ Erasures affected: {count}.]"],
+    "erasure.unchecked": [
+      "An erasure was not checked",
+      "{party} did not check what remained of an erased person in the app.[ Erasures affected: {count}.]",
+    ],
+    "erasure.failing": [
+      "An erasure is failing",
+      "The mirror of {party} cannot erase somebody in the app. It keeps trying, and its output gives the reason.",
+    ],
+    "erasure.returned": [
+      "Erased accounts are back",
+      "The app of {party} has erased people’s accounts again, as after a restore. They must be deleted, unless they are new sign-ups.",
+    ],
+    "mirror.paused": [
+      "The mirror waits for a decision",
+      "The mirror of {party} has paused a step that cannot be undone ({pause}). {trustee} can confirm it on the command line.",
+    ],
+    "mirror.withholding": [
+      "Some people’s data is withheld",
+      "The app of {party} has lost accounts whose ids may go to other people. Nobody gets their data until the mirror’s pauses are decided.",
+    ],
+    "recovery.unsettled": [
+      "A recovery is not settled",
+      "Flows withhold everybody who was not in the recovered backup, until the trustee repeats their requests and settles the recovery.",
+    ],
     "refusals.burst": ["Many requests were refused", "The server refused {count} requests from {party}. The last was on {last}, because {reason}."],
     "limit.near": ["A limit is nearly reached", "The limit for {limit} is {text}. Used: {spent} of {amount}.[ It resets on {renews}.]"],
     "limit.reached": ["A limit has been reached", "The limit for {limit} is {text}, and requests beyond it are refused.[ It resets on {renews}.]"],

@@ -61,6 +61,12 @@ export const findings: typeof english = {
     custody: "Voir qui détient les données",
     check: "Vérifier le journal",
   },
+  condition: "Situation",
+  conditionSteps: {
+    "condition-begun": (party, name) => `${party} a signalé la situation « ${name} »`,
+    "condition-ended": (party, name) => `${party} a signalé la fin de la situation « ${name} »`,
+    "condition-confirmed": (party, name) => `${party} a confirmé la pause « ${name} » du miroir`,
+  },
   kinds: {
     "emergency.open": [
       "Un accès d’urgence est ouvert",
@@ -115,6 +121,30 @@ export const findings: typeof english = {
     "erasure.residue": [
       "Des données subsistaient après un effacement",
       "{party} a trouvé des restes des données d’une personne effacée.[ Effacements concernés : {count}.]",
+    ],
+    "erasure.unchecked": [
+      "Un effacement n’a pas été vérifié",
+      "{party} n’a pas vérifié ce qui restait d’une personne effacée dans l’application.[ Effacements concernés : {count}.]",
+    ],
+    "erasure.failing": [
+      "Un effacement échoue",
+      "Le miroir de {party} ne parvient pas à effacer une personne dans l’application. Il réessaie, et son journal en donne la raison.",
+    ],
+    "erasure.returned": [
+      "Des comptes effacés sont revenus",
+      "L’application de {party} contient de nouveau des comptes effacés. Il faut les supprimer, sauf s’il s’agit de nouvelles inscriptions.",
+    ],
+    "mirror.paused": [
+      "Le miroir attend une décision",
+      "Le miroir de {party} a mis en pause une étape irréversible ({pause}). {trustee} peut la confirmer en ligne de commande.",
+    ],
+    "mirror.withholding": [
+      "Les données de certaines personnes sont retenues",
+      "L’application de {party} a perdu des comptes dont les identifiants peuvent être réattribués. Leurs données sont retenues jusqu’à une décision.",
+    ],
+    "recovery.unsettled": [
+      "Une reprise n’est pas réglée",
+      "Les flux excluent les personnes absentes de la sauvegarde, jusqu’à ce que le tiers de confiance répète leurs demandes et règle la reprise.",
     ],
     "refusals.burst": [
       "De nombreuses demandes ont été refusées",

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "ledger/findings/collector.h"
+#include "ledger/governance/conditions.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
 
@@ -52,6 +53,44 @@ void add_outcomes(Collector& out, Kind kind, const std::string& name, const std:
     Finding& added = out.add(name, Severity::warning, each, {each.name},
                              claim + (has_count ? " {count erasure}." : " one or more erasures."), values);
     if (out.plan.is_mirror(each.name)) added.reported_by = "mirror";
+  }
+}
+
+Finding& add_mirror_condition(Collector& out, const Incident& each) {
+  Values values{{"party", each.detail}, {"trustee", out.trustee().front()}};
+  const auto add = [&](const char* kind, std::string_view text) -> Finding& {
+    Parties parties = out.trustee();
+    if (parties.front() != each.detail) parties.push_back(each.detail);
+    return out.add(kind, Severity::warning, each, std::move(parties), text, values);
+  };
+  if (each.name == ledger::conditions::kFailingErasure)
+    return add("erasure.failing", "The mirror of {party} cannot erase somebody in the app, and its output says why.");
+  if (each.name == ledger::conditions::kWithheldPeople) {
+    return add("mirror.withholding",
+               "The server withholds people whose accounts the app of {party} has lost, until the pauses in 'holdfast "
+               "mirror status --as {trustee}' are decided.");
+  }
+  if (each.name == "returned") {
+    return add("erasure.returned",
+               "The app of {party} has erased people's accounts again, so delete them there, or if they are new "
+               "sign-ups, run 'holdfast mirror confirm returned COUNT --as {trustee}'.");
+  }
+  values["pause"] = each.name;
+  return add("mirror.paused",
+             "The mirror of {party} waits for a decision, which 'holdfast mirror status --as {trustee}' explains and "
+             "'holdfast mirror confirm {pause} COUNT --as {trustee}' makes.");
+}
+
+void add_conditions(Collector& out) {
+  for (const Incident& each : out.incidents(Kind::condition)) {
+    if (each.name != ledger::conditions::kUnsettledRecovery) {
+      add_mirror_condition(out, each).reported_by = "mirror";
+      continue;
+    }
+    out.add("recovery.unsettled", Severity::warning, each, out.trustee(),
+            "Flows withhold everybody who was not in the recovered backup, until the trustee repeats their requests "
+            "and runs 'holdfast store settle'.",
+            {});
   }
 }
 
@@ -138,6 +177,8 @@ void collect_data(Collector& out) {
   }
   add_outcomes(out, Kind::incomplete, "erasure.incomplete", "{party} reported that it could not complete");
   add_outcomes(out, Kind::residue, "erasure.residue", "{party} reported that personal data remained after");
+  add_outcomes(out, Kind::unchecked, "erasure.unchecked", "{party} did not check what remained in the app after");
+  add_conditions(out);
   add_refusals(out);
   add_borders(out);
 }

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "ledger/findings/collector.h"
+#include "ledger/governance/conditions.h"
 #include "ledger/log_test.h"
 #include "sealed/provenance/statement.h"
 
@@ -181,6 +182,11 @@ TEST_F(FindingsTest, AFloodDisplacesOnlyItsOwnKindAndSaysSo) {
 }
 
 TEST_F(FindingsTest, AnOverdueBacklogKeepsItsIdUntilItIsCleared) {
+  const auto overdue_id = [this] {
+    const auto all = list(ledger, now);
+    const auto found = std::ranges::find(all, "erasure.overdue", &Finding::kind);
+    return found == all.end() ? "" : found->id;
+  };
   const std::uint64_t ana = erase('a');
   now += 1;
   const std::uint64_t ben = erase('b');
@@ -189,14 +195,14 @@ TEST_F(FindingsTest, AnOverdueBacklogKeepsItsIdUntilItIsCleared) {
   EXPECT_EQ(late.entries, std::vector{ana});
   EXPECT_TRUE(list_for("acme", ledger, now).at(0).entries.empty());
   append("app", NoticesAcknowledged{ana, 1});
-  EXPECT_EQ(kinds(), "erasure.overdue");
-  EXPECT_EQ(first().id, late.id);
+  EXPECT_EQ(kinds(), "erasure.overdue, erasure.unchecked");
+  EXPECT_EQ(overdue_id(), late.id);
   append("app", NoticesAcknowledged{ben, 1});
-  EXPECT_EQ(kinds(), "(erasure.overdue)");
-  EXPECT_EQ(first().id, late.id);
+  EXPECT_EQ(kinds(), "(erasure.overdue), erasure.unchecked");
+  EXPECT_EQ(overdue_id(), late.id);
   erase('c');
   now += kDayMs;
-  EXPECT_NE(first().id, late.id);
+  EXPECT_NE(overdue_id(), late.id);
 }
 
 TEST_F(FindingsTest, AnErasureCanStallAtTheTrusteeOrAtTheMirror) {
@@ -213,6 +219,21 @@ TEST_F(FindingsTest, AnErasureCanStallAtTheTrusteeOrAtTheMirror) {
   append("app", NoticesReported{"residue-found", {done}});
   EXPECT_EQ(kinds(), "(erasure.incomplete), erasure.residue");
   EXPECT_EQ(kinds(list(outsider, now)), "erasure.incomplete, erasure.residue, unknown.private");
+}
+
+TEST_F(FindingsTest, AConditionLastsUntilItsPartyEndsIt) {
+  using namespace holdfast::ledger::conditions;
+  append("acme", event(kBegun, kFailingErasure));
+  append("app", event(kBegun, kUnsettledRecovery));
+  append("app", event(kBegun, "free text"));
+  EXPECT_EQ(kinds(), "");
+  append("app", event(kBegun, kFailingErasure));
+  append("oak", event(kBegun, kUnsettledRecovery));
+  append("acme", event(kEnded, kFailingErasure));
+  EXPECT_EQ(kinds(list(outsider, now)), "erasure.failing, recovery.unsettled");
+  append("app", event(kEnded, kFailingErasure));
+  append("oak", RecoverySettled{});
+  EXPECT_EQ(kinds(), "(erasure.failing), (recovery.unsettled)");
 }
 
 TEST_F(FindingsTest, ALimitsRefusalsOutlastItsWindow) {

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "evidence/formats/canonical.h"
+#include "ledger/governance/conditions.h"
 #include "ledger/state.h"
 
 namespace holdfast::ledger {
@@ -139,6 +140,9 @@ void Incidents::take_adoption(const agreement::Plan& before, const agreement::Pl
   for (const auto& [party, key] : unsigned_key_changes(before, next, signed_by))
     add(Kind::replaced_key, {now, now, party, key});
   // No later entry could resolve these.
+  if (!next.mirrored_by) {
+    for (const std::string_view condition : conditions::of_mirror()) resolve(Kind::condition, condition, now.at);
+  }
   for (const agreement::Workload& was : before.workloads) {
     const agreement::Workload* const workload = next.find_workload(was.name);
     if (!workload || !workload->snapshots) {
@@ -177,11 +181,28 @@ void Incidents::take_order(const Ledger::Suspension& given, const Orders& orders
 
 void Incidents::take_refusal(const agreement::Plan& plan, const std::string& caller, const evidence::Refused& refused,
                              LogPosition now) {
+  if (conditions::is_condition(refused)) return take_condition(plan, caller, refused, now);
   if (is_routine_refusal(refused.reason)) return;
   // Callers outside the agreement are counted together, which bounds the state.
   const std::string party = plan.find_party(caller) || caller == "subject" ? caller : "";
   if (!is_limit_refusal(refused.reason)) return count_burst(party, refused, now);
   add_to(extend(Kind::limit_refusals, party, plan.find_flow(refused.flow) ? refused.flow : "", now), refused.count);
+}
+
+void Incidents::take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
+                               LogPosition now) {
+  const bool is_own = said.reason == conditions::kUnsettledRecovery
+                          ? party == plan.parties[plan.trustee()].name
+                          : plan.is_mirror(party) && std::ranges::count(conditions::of_mirror(), said.reason) > 0;
+  if (!is_own) return;
+  if (said.operation == conditions::kBegun) open(Kind::condition, said.reason, now).detail = party;
+  if (said.operation == conditions::kEnded) resolve(Kind::condition, said.reason, now.at);
+}
+
+void Incidents::take_settlement(UnixMillis at) { resolve(Kind::condition, conditions::kUnsettledRecovery, at); }
+
+void Incidents::take_unchecked(const std::string& party, std::uint64_t count, LogPosition now) {
+  add_to(extend(Kind::unchecked, party, "", now), count);
 }
 
 void Incidents::count_burst(const std::string& party, const evidence::Refused& refused, LogPosition now) {

@@ -50,8 +50,10 @@ struct Incident {
     restore,
     snapshot_test_failed,  ///< workload, -, snapshot
     release_unsaved,       ///< workload, -, version
+    unchecked,             ///< the mirror's party, -, erasures
+    condition,             ///< a word of conditions.h, party
   };
-  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::release_unsaved) + 1;
+  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::condition) + 1;
 
   LogPosition first{}, last{};
   std::string name{}, detail{};
@@ -97,6 +99,9 @@ class Incidents {
   void take_request(const Pseudonym& subject, LogPosition now) { erasures_.emplace(subject, now); }
   void take_erasure(const Pseudonym& subject) { erasures_.erase(subject); }
   void take_outcome(const std::string& party, const evidence::NoticesReported& said, bool is_partial, LogPosition now);
+  /// The mirror's party has acknowledged `count` notices without a check.
+  void take_unchecked(const std::string& party, std::uint64_t count, LogPosition now);
+  void take_settlement(UnixMillis at);
   /// `party` has acknowledged or reported notices. `before` has the backlogs just before that.
   void take_notices(const std::string& party, const std::vector<NoticeBacklog>& before, const Notices& after,
                     LogPosition now);
@@ -118,6 +123,8 @@ class Incidents {
   Incident& open(Kind kind, const std::string& name, LogPosition now);
   void resolve(Kind kind, std::string_view name, UnixMillis at);
   void take_saved(const evidence::WorkloadSaved& saved, const Custody& custody, LogPosition now);
+  void take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
+                      LogPosition now);
   void count_burst(const std::string& party, const evidence::Refused& refused, LogPosition now);
 
   std::array<std::vector<Incident>, Incident::kKinds> kept_;

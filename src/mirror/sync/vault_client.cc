@@ -68,7 +68,8 @@ Result<importer::postgres::ServerBasis> VaultClient::basis(const std::string& co
 }
 
 Result<void> VaultClient::list(const std::string& collection, bool with_records,
-                               const std::function<Result<void>(const ListedRecord&)>& take) {
+                               const std::function<Result<void>(const ListedRecord&)>& take,
+                               const std::function<Result<void>()>& between_pages) {
   const std::string path =
       path_of(collection, with_records ? "subjects?limit=1000&with=records" : "subjects?limit=1000");
   std::string cursor;
@@ -87,6 +88,7 @@ Result<void> VaultClient::list(const std::string& collection, bool with_records,
       }
     }));
     for (const ListedRecord& record : records) HF_CHECK(take(record));
+    if (between_pages) HF_CHECK(between_pages());
   } while (!cursor.empty());
   return {};
 }
@@ -178,6 +180,16 @@ Result<std::map<std::string, UnixMillis>> VaultClient::erased_among(const std::s
   return out;
 }
 
+Result<std::set<std::string>> VaultClient::written_since(const std::string& collection, UnixMillis time) {
+  auto response = transport_(
+      {"POST", path_of(collection, "sync"), {{"Content-Type", "application/json"}}, '"' + to_rfc3339(time) + '"'});
+  std::set<std::string> out;
+  HF_CHECK(parse_response(std::move(response), [&](const json::object& parsed) {
+    for (const json::value& name : parsed.at("written").as_array()) out.emplace(name.as_string());
+  }));
+  return out;
+}
+
 Result<Rejections> VaultClient::import(const std::string& collection, std::string csv, std::size_t rows,
                                        bool declares) {
   constexpr std::size_t kFirstLine = 2;
@@ -209,7 +221,8 @@ Result<std::vector<Notice>> VaultClient::notices(std::int64_t after) {
     for (const json::value& notice : page.at("notices").as_array()) {
       const bool is_requested = !json::parse(notice.at("entry").as_string()).as_object().contains("cause");
       out.push_back({notice.at("notice").as_int64(), is_requested ? string_at(notice, "pseudonym") : "",
-                     from_rfc3339(string_at(notice, "due")).value()});
+                     from_rfc3339(string_at(notice, "due")).value(),
+                     from_rfc3339(string_at(notice, "erased")).value()});
     }
   }));
   return out;
@@ -223,6 +236,15 @@ Result<void> VaultClient::report_outcome(const std::string& outcome, const std::
   if (!response && response.error().code == Code::not_found) return unfit_response();
   HF_CHECK(std::move(response));
   return {};
+}
+
+Result<std::map<std::string, std::int64_t>> VaultClient::report(std::string body) {
+  auto response = transport_({"POST", "/v1/mirror/reports", {{"Content-Type", "application/json"}}, std::move(body)});
+  std::map<std::string, std::int64_t> out;
+  HF_CHECK(parse_response(std::move(response), [&](const json::object& parsed) {
+    for (const auto& each : parsed.at("confirmed").as_object()) out[each.key()] = each.value().as_int64();
+  }));
+  return out;
 }
 
 }  // namespace holdfast::mirror

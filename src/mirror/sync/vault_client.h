@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <span>
 
 #include "agreement/plan.h"
@@ -21,7 +22,7 @@ struct ListedRecord : RecordName {
 struct Notice {
   std::int64_t number = 0;
   std::string pseudonym;  ///< empty if nobody requested the erasure
-  UnixMillis due = 0;
+  UnixMillis due = 0, erased = 0;
 };
 
 struct Rejection {
@@ -44,7 +45,8 @@ class VaultClient {
   Result<agreement::PlanPtr> agreement();
   Result<importer::postgres::ServerBasis> basis(const std::string& collection);
   Result<void> list(const std::string& collection, bool with_records,
-                    const std::function<Result<void>(const ListedRecord&)>& take);
+                    const std::function<Result<void>(const ListedRecord&)>& take,
+                    const std::function<Result<void>()>& between_pages = {});
 
   /// Clears `fields`, or removes the records if `fields` is empty. One that is gone already is no error.
   Result<void> remove(const agreement::Collection& collection, std::span<const RecordName> records,
@@ -58,10 +60,14 @@ class VaultClient {
   /// When each of these people was erased on request, also if the notice is acknowledged. It leaves out the others.
   Result<std::map<std::string, UnixMillis>> erased_among(const std::string& collection,
                                                          const std::vector<std::string>& pseudonyms);
+  /// The collections to which this party may have written since the server had this time.
+  Result<std::set<std::string>> written_since(const std::string& collection, UnixMillis time);
   /// With `declares`, the rows have only a subject, who can then be referenced.
   Result<Rejections> import(const std::string& collection, std::string csv, std::size_t rows, bool declares = false);
   Result<std::vector<Notice>> notices(std::int64_t after);
   Result<void> report_outcome(const std::string& outcome, const std::vector<std::int64_t>& notices);
+  /// Returns the counts that the trustee has confirmed, by pause (reportMirror in docs/openapi.yaml).
+  Result<std::map<std::string, std::int64_t>> report(std::string body);
 
  private:
   Result<void> write(std::string lines, std::size_t count);

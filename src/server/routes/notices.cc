@@ -1,4 +1,4 @@
-// Notices, by which recipients learn of erasures.
+// Notices, by which recipients learn of erasures, and a mirror's reports.
 #include <algorithm>
 #include <boost/json.hpp>
 
@@ -8,6 +8,7 @@
 #include "server/http/query.h"
 #include "server/routes/routes.h"
 #include "trustee/rights/rights.h"
+#include "trustee/upkeep/upkeep.h"
 
 namespace holdfast::server {
 namespace {
@@ -63,6 +64,30 @@ Task<void> erasure_progress(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> take_mirror_report(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(std::string body, co_await exchange.body());
+  HF_CO_TRY(std::string confirmed,
+            co_await service.trustee.upkeep().take_mirror_report(exchange.caller(), std::move(body)));
+  exchange.answer(200, kJson, std::move(confirmed));
+  co_return Result<void>{};
+}
+
+Task<void> confirm_mirror_pause(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kOutcomeBytesMax));
+  boost::system::error_code error;
+  const boost::json::value parsed = boost::json::parse(body, error);
+  std::string pause = holdfast::json_string(parsed, "pause");
+  if (pause.empty() || !json_member(parsed, "count").is_int64())
+    co_return fail(Code::invalid, "mirror.pause", "", R"(expected JSON such as {"pause": "deletions", "count": 250})");
+  const std::uint64_t count = json_count(parsed, "count");
+  HF_CO_TRY(const std::uint64_t receipt,
+            co_await service.trustee.upkeep().confirm_mirror_pause(exchange.caller(), std::move(pause), count));
+  exchange.answer(200, kJson, R"({"receipt":)" + std::to_string(receipt) + "}");
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 std::vector<Operation> notice_routes() {
@@ -73,6 +98,8 @@ std::vector<Operation> notice_routes() {
        Audience::certificate,
        acknowledge_notices},
       {{"POST", "/v1/notices/outcomes"}, Discloses::by(Via::notices), Audience::certificate, report_outcome},
+      {{"POST", "/v1/mirror/reports"}, Discloses::by(Via::mirror), Audience::certificate, take_mirror_report},
+      {{"POST", "/v1/mirror/confirmations"}, Discloses::nothing(), Audience::certificate, confirm_mirror_pause},
       {{"GET", "/v1/erasures/{token}"}, Discloses::by(Via::request_results), Audience::link, erasure_progress},
   };
 }

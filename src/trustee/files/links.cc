@@ -57,6 +57,8 @@ tl::unexpected<Error> link_ended() {
 
 Result<void> Permit::check(const Trustee::Impl& self) const {
   HF_CHECK(self.clock.known());
+  const auto doubted = [&self](const Pseudonym& person) { return is_doubted(self, person); };
+  if (std::ranges::any_of(people, doubted)) return link_ended();
   const UnixMillis now = self.clock.now();
   const bool is_allowed = self.state->ledger([&](const ledger::Ledger& ledger) {
     const auto is_erased = [&](const Pseudonym& person) { return ledger.erasing(person) || ledger.erased(person); };

@@ -156,6 +156,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   json::object out;
   if (const auto now_ready = ready(); !now_ready) out["not-ready"] = now_ready.error().text();  // before all else
   add_recovery_json(out, *impl_, role == agreement::Role::trustee);
+  if (role == agreement::Role::trustee) add_mirror_json(out, *impl_);
   out["agreement"] = plan.agreement;
   out["version"] = plan.version;
   out["hash"] = to_hex(plan.hash.view());

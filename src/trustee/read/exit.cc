@@ -68,6 +68,9 @@ Result<Disclosure> Exit::finish(Prepared& prepared, const evidence::Appended& ap
 }
 
 Task<Disclosure> Exit::release(Trustee::Impl& self, Prepared& prepared) {
+  // A flow has left out doubted people before it read anything. An export has no flow.
+  if (const auto* const exported = std::get_if<evidence::SubjectExported>(&prepared.entry.event))
+    HF_CO_CHECK(require_not_doubted(self, exported->subject));
   if (!prepared.references.empty()) {
     if (!self.role.is_leader()) {  // The session then forwards the request.
       co_return fail(Code::refused, "cluster.entry", "", "the leader handles requests that name several people");

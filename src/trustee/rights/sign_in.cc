@@ -79,6 +79,7 @@ bool ConsoleSessions::still_stands(const Caller& who, const SignIn& sign_in) con
     // The session outlives an erasure, so that the page can show its receipt, but not the reuse of the id.
     const auto held = impl_->vault->open(who.name);
     if (held ? held->pseudonym() != *sign_in.subject : !vault::is_unknown(held.error())) return false;
+    if (held && is_doubted(*impl_, held->pseudonym())) return false;
     if (sign_in.mailed) return mailed_code_stands(*impl_, sign_in, held ? &*held : nullptr);
   }
   if (sign_in.asked_by.empty()) return true;
@@ -106,6 +107,7 @@ Task<SignIn> ConsoleSessions::bind_sign_in(Caller who, SignIn sign_in) {
   if (who.kind != Caller::Kind::subject || sign_in.subject) co_return sign_in;
   co_return co_await await_job(impl_->jobs, [&]() -> Result<SignIn> {
     HF_TRY(const vault::Subject subject, impl_->open_known(who.name));
+    HF_CHECK(require_not_doubted(*impl_, subject.pseudonym()));
     sign_in.subject = subject.pseudonym();
     return sign_in;
   });

@@ -162,11 +162,12 @@ Result<void> match_recovered_rights(Trustee::Impl& self) {
 
 // A follower does not see the settlement. It needs no check, because the leader takes none of its entries until then.
 bool is_withheld(const Trustee::Impl& self, const Pseudonym& subject) {
-  return self.role.is_leader() && self.vault->lifecycle().is_newcomer(subject);
+  return self.role.is_leader() && (self.vault->lifecycle().is_newcomer(subject) || is_doubted(self, subject));
 }
 
 Result<void> require_not_withheld(const Trustee::Impl& self, const Pseudonym& subject) {
   if (!is_withheld(self, subject)) return {};
+  HF_CHECK(require_not_doubted(self, subject));
   return fail(Code::refused, "recovery.unsettled", "",
               "the server was recovered from a backup, and withholds everybody who is not in it, because the log has "
               "rights that it cannot match to people; the trustee must repeat those and run 'holdfast store settle'");

@@ -14,9 +14,9 @@ Result<void> note_newer_entries(storage::Store& store, std::uint64_t first);
 /// Matches the rights in those entries with the keys. It must precede the start's erasures, which destroy keys.
 Result<void> match_recovered_rights(Trustee::Impl& self);
 
-/// True if no flow may use this subject until the trustee has settled a recovery.
+/// True if no flow may use this subject until the trustee has settled a recovery, or while the mirror doubts them.
 bool is_withheld(const Trustee::Impl& self, const Pseudonym& subject);
-/// refused "recovery.unsettled".
+/// refused "recovery.unsettled", "subject.withheld".
 Result<void> require_not_withheld(const Trustee::Impl& self, const Pseudonym& subject);
 bool is_recovery_unsettled(const Trustee::Impl& self);
 /// Only the trustee gets the entries' numbers, because they show whose requests came from new people.

@@ -9,7 +9,7 @@
 
 namespace holdfast::trustee {
 
-/// Administration of the server, which only the trustee party may do.
+/// Administration of the server and of its mirror.
 class Upkeep {
  public:
   explicit Upkeep(Trustee::Impl& impl) : impl_(&impl) {}
@@ -25,6 +25,11 @@ class Upkeep {
   /// Trustee only: flows stop withholding the people who were not in a recovered backup. Returns the index of its
   /// entry, or nothing if nobody was withheld.
   Task<std::optional<std::uint64_t>> settle_recovery(Caller caller);
+
+  /// For the party in `mirrored-by`. Both texts are JSON (reportMirror in docs/openapi.yaml).
+  Task<std::string> take_mirror_report(Caller caller, std::string text);
+  /// Trustee only: the mirror gets this with its next report. Returns the index of its entry. conflict "mirror.pause".
+  Task<std::uint64_t> confirm_mirror_pause(Caller caller, std::string pause, std::uint64_t count);
 
  private:
   Trustee::Impl* impl_;

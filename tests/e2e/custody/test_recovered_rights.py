@@ -37,6 +37,10 @@ def recover(old, copy, name="newco"):
     return new.start()
 
 
+def severities(server):
+    return [each["severity"] for each in server.status()["attention"] if each["kind"] == "recovery.unsettled"]
+
+
 def test_people_outside_the_backup_are_withheld_until_the_trustee_settles(old):
     copy = old.fetch()
     receipt = int(join(old, "cem").call("PUT", "/v1/subjects/cem/restriction").headers["Holdfast-Receipt"])
@@ -53,9 +57,10 @@ def test_people_outside_the_backup_are_withheld_until_the_trustee_settles(old):
     assert outcome(new, "dan") == "recovery.unsettled"
     assert new.client(new.name).call("GET", "/v1/status").json()["recovery"]["entries"] == [receipt]
     assert error_code(new.cli("store", "settle", check=False)) == "caller.trustee"
+    assert severities(new) == ["warning"]
     App(new).restrict("cem")
     assert [json.loads(new.cli("store", "settle", "--json", profile=new.name).stdout)["settled"] for _ in range(2)] == [True, False]
-    assert [outcome(new, each) for each in ("cem", "dan")] == ["subject.restricted", 200]
+    assert [outcome(new, each) for each in ("cem", "dan")] == ["subject.restricted", 200] and severities(new) == ["info"]
     new.stop()
     assert outcome(new.start(), "dan") == 200 and "1 recovery.settled" in audit(new, check=True).stdout
 

@@ -216,6 +216,11 @@ def register_subjects(search, party):
     return (Request({"collection": collection}, json.dumps({UNKNOWN: None}), JSON) for collection in FIELDS)
 
 
+@route("reportMirror", "confirmMirrorPause")
+def report_mirror(search, party):
+    yield Request({}, json.dumps({"pauses": {}, "failing": False, "pause": "returned", "count": 1}), JSON)
+
+
 @route("syncBasis")
 def sync_basis(search, party):
     for collection in FIELDS:

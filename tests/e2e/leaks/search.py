@@ -301,7 +301,7 @@ class Search:
     def check_coverage(self):
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
-        excused |= {"registerSubjects"}  # These agreements have no mirror; those of the two-world test do.
+        excused |= {"registerSubjects", "reportMirror", "confirmMirrorPause"}  # These agreements have no mirror; those of the two-world test do.
         excused |= set() if "escrow" in self.world.document else {*NEED_ESCROW, "lineage"}
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:

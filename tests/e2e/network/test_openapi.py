@@ -438,7 +438,16 @@ def exercise_enrolment(call, one, party, nobody):
         call(client, "POST", renewal + query)
 
 
+def exercise_mirror(call, trustee, app, nobody):
+    report = {"pauses": {"returned": 2}, "failing": False}
+    for client, body in ((nobody, report), (trustee, report), (app, []), (app, {**report, "withheld": {"ids": [], "offset": 1}}), (app, report)):
+        call(client, "POST", "/v1/mirror/reports", json.dumps(body), JSON)
+    for client, count in ((nobody, 2), (app, 2), (trustee, "all"), (trustee, 1), (trustee, 2)):
+        call(client, "POST", "/v1/mirror/confirmations", json.dumps({"pause": "returned", "count": count}), JSON)
+
+
 def exercise_notices(call, one, app, nobody):
+    exercise_mirror(call, one.client("oracle"), app, nobody)
     one.deposit(app, "told")
     call(app, "GET", "/v1/flows/parcels/subjects/told")
     token = call(app, "DELETE", "/v1/subjects/told").json()["token"]

@@ -52,6 +52,8 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
     case "suspension":
     case "certificate":
     case "erasure":
+    case "mirror":
+    case "recovery":
       return [t.border, linkTo("border")];
     case "staff":
       return [t.staff, linkTo("staff")];

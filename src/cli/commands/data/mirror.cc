@@ -11,6 +11,7 @@
 #include "base/plain.h"
 #include "cli/commands/data/import_database.h"
 #include "cli/commands/data/mirror_preview.h"
+#include "cli/commands/data/mirror_remote.h"
 #include "cli/commands/data/mirror_status.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
@@ -33,6 +34,7 @@ struct MirrorOptions {
   std::string folder() const {
     return state.empty() ? std::filesystem::path(mapping).replace_extension("state").string() : state;
   }
+  bool names_only_server() const { return state.empty() && !client_arguments(client).empty(); }
 };
 
 /// In a workload, the gateway's credentials are in the environment.
@@ -73,6 +75,8 @@ Result<int> run_mirror(const MirrorOptions& options) {
 }
 
 Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
+  if (options.names_only_server() && !options.waits && !options.lists_paths && !mirror::read_status(options.folder()))
+    return show_reported_pauses(options.client, as_json);
   HF_TRY(auto status, options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
   if (options.lists_paths) {
     HF_TRY(Client client, mirror_client(options.client));
@@ -110,6 +114,7 @@ Result<int> check_mirror_ready(const MirrorOptions& options, bool as_json) {
   } else {
     print_line(fmt::format("waiting for {}; see 'holdfast mirror status --state {}'", fmt::join(awaited, ", and for "),
                            options.folder()));
+    for (const std::string& decision : mirror::awaited_decisions(options.folder())) print_line(decision);
   }
   return awaited.empty() ? exit_ok : exit_error;
 }
@@ -135,7 +140,8 @@ Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
 }
 
 Result<int> confirm_mirror(const MirrorOptions& options, bool as_json) {
-  HF_CHECK(mirror::confirm_pause(options.folder(), options.pause, options.count));
+  HF_CHECK(options.names_only_server() ? confirm_through_server(options.client, options.pause, options.count)
+                                       : mirror::confirm_pause(options.folder(), options.pause, options.count));
   as_json ? print_json(boost::json::object{{"confirmed", options.pause}})
           : print_line("confirmed; the mirror continues");
   return exit_ok;
@@ -180,7 +186,7 @@ Result<int> compare_mirror(const MirrorOptions& options, bool as_json) {
     if (count++ < kDifferencesKept) kept.push_back(std::move(difference));
   };
   HF_TRY(const std::uint64_t rows,
-         mirror::compare(mapping, vault, keep, [&](std::uint64_t done) { progress->update(done, done); }));
+         mirror::compare(mapping, options.folder(), vault, keep, [&](std::uint64_t done) { progress->update(done, done); }));
   progress.reset();
   print_differences(kept, rows, count, as_json);
   if (count > 0 && options.repairs) {
@@ -231,12 +237,13 @@ void add_mirror(CLI::App& program, Session& session) {
   status->add_flag("--paths", options->lists_paths,
                    "List erased people's remaining files; needs the mirror's certificate");
   add_client_options(*status, options->client);
-  CLI::App* confirm = add("confirm", "Let a paused erasure or removal go ahead", "deletions 250",
+  CLI::App* confirm = add("confirm", "Let a paused erasure or removal go ahead", "deletions 250 --as trustee",
                           "missing-rows 12 --state /var/lib/holdfast-mirror", confirm_mirror);
   confirm->add_option("PAUSE", options->pause, "Name of the pause, as 'status' prints it")->required();
   confirm->add_option("COUNT", options->count, "The most people or rows that it may affect")
       ->required()
       ->check(whole_number());
+  add_client_options(*confirm, options->client);
   CLI::App* preview = add("preview", "Show what erasing a person would delete or change, without doing it", "42",
                           "42 shop.yaml --residue --as app", preview_mirror);
   preview->add_flag("--residue", options->searches,

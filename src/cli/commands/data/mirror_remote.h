@@ -1,0 +1,17 @@
+// `holdfast mirror status` and `confirm` for the trustee, through the server. They need no access to the mirror's
+// machine.
+#pragma once
+
+#include "cli/frame/command.h"
+#include "workdir/client.h"
+
+namespace holdfast::cli {
+
+/// The options that name the caller and the server, each after a space. It is empty if none was given.
+std::string client_arguments(const ClientOptions& options);
+
+Result<int> show_reported_pauses(const ClientOptions& options, bool as_json);
+/// Returns once the mirror has applied the confirmation. Errors: the server's; unavailable "mirror.stopped".
+Result<void> confirm_through_server(const ClientOptions& options, const std::string& pause, std::int64_t count);
+
+}  // namespace holdfast::cli

@@ -1,0 +1,162 @@
+#include "trustee/upkeep/mirror_reports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "base/json_access.h"
+#include "ledger/governance/conditions.h"
+#include "ledger/governance/incidents.h"
+#include "trustee/impl.h"
+#include "trustee/upkeep/upkeep.h"
+#include "trustee/write/sync.h"
+
+namespace holdfast::trustee {
+namespace {
+
+namespace json = boost::json;
+namespace conditions = ledger::conditions;
+
+/// A confirmation that the mirror does not fetch must not apply to a later pause.
+constexpr std::chrono::seconds kConfirmationKept{30};
+constexpr std::size_t kDoubtedMax = 1u << 25;
+
+Result<json::value> parse_mirror_report(const std::string& text) {
+  boost::system::error_code wrong;
+  json::value report = json::parse(text, wrong);
+  const json::value& page = json_member(report, "withheld");
+  const auto is_id = [](const json::value& id) { return id.is_string(); };
+  const bool is_page = json_member(page, "ids").is_array() && std::ranges::all_of(json_items(page, "ids"), is_id);
+  if (json_member(report, "pauses").is_object() && json_member(report, "failing").is_bool() &&
+      (page.is_null() || is_page))
+    return report;
+  return fail(Code::invalid, "mirror.report", "",
+              R"(expected JSON such as {"pauses": {}, "failing": false, "withheld": {"ids": ["7"]}})");
+}
+
+/// The caller holds `reports.reporting`.
+Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, const json::value& page) {
+  const std::uint64_t offset = json_count(page, "offset");
+  if (offset == 0) reports.staged.clear();
+  if (offset != 0 && (offset != reports.staged_ids || reports.staged.size() > kDoubtedMax)) {
+    return fail(Code::conflict, "mirror.report", "offset",
+                "the server lacks the list's earlier pages, or the list is too long; send it again from its start");
+  }
+  for (const json::value& id : json_items(page, "ids")) {
+    const auto subject = self.vault->open(id.get_string());
+    if (subject && !subject->is_hold()) reports.staged.push_back(subject->pseudonym());
+    if (subject || vault::is_unknown(subject.error()) || vault::is_being_erased(subject.error())) continue;
+    if (subject.error().code != Code::invalid) return tl::unexpected<Error>(subject.error());
+  }
+  reports.staged_ids = offset + json_items(page, "ids").size();
+  if (json_member(page, "more") == true) return {};
+  reports.staged_ids = 0;
+  std::vector<Pseudonym> people = std::exchange(reports.staged, {});
+  if (json_member(page, "partial") == true) std::ranges::copy(*reports.doubted.all(), std::back_inserter(people));
+  HF_TRY(const bool has_changed, reports.doubted.replace(self.store, std::move(people)));
+  if (has_changed) self.changes.invalidate();  // Followers of changes are told nothing about withheld people.
+  return {};
+}
+
+Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& party, const json::value& report) {
+  MirrorReports& reports = self.role.leader().mirror;
+  const std::lock_guard one_at_a_time(reports.reporting);
+  if (const json::value& page = json_member(report, "withheld"); !page.is_null())
+    HF_CHECK(take_doubted_page(self, reports, page));
+  HF_CHECK(log_condition(self, party, conditions::kWithheldPeople, !reports.doubted.empty()));
+  HF_CHECK(log_condition(self, party, conditions::kFailingErasure, json_member(report, "failing") == true));
+  std::map<std::string, std::uint64_t> pauses;
+  for (const std::string_view pause : conditions::kMirrorPauses) {
+    const std::uint64_t count = json_count(json_object(report, "pauses"), pause);
+    if (count > 0) pauses.emplace(pause, count);
+    // A mirror counts nothing as missing during a copy, which must not end the finding at each restart.
+    if (pause.starts_with("missing") && json_member(report, "copying") == true) continue;
+    HF_CHECK(log_condition(self, party, pause, count > 0));
+  }
+  const std::lock_guard lock(reports.mutex);
+  json::object confirmed;
+  for (const auto& [pause, given] : std::exchange(reports.confirmations, {})) {
+    if (pauses.contains(pause) && std::chrono::steady_clock::now() < given.expires) confirmed[pause] = given.count;
+  }
+  reports.pauses = std::move(pauses);
+  reports.reported_at = self.clock.now();
+  return json::serialize(json::object{{"confirmed", std::move(confirmed)}});
+}
+
+Result<void> check_confirmation(const MirrorReports& reports, const std::string& pause, std::uint64_t count) {
+  const std::lock_guard lock(reports.mutex);
+  const auto found = reports.pauses.find(pause);
+  if (found == reports.pauses.end()) {
+    return fail(Code::conflict, "mirror.pause", "",
+                "no running mirror has reported this pause; 'holdfast mirror status' lists the pauses");
+  }
+  if (found->second <= count) return {};
+  return fail(
+      Code::conflict, "mirror.pause", pause,
+      fmt::format("{} wait, which is more than you confirmed; check 'holdfast mirror status' again", found->second));
+}
+
+}  // namespace
+
+// A follower needs no check, because the leader takes none of its entries meanwhile.
+bool is_anybody_doubted(const Trustee::Impl& self) {
+  if (!self.role.is_leader() || self.role.leader().mirror.doubted.empty()) return false;
+  // Without a mirror, nobody could end the doubt.
+  const auto active = self.state->active();
+  return active && active->plan->mirrored_by;
+}
+
+bool is_doubted(const Trustee::Impl& self, const Pseudonym& subject) {
+  return is_anybody_doubted(self) && self.role.leader().mirror.doubted.contains(subject);
+}
+
+Result<void> require_not_doubted(const Trustee::Impl& self, const Pseudonym& subject) {
+  if (!is_doubted(self, subject)) return {};
+  return fail(Code::refused, "subject.withheld", "",
+              "the app has lost this account, as in a restore, and its id may now be another person's. The data is "
+              "withheld until the trustee runs the 'holdfast mirror confirm' that 'holdfast mirror status' prints");
+}
+
+void add_mirror_json(json::object& status, const Trustee::Impl& self) {
+  const MirrorReports& reports = self.role.leader().mirror;
+  const std::lock_guard lock(reports.mutex);
+  if (!reports.reported_at) return;
+  status["mirror"] = json::object{{"reported", to_rfc3339(*reports.reported_at)},
+                                  {"pauses", json::value_from(reports.pauses)},
+                                  {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}};
+}
+
+Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds) {
+  const bool is_logged = self.state->ledger([&](const ledger::Ledger& ledger) {
+    const ledger::Incident* const last = ledger.incidents().newest(ledger::Incident::Kind::condition, condition);
+    return last && last->is_open;
+  });
+  if (is_logged != holds)
+    HF_CHECK(self.append_now(party, conditions::event(holds ? conditions::kBegun : conditions::kEnded, condition)));
+  return {};
+}
+
+Task<std::string> Upkeep::take_mirror_report(Caller caller, std::string text) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
+    HF_TRY(const auto active, impl_->active());
+    HF_CHECK(impl_->party(*active, caller));
+    HF_CHECK(require_mirror(*impl_, *active, caller));
+    HF_TRY(const json::value report, parse_mirror_report(text));
+    return apply_mirror_report(*impl_, caller.name, report);
+  });
+}
+
+Task<std::uint64_t> Upkeep::confirm_mirror_pause(Caller caller, std::string pause, std::uint64_t count) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
+    HF_CHECK(impl_->require_trustee(caller, "confirm"));
+    MirrorReports& reports = impl_->role.leader().mirror;
+    HF_CHECK(check_confirmation(reports, pause, count));
+    HF_TRY(const auto appended, impl_->append_now(caller.name, conditions::event(conditions::kConfirmed, pause)));
+    const std::lock_guard lock(reports.mutex);
+    reports.confirmations[pause] = {count, std::chrono::steady_clock::now() + kConfirmationKept};
+    return appended.index;
+  });
+}
+
+}  // namespace holdfast::trustee

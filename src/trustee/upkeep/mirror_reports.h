@@ -1,0 +1,43 @@
+// What a mirror tells the server about itself, and the trustee's decisions for it.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <chrono>
+#include <map>
+#include <mutex>
+
+#include "trustee/trustee.h"
+#include "trustee/upkeep/doubted_people.h"
+
+namespace holdfast::trustee {
+
+struct MirrorReports {
+  struct Confirmation {
+    std::uint64_t count = 0;
+    std::chrono::steady_clock::time_point expires;
+  };
+
+  std::mutex reporting;  ///< One report is applied at a time. It guards the next two members, and changes of `doubted`.
+  std::vector<Pseudonym> staged;  ///< from the pages of a list that has not ended
+  std::uint64_t staged_ids = 0;
+  DoubtedPeople doubted;
+
+  mutable std::mutex mutex;  ///< guards the rest, and is never held during I/O
+  std::optional<UnixMillis> reported_at;
+  std::map<std::string, std::uint64_t> pauses;
+  std::map<std::string, Confirmation> confirmations;  ///< by pause; the mirror has not fetched them
+};
+
+/// True while the mirror doubts whether this person's id is still theirs. Nothing of them may leave then.
+bool is_doubted(const Trustee::Impl& self, const Pseudonym& subject);
+bool is_anybody_doubted(const Trustee::Impl& self);
+/// refused "subject.withheld".
+Result<void> require_not_doubted(const Trustee::Impl& self, const Pseudonym& subject);
+
+/// It is for the trustee alone, because a confined mirror chooses the counts.
+void add_mirror_json(boost::json::object& status, const Trustee::Impl& self);
+
+/// Logs the start or the end of a condition (ledger/governance/conditions.h), unless the log already shows that state.
+Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds);
+
+}  // namespace holdfast::trustee
