@@ -8,7 +8,7 @@ import type { Adoption, DeclaredGap, Passage, ReplacedKey, Restore } from "./api
 import { hexOfHash as hex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
 import { handoverOf, keyOf, type Learned, learnedBy, learnedByLinks, placeOf } from "./disclosed";
-import { type Entry, isRestore } from "./entry";
+import { type Entry, isCondition, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
 import type { Log } from "./log";
 import { Passages } from "./passages";
@@ -330,6 +330,7 @@ export class Reporter {
         return this.discloseByFlow(index, entry, entry.result === "count" ? "count" : "empty-query", flow);
       }
       case "refused":
+        if (isCondition(entry)) return;
         return this.refuse(index, entry, entry.operation ?? "", entry.reason ?? "", entry.count ?? 1);
       case "lookup.missed":
         return this.refuse(index, entry, "find", "vault.find.none", 1);
