@@ -2,11 +2,13 @@
 // names of the database's, with hashes of the values under a key that is never saved.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "importer/ingest/rows.h"
 #include "mirror/mirror.h"
 #include "mirror/source/row_source.h"
 #include "mirror/source/watchdog.h"
-#include "mirror/state/state.h"
+#include "mirror/state/withheld.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -26,6 +28,14 @@ struct Comparison {
   Database scratch;
   Key256 key = Key256::random();
   std::uint64_t rows = 0;
+  std::vector<std::int64_t> withheld{};
+  Key256 withheld_key{};
+
+  bool is_withheld(const RowSource& source, const SourceRow& row) const {
+    return !withheld.empty() && source.mapping().after_erasure != AfterErasure::handed_over && !row.is_anonymised &&
+           std::ranges::binary_search(withheld,
+                                      keyed_hash(withheld_key, withheld_name(source.tag(), row.subject, row.key)));
+  }
 
   std::string hash_fields(const RowSource& source,
                           const std::function<std::string(const std::string&)>& digest_of) const {
@@ -64,7 +74,7 @@ struct Comparison {
       progress(++rows);
       const auto fate =
           row.is_live && is_person(row.subject) ? source.resolve_references(row, is_person) : RowSource::Fate::removed;
-      if (fate == RowSource::Fate::removed) return {};
+      if (fate == RowSource::Fate::removed || is_withheld(source, row)) return {};
       hashes.clear();
       has_values = true;
       if (source.convert(row, line)) HF_CHECK(parser->feed("-" + line));
@@ -149,7 +159,8 @@ struct Comparison {
 
 }  // namespace
 
-Result<std::uint64_t> compare(const Mapping& mapping, VaultClient& vault, const std::function<void(Difference)>& report,
+Result<std::uint64_t> compare(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+                              const std::function<void(Difference)>& report,
                               const std::function<void(std::uint64_t)>& progress) {
   HF_TRY(const agreement::PlanPtr plan, fetch_agreement(vault));
   HF_TRY(Connection database, connect_to_source(mapping));
@@ -157,6 +168,11 @@ Result<std::uint64_t> compare(const Mapping& mapping, VaultClient& vault, const 
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
   HF_TRY(Database scratch, Database::open("", kComparisonSchema));
   Comparison comparison{database, vault, report, progress, std::move(scratch)};
+  HF_TRY(comparison.withheld, read_withheld(folder));
+  if (!comparison.withheld.empty()) {
+    HF_TRY(const auto basis, vault.basis(mapping.collections.front().name));
+    comparison.withheld_key = state_key(basis.key);
+  }
   std::vector<RowSource> sources;
   for (const CollectionMapping& mapped : mapping.collections) {
     HF_TRY(const auto* const collection, find_collection(*plan, mapped));

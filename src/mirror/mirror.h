@@ -20,8 +20,10 @@ struct Difference {
   std::vector<std::string> fields{};
 };
 
-/// Compares every value, without the mirror's state. Returns the number of rows, which `progress` gets meanwhile.
-Result<std::uint64_t> compare(const Mapping& mapping, VaultClient& vault, const std::function<void(Difference)>& report,
+/// Compares every value. Of the state in `folder`, it uses only the list of withheld records. Returns the number of
+/// rows, which `progress` gets meanwhile.
+Result<std::uint64_t> compare(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+                              const std::function<void(Difference)>& report,
                               const std::function<void(std::uint64_t)>& progress);
 
 /// The agreement in force. invalid "mirror.agreement" if it names no mirror.

@@ -171,6 +171,19 @@ class Schema:
                      for link in table.links if link.on_delete]
         return "\n".join(tables + rows + keys) + "\n"
 
+    def placeholder(self) -> Row:
+        """A user to whom the app gives a deleted person's rows."""
+        return Row(self.people, {"id": str(uuid.UUID(int=99)) if self.id_type == "uuid" else 99, "description": "Ghost"})
+
+    def hand_over_sql(self, person: Row, blanked: set[Row]) -> str:
+        """Points each link to the person at the placeholder, or in some optional columns at nobody."""
+        ghost = repr(self.placeholder().values["id"])
+        out = [f"UPDATE {row.table.name} SET description = '' WHERE description = '{row.marker}';" for row in self.rows if row in blanked]
+        for table in self.tables:
+            out += [f"UPDATE {table.name} SET {link.column} = {ghost if link.is_required or self.chance(0.6) else 'NULL'} "
+                    f"WHERE {link.column} = {person.values['id']!r};" for link in table.links if link.target is self.people]
+        return "\n".join(out)
+
     def referring(self, targets: set[Row], *actions: str) -> set[Row]:
         return {row for row in self.rows for link, target in row.targets.items() if link.on_delete in actions and target in targets}
 

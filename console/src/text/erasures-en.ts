@@ -6,10 +6,11 @@ export const erasures = {
   /** The name of each outcome, and what the party claims by it. */
   outcomes: {
     checked: ["Checked", "The mapped rows and files are gone, and a search of the database found no trace."],
-    "residue-found": ["Residue found", "The mapped rows and files are gone, but the person’s details occur elsewhere in the database."],
+    "residue-found": ["Residue found", "The account is gone, but the person’s content or details remain elsewhere in the app."],
     "partly-checked": ["Partly checked", "The mapped rows and files are gone, but the search was incomplete."],
     "not-checked": ["Not checked", "The notice was acknowledged without a check."],
     incomplete: ["Incomplete", "The app has deleted the person, but mapped rows or files remain."],
+    kept: ["Kept by design", "The account is gone. The app keeps some rows or files on purpose, or has handed them to another user."],
   },
   claim: "An outcome is the mirroring party’s own claim, which the trustee cannot check.",
   unsearched: "Not searched: unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
@@ -33,6 +34,7 @@ export const erasures = {
       "partly-checked": "Says that it has deleted your account, but could not search everywhere",
       "not-checked": "Has closed your request without checking that your data is gone",
       incomplete: "Not finished yet: some of your records or files remain",
+      kept: "Says that it has deleted your account, but keeps some of your content on purpose or has handed it to another user",
     },
     claim: "The trustee cannot check what they say.",
     none: "The trustee has not notified anyone else of this deletion.",

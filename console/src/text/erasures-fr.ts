@@ -8,11 +8,12 @@ export const erasures: typeof english = {
     checked: ["Vérifié", "Les lignes et les fichiers déclarés ont disparu, et une recherche dans la base n’a trouvé aucune trace."],
     "residue-found": [
       "Résidus trouvés",
-      "Les lignes et les fichiers déclarés ont disparu, mais des données de la personne figurent ailleurs dans la base.",
+      "Le compte a disparu, mais des contenus ou des données de la personne subsistent ailleurs dans l’application.",
     ],
     "partly-checked": ["Vérifié en partie", "Les lignes et les fichiers déclarés ont disparu, mais la recherche était incomplète."],
     "not-checked": ["Non vérifié", "L’avis a été confirmé sans vérification."],
     incomplete: ["Incomplet", "L’application a supprimé la personne, mais il reste des lignes ou des fichiers déclarés."],
+    kept: ["Conservé à dessein", "Le compte a disparu. L’application conserve des lignes ou des fichiers, ou les a confiés à autrui."],
   },
   claim: "Un résultat est une déclaration de la partie dont la base est répliquée. Le tiers de confiance ne peut pas la vérifier.",
   unsearched:
@@ -37,6 +38,7 @@ export const erasures: typeof english = {
       "partly-checked": "Déclare avoir supprimé votre compte, mais n’a pas pu chercher partout",
       "not-checked": "A clos votre demande sans vérifier que vos données ont disparu",
       incomplete: "Pas encore terminé : il reste des fiches ou des fichiers vous concernant",
+      kept: "Déclare avoir supprimé votre compte, mais conserve à dessein certains de vos contenus ou les a confiés à autrui",
     },
     claim: "Le tiers de confiance ne peut pas vérifier leurs déclarations.",
     none: "Le tiers de confiance n’a avisé aucune autre partie de cette suppression.",

@@ -22,6 +22,7 @@ inline boost::json::array outcomes_json(const std::vector<OutcomeCounts>& outcom
   for (const OutcomeCounts& each : outcomes) {
     boost::json::object counts;
     for (std::size_t i = 0; i < each.counts.size(); ++i) counts[kOutcomeWords[i]] = each.counts[i];
+    if (each.counts[index_of(Outcome::kept)] == 0) counts.erase("kept");
     out.push_back(
         boost::json::object{{"party", each.party}, {"counts", std::move(counts)}, {"caveat", outcome_caveat()}});
   }

@@ -11,10 +11,10 @@ namespace holdfast::ledger {
 
 /// What a party claims to have found after it erased a person. Each but `incomplete` acknowledges the notice.
 /// Snapshots depend on the order.
-enum class Outcome : std::uint8_t { checked, residue_found, partly_checked, not_checked, incomplete };
+enum class Outcome : std::uint8_t { checked, residue_found, partly_checked, not_checked, incomplete, kept };
 
-inline constexpr std::array<std::string_view, 5> kOutcomeWords{"checked", "residue-found", "partly-checked",
-                                                               "not-checked", "incomplete"};
+inline constexpr std::array<std::string_view, 6> kOutcomeWords{"checked",     "residue-found", "partly-checked",
+                                                               "not-checked", "incomplete",    "kept"};
 
 constexpr std::size_t index_of(Outcome outcome) { return static_cast<std::size_t>(outcome); }
 /// invalid "notice.outcome".

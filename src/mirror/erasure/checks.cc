@@ -6,29 +6,41 @@
 #include <boost/json.hpp>
 
 #include "base/plain.h"
+#include "mirror/sync/former_rows.h"
+#include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
 namespace {
 
 constexpr UnixMillis kCheckDelayMin = 1000, kCheckDelayMax = 600'000, kStoreInterval = 60'000;
 constexpr std::size_t kItemsPerInspection = 200'000, kPathsListed = 100;
+/// The search rests this many times as long as its last pass took, unless that was too short to matter.
+constexpr UnixMillis kSearchRestFactor = 20, kShortSearch = 150;
+constexpr UnixMillis kExpiryInterval = 600'000;
+/// The `due` of a check that lacks only the search.
+constexpr UnixMillis kAtNextSearch = INT64_MAX;
 
 /// A requested erasure is inspected once its hook has run, or is paused. Nothing is removed until the stream has
 /// delivered the deletion, because the pauses must first see who else went with it.
 constexpr const char* kDueChecks = R"(
   SELECT subject, c.collection, stage IS 'requested', is_waived, residue IS NOT NULL,
          stage IS NULL OR hold = 'approved' AND (deleted_at < ?1 OR NOT EXISTS (
-           SELECT 1 FROM rows r WHERE r.subject = c.subject AND r.collection = c.collection))
+           SELECT 1 FROM rows r WHERE r.subject = c.subject AND r.collection = c.collection)),
+         stage IS NULL AND (c.since <= (SELECT value FROM settings WHERE name = 'rows known since')
+                            OR EXISTS (SELECT 1 FROM copies WHERE last_basis IS NULL))
   FROM checks c LEFT JOIN people p USING (subject) LEFT JOIN doubts d USING (subject)
-  WHERE outcome IS NULL AND due <= ?2 AND coalesce(p.since, c.since) < ?1
+  WHERE outcome IS NULL AND (due <= ?2 OR due = ?3) AND coalesce(p.since, c.since) < ?1
     AND (p.subject IS NULL OR stage = 'requested' AND (hold = 'requests' OR retry_at IS NOT 0 OR d.subject IS NOT NULL))
     AND d.row IS NULL
   ORDER BY due LIMIT 10000)";
 
-/// The stream must pass the inspection, because a change from before it can name another file.
+/// The stream must pass the inspection, because a change from before it can name another file. So must a poll of
+/// the tables in which the person had rows, because it shows where those have gone.
 constexpr const char* kFinishedChecks = R"(
-  SELECT subject, outcome FROM checks LEFT JOIN people p USING (subject)
-  WHERE outcome IS NOT NULL AND ended < ?1 AND (p.subject IS NULL OR stage = 'requested' AND p.since < ?1) LIMIT 10000)";
+  SELECT subject, outcome FROM checks c LEFT JOIN people p USING (subject)
+  WHERE outcome IS NOT NULL AND ended < ?1 AND (p.subject IS NULL OR stage = 'requested' AND p.since < ?1)
+    AND NOT EXISTS (SELECT 1 FROM copies k CROSS JOIN former_rows f USING (collection) WHERE f.subject = c.subject
+                    AND identity = 'polled' AND k.collection <> c.collection AND (ended >= ?2 OR basis IS NULL)) LIMIT 10000)";
 
 constexpr const char* kReportableNotices = R"(
   SELECT number, iif(c.subject IS NULL, coalesce(o.outcome, 'not-checked'), 'incomplete')
@@ -66,7 +78,26 @@ std::string residue_json(const std::vector<ResidueMatch>& matches) {
 
 void Checks::hurry() {
   state_.run("UPDATE checks SET due = 0");
-  rests_until_ = stores_due_ = 0;
+  rests_until_ = stores_due_ = search_rests_until_ = 0;
+}
+
+bool Checks::note_poll(UnixMillis polled_at) {
+  constexpr const char* kWaiting = R"(
+    SELECT 1 FROM copies k CROSS JOIN checks c CROSS JOIN former_rows f ON f.subject = c.subject AND f.collection = k.collection
+    WHERE identity = 'polled' AND k.collection <> c.collection AND outcome IS NOT NULL AND ended >= ? LIMIT 1)";
+  polled_at_ = polled_at;
+  return !state_.value(kWaiting, {polled_at}).is_null;
+}
+
+/// The rest ends early for a restored app, and while there is still time for three passes before a deadline.
+bool Checks::may_search() {
+  constexpr UnixMillis kMargin = 60'000;
+  if (searching_.result.valid()) return false;
+  return now() >= search_rests_until_ || Restoration(state_).is_running() ||
+         !state_
+              .value("SELECT 1 FROM checks WHERE due = ? AND deadline < ? LIMIT 1",
+                     {kAtNextSearch, now() + 3 * search_ms_ + kMargin})
+              .is_null;
 }
 
 InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vector<InspectedPerson>& people) {
@@ -79,7 +110,7 @@ InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vecto
       sample.is_proven = !state_.setting(store_setting(store, file.definition)).is_null;
       // What the app has since written into a bare mount point must not vouch for it.
       sample.locations = Traces(state_).sample(
-          file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : position_);
+          file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : Traces(state_).position());
     }
   }
   for (const InspectedPerson& person : people) {
@@ -91,7 +122,7 @@ InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vecto
   return out;
 }
 
-void Checks::record_store(const StoreAddress& address, const InspectedStore& store) {
+void Checks::record_store(const StoreAddress& address, const InspectedStore& store, std::int64_t position) {
   bool has_locations = false;
   for (const auto& [file, sample] : store.samples) {
     has_locations = has_locations || !sample.locations.empty();
@@ -106,93 +137,115 @@ void Checks::record_store(const StoreAddress& address, const InspectedStore& sto
   }
   if (store.is_recognised) {
     state_.set(store_setting(address, "identity"), store.identity.value_or(""));
-    state_.set(store_setting(address, "position"), position_);
+    state_.set(store_setting(address, "position"), position);
   } else if (!store.failure.empty() || has_locations) {
     store_problems_.push_back(store.failure.empty() ? fmt::format("the store {}: {}", address.name, kUnrecognisedStore)
                                                     : store.failure);
   }
 }
 
+InspectedPerson Checks::prepare_person(const State::Row& check, const agreement::Plan& plan) {
+  InspectedPerson person;
+  person.subject = check[0].text;
+  for (const CollectionMapping& mapped : mapping_.collections) {
+    const std::int64_t tag = agreement::tag_of(mapped.name);
+    if (mapped.is_people && tag == check[1].number) person.people = &mapped;
+    const bool is_polled = state_.value("SELECT identity FROM copies WHERE collection = ?", {tag}).text == "polled";
+    const auto ids = [&](const char* sql) {
+      return RowIds{&mapped, is_polled, state_.texts(sql, {person.subject, tag})};
+    };
+    if (!mapped.joins.empty())
+      person.joined_rows.push_back(ids("SELECT row FROM joined_rows WHERE subject = ? AND collection = ?"));
+    if (!mapped.is_people)
+      person.former_rows.push_back(ids("SELECT row FROM former_rows WHERE subject = ? AND collection = ?"));
+  }
+  person.is_requested = check[2].number != 0;
+  person.is_waived = check[3].number != 0;
+  person.was_searched = check[4].number != 0;
+  person.may_clean_up = check[5].number != 0;
+  // The app has deleted them before the mirror knew all their rows and files.
+  person.has_blind_spot = check[6].number != 0;
+  person.known_files = Traces(state_).files_of(person.subject, mapping_, plan);
+  person.values = Traces(state_).values_of(person.subject);
+  return person;
+}
+
 Result<void> Checks::start(const agreement::PlanPtr& plan, UnixMillis current_at) {
   Traces traces(state_);
   Inspection inspection;
-  started_ = now();
+  inspection.may_search = may_search();
+  Running running{{}, {}, now(), traces.position()};
+  const UnixMillis started = running.started;
   std::size_t items = 0;
-  for (const auto& row : state_.rows(kDueChecks, {current_at, started_})) {
+  for (const auto& row : state_.rows(kDueChecks, {current_at, started, inspection.may_search ? kAtNextSearch : 0})) {
     if (items > kItemsPerInspection) break;
-    InspectedPerson& person = inspection.people.emplace_back();
-    person.subject = row[0].text;
-    for (const CollectionMapping& mapped : mapping_.collections) {
-      const std::int64_t tag = agreement::tag_of(mapped.name);
-      if (mapped.is_people && tag == row[1].number) person.people = &mapped;
-      if (mapped.joins.empty()) continue;
-      person.joined_rows.push_back(
-          {&mapped, state_.value("SELECT identity FROM copies WHERE collection = ?", {tag}).text == "polled",
-           state_.texts("SELECT row FROM joined_rows WHERE subject = ? AND collection = ?", {person.subject, tag})});
-      items += person.joined_rows.back().ids.size();
-    }
-    person.is_requested = row[2].number != 0;
-    person.is_waived = row[3].number != 0;
-    person.was_searched = row[4].number != 0;
-    person.may_clean_up = row[5].number != 0;
-    person.known_files = traces.files_of(person.subject, mapping_, *plan);
-    person.values = traces.values_of(person.subject);
+    if (searching_.subjects.contains(row[0].text)) continue;
+    const InspectedPerson& person = inspection.people.emplace_back(prepare_person(row, *plan));
     items += person.known_files.size();
-    state_.run("UPDATE checks SET started = ?1, due = ?1 WHERE subject = ?2", {started_, person.subject});
+    for (const auto* const kind : {&person.joined_rows, &person.former_rows}) {
+      for (const RowIds& rows : *kind) items += rows.ids.size();
+    }
+    running.subjects.insert(person.subject);
+    state_.run("UPDATE checks SET started = ?1, due = ?1 WHERE subject = ?2", {started, person.subject});
   }
-  if (inspection.people.empty() && (mapping_.stores.empty() || started_ < stores_due_)) return {};
-  position_ = traces.position();
+  if (inspection.people.empty() && (mapping_.stores.empty() || started < stores_due_)) return {};
   for (const StoreAddress& store : mapping_.stores)
     inspection.stores[store.name] = prepare_store(store, inspection.people);
   if (!inspection.people.empty()) inspection.protected_files = traces.protected_files();
   // A file must be seen before the app deletes it, so a new mirror looks more often.
-  stores_due_ =
-      started_ + (has_unproven_files_ ? std::min(kStoreInterval, (started_ - created_) / 20) : kStoreInterval);
+  stores_due_ = started + (has_unproven_files_ ? std::min(kStoreInterval, (started - created_) / 20) : kStoreInterval);
   HF_CHECK(state_.commit());
-  running_ = std::async(std::launch::async, [this, plan, inspection = std::move(inspection)]() mutable {
+  Running& place = inspection.may_search && !inspection.people.empty() ? searching_ : looking_;
+  running.result = std::async(std::launch::async, [this, plan, inspection = std::move(inspection)]() mutable {
     Inspection out = inspect(mapping_, plan, std::move(inspection));
-    ended_ = now();
+    out.ended = now();
     return out;
   });
+  place = std::move(running);
   return {};
 }
 
-void Checks::record_person(const InspectedPerson& person) {
+void Checks::record_person(const InspectedPerson& person, UnixMillis started, UnixMillis ended) {
   // An erasure counts as incomplete at the second look, because the app or the clean-up may have been at work.
   constexpr const char* kUpdate = R"(
     UPDATE checks SET outcome = ?3, failure = ?4, doubt = ?5, remains = ?6, residue = coalesce(?7, residue), ended = ?8,
       is_incomplete = ?9 AND deleted_at IS NOT NULL, deleted_at = iif(?10, coalesce(deleted_at, ?8), NULL),
-      due = iif(due = 0, 0, ?8 + max(?11, min(?12, (?8 - since) / 10)))
+      due = iif(due = 0, 0, max(?13, ?8 + max(?11, min(?12, (?8 - since) / 10))))
     WHERE subject = ?1 AND started = ?2)";
-  const std::string_view outcome = person.outcome();
+  const std::string_view outcome = person.awaits_search() ? "" : person.outcome();
   const bool is_deleted = person.was_read && person.rows.is_deleted();
   const bool has_residue = person.search != InspectedPerson::Search::none || !outcome.empty();
-  state_.run(kUpdate, {person.subject, started_, or_null(outcome), or_null(person.failure),
+  state_.run(kUpdate, {person.subject, started, or_null(outcome), or_null(person.failure),
                        or_null(is_deleted ? person.doubt : ""), remains_json(state_, person),
-                       or_null(has_residue ? residue_json(person.residue) : ""), ended_.load(),
+                       or_null(has_residue ? residue_json(person.residue) : ""), ended,
                        std::int64_t{is_deleted && outcome.empty() && person.has_remains()}, std::int64_t{is_deleted},
-                       kCheckDelayMin, kCheckDelayMax});
+                       kCheckDelayMin, kCheckDelayMax, person.awaits_search() ? kAtNextSearch : 0});
 }
 
-void Checks::record(const Inspection& inspection) {
+void Checks::record(Running running) {
+  const Inspection inspection = running.result.get();
   store_problems_.clear();
   has_unproven_files_ = false;
   has_inspected_ = true;
-  for (const StoreAddress& store : mapping_.stores) record_store(store, inspection.stores.at(store.name));
+  for (const StoreAddress& store : mapping_.stores)
+    record_store(store, inspection.stores.at(store.name), running.position);
   for (const InspectedPerson& person : inspection.people) {
     for (const KnownFile& file : person.new_files)
       Traces(state_).add_file(person.subject, *file.mapped, file.location.path);
-    record_person(person);
+    record_person(person, running.started, inspection.ended);
   }
   if (std::ranges::any_of(inspection.people,
                           [](const auto& each) { return each.search != InspectedPerson::Search::none; }))
     state_.set("unsearched", boost::json::serialize(boost::json::value_from(inspection.unsearched)));
   // Inspections take at most half of the time, however often people are erased.
-  rests_until_ = ended_ + (ended_ - started_);
+  rests_until_ = inspection.ended + (inspection.ended - running.started - inspection.search_ms);
+  if (inspection.search_ms <= kShortSearch) return;
+  search_ms_ = inspection.search_ms;
+  search_rests_until_ = inspection.ended + kSearchRestFactor * search_ms_;
 }
 
 Result<void> Checks::finish(const agreement::Plan& plan, UnixMillis current_at) {
-  const auto finished = state_.rows(kFinishedChecks, {current_at});
+  const auto finished = state_.rows(kFinishedChecks, {current_at, polled_at_});
   for (const auto& row : finished) {
     const std::string &subject = row[0].text, &outcome = row[1].text;
     state_.run(
@@ -222,11 +275,17 @@ Result<void> Checks::report_outcomes() {
 }
 
 Result<void> Checks::advance(const agreement::PlanPtr& plan, UnixMillis current_at) {
-  if (running_.valid() && running_.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
-    record(running_.get());
+  for (Running* const each : {&searching_, &looking_}) {
+    if (each->result.valid() && each->result.wait_for(std::chrono::seconds(0)) == std::future_status::ready)
+      record(std::exchange(*each, {}));
+  }
+  if (now() >= expiry_due_) {
+    expire_former_rows(state_, current_at);
+    expiry_due_ = now() + kExpiryInterval;
+  }
   HF_CHECK(finish(*plan, current_at));
   HF_CHECK(report_outcomes());
-  return running_.valid() || now() < rests_until_ ? Result<void>() : start(plan, current_at);
+  return looking_.result.valid() || now() < rests_until_ ? Result<void>() : start(plan, current_at);
 }
 
 }  // namespace holdfast::mirror

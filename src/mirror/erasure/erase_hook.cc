@@ -63,6 +63,14 @@ Result<PlaceholderValues> read_placeholders(Connection& database, const Catalogu
   return out;
 }
 
+std::pair<std::string, std::string> token_header_of(const EraseHook& hook, const std::string& token) {
+  const std::string header = hook.token_header.empty() ? "Authorization: Bearer" : hook.token_header;
+  const std::size_t colon = header.find(':'), start = header.find_first_not_of(": ", colon);
+  std::string scheme = start == std::string::npos ? "" : header.substr(start);
+  if (!scheme.empty() && !scheme.ends_with('=') && !scheme.ends_with(' ')) scheme += ' ';
+  return {header.substr(0, colon), scheme + token};
+}
+
 Result<void> call_endpoint(const EraseHook& hook, const PlaceholderValues& values) {
   HF_TRY(std::string url, fill_url(hook.url, values));
   fetch::Request request{hook.method, std::move(url), {{"Content-Type", "application/json"}}, R"({"id":)"};
@@ -73,8 +81,7 @@ Result<void> call_endpoint(const EraseHook& hook, const PlaceholderValues& value
     if (!token)
       return fail(Code::unavailable, "mirror.erase", "", "'token-file' cannot be read: " + token.error().text());
     if (token->starts_with("\xEF\xBB\xBF")) token->erase(0, 3);
-    request.headers.emplace_back("Authorization",
-                                 "Bearer " + to_plain(token->substr(0, token->find_last_not_of(" \r\n") + 1)));
+    request.headers.push_back(token_header_of(hook, to_plain(token->substr(0, token->find_last_not_of(" \r\n") + 1))));
   }
   const auto response = fetch::HttpClient().send(request);
   if (response && response->ok()) return {};
@@ -115,6 +122,11 @@ Result<void> erase_one(Connection& database, const Mapping& mapping, const Catal
                        const CollectionMapping& people, const std::string& id) {
   if (!people.erase.calls_app())
     return SqlErasure{database, mapping, catalogue, people, people.erase.statements, id}.commit();
+  if (!people.erase.before.empty()) {
+    Result<void> prepared = SqlErasure{database, mapping, catalogue, people, people.erase.before, id}.commit();
+    if (!prepared) prepared.error().what.insert(0, "'before' failed: ");
+    HF_CHECK(std::move(prepared));
+  }
   HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
   if (values.empty()) return {};
   return people.erase.url.empty() ? call_program(people.erase, values) : call_endpoint(people.erase, values);
@@ -129,6 +141,7 @@ Result<void> check_hook(Connection& source, const Catalogue& catalogue, const Co
     HF_TRY(const std::string from, from_sql(catalogue, people));
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
+  HF_CHECK(check_statements(source, hook.before));
   HF_CHECK(check_statements(source, people.clean_up));
   return check_statements(source, hook.statements);
 }

@@ -86,6 +86,8 @@ TEST(Outcome, AWaiverCoversOnlyWhatIsInDoubt) {
   EXPECT_EQ(person.outcome(), "partly-checked");
   person.search = InspectedPerson::Search::complete;
   EXPECT_EQ(person.outcome(), "checked");
+  person.rows.kept["invoices"] = 1;
+  EXPECT_EQ(person.outcome(), "kept");
   person.residue = {{"mails", "body", 1}};
   EXPECT_EQ(person.outcome(), "residue-found");
   person.doubt = "unmounted";

@@ -62,6 +62,29 @@ void note_gaps(const LiveRows& live, const Inspection& inspection, InspectedPers
         "left";
 }
 
+/// What another owner has of the person is residue, unless the mapping says that it stays by design.
+void note_moved(const LiveRows& live, const CollectionMapping& mapped, const char* what, std::int64_t count,
+                InspectedPerson& person) {
+  const std::string& table = live.catalogue.at(mapped.table).name;
+  if (mapped.after_erasure == AfterErasure::removed) {
+    person.residue.push_back({table, what, count});
+  } else {
+    person.rows.kept[table] += count;
+  }
+}
+
+/// The files of moved rows stay, and need no decision.
+void note_moved_files(const LiveRows& live, const std::string& store, SweptFiles& files, InspectedPerson& person) {
+  std::erase_if(files.doubtful, [&](const std::string& path) {
+    return person.moved.holder_of(store, path) && files.needed.insert(path).second;
+  });
+  std::map<const CollectionMapping*, std::int64_t> counts;
+  for (const std::string& path : files.needed) {
+    if (const CollectionMapping* const holder = person.moved.holder_of(store, path)) ++counts[holder];
+  }
+  for (const auto& [mapped, count] : counts) note_moved(live, *mapped, "files under another owner", count, person);
+}
+
 /// A store that fails does not keep the others from being swept.
 void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedPerson& person, Sweep mode) {
   for (const StoreAddress& address : live.mapping.stores) {
@@ -84,6 +107,7 @@ void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedP
                              person.may_clean_up ? &inspection.protected_files : nullptr);
     if (!swept) person.failure = swept.error().what;
     if (!swept || mode == Sweep::remove) continue;
+    note_moved_files(live, address.name, *swept, person);
     if (!swept->doubtful.empty())
       person.doubt = about(
           "files stay because a row of nobody or somebody else's wider prefix names them, or only an earlier mapping "
@@ -134,9 +158,12 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
   for (std::size_t i = 0; i < rows.size(); ++i) {
     InspectedPerson& person = inspection.people[i];
     person.rows = std::move(rows[i]);
-    for (const JoinedRows& joined : person.joined_rows) HF_CHECK(live.add_orphans(joined, person.rows));
+    for (const RowIds& joined : person.joined_rows) HF_CHECK(live.add_orphans(joined, person.rows));
     person.was_read = true;
     person.residue = person.rows.references;
+    HF_TRY(person.moved, read_moved_rows(live, person.subject, person.former_rows));
+    for (const auto& [mapped, count] : person.moved.counts)
+      note_moved(live, *mapped, "rows under another owner", count, person);
     sweep_stores(live, inspection, person, Sweep::look);
     for (const auto& [store, files] : person.files) {
       if (files.uncertain > 0)
@@ -158,8 +185,15 @@ Result<void> search(const Mapping& mapping, Inspection& inspection) {
     values.push_back(person.values);
   }
   if (people.empty()) return {};
-  HF_TRY(Residue found, search_residue(mapping, values));
+  const UnixMillis begun = now();
+  auto searched = search_residue(mapping, values);
+  inspection.search_ms = now() - begun;
+  HF_TRY(Residue found, std::move(searched));
   for (std::size_t i = 0; i < people.size(); ++i) {
+    // The rows that stay by design explain as many matches in their table.
+    std::erase_if(found.matches[i], [&kept = people[i]->rows.kept](const ResidueMatch& match) {
+      return kept.contains(match.table) && match.rows <= kept.at(match.table);
+    });
     std::ranges::move(found.matches[i], std::back_inserter(people[i]->residue));
     people[i]->search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
   }
@@ -194,8 +228,14 @@ std::string_view InspectedPerson::outcome() const {
   if (!doubt.empty()) return is_waived ? "not-checked" : "";
   if (is_requested && !may_clean_up && people && !people->clean_up.empty()) return "";
   return !residue.empty()                                ? "residue-found"
+         : !rows.kept.empty()                            ? "kept"
          : search == Search::complete && !has_blind_spot ? "checked"
                                                          : "partly-checked";
+}
+
+bool InspectedPerson::awaits_search() const {
+  return search == Search::none && rows.is_deleted() && !values.empty() && !outcome().empty() &&
+         outcome() != "not-checked";
 }
 
 Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
@@ -223,7 +263,7 @@ Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspe
   }
   if (inspection.people.empty()) return inspection;
   Result<void> done = connect_and_look(mapping, *plan, inspection);
-  if (done) done = search(mapping, inspection);
+  if (done && inspection.may_search) done = search(mapping, inspection);
   if (done) return inspection;
   for (InspectedPerson& person : inspection.people) person.failure = done.error().what;
   return inspection;

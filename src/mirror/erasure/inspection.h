@@ -3,6 +3,7 @@
 #pragma once
 
 #include "mirror/erasure/file_sweep.h"
+#include "mirror/erasure/moved_rows.h"
 
 namespace holdfast::mirror {
 
@@ -30,7 +31,7 @@ struct InspectedPerson {
   bool is_requested = false;                  ///< the erasure began in the vault
   bool may_clean_up = false, is_waived = false, was_searched = false;
   std::vector<KnownFile> known_files;
-  std::vector<JoinedRows> joined_rows;
+  std::vector<RowIds> joined_rows, former_rows;
   std::vector<std::string> values;
 
   // The result:
@@ -40,6 +41,7 @@ struct InspectedPerson {
   /// What only their rows name. The state must have these before anything is removed.
   std::vector<KnownFile> new_files;
   RowsOfPerson rows;
+  MovedRows moved;
   std::map<std::string, SweptFiles> files;  ///< by store
   std::vector<ResidueMatch> residue;
   enum class Search : std::uint8_t { none, partial, complete } search = Search::none;
@@ -49,13 +51,18 @@ struct InspectedPerson {
   bool has_remains() const;
   /// The word for the log (docs/move-in/mirror-erasure.md); empty while the erasure is pending.
   std::string_view outcome() const;
+  /// True if only the search for residue is left to do.
+  bool awaits_search() const;
 };
 
 struct Inspection {
   std::map<std::string, InspectedStore> stores;
   std::vector<InspectedPerson> people;
   ProtectedFiles protected_files;
+  bool may_search = false;
+  // The result:
   std::vector<std::string> unsearched;
+  UnixMillis search_ms = 0, ended = 0;
 };
 
 /// Fills in the results.

@@ -72,6 +72,10 @@ Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, c
   for (const Row& group : groups) {
     RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
     const bool is_filtered = !mapped.is_people && group[4] != "t";
+    if (mapped.after_erasure == AfterErasure::kept) {
+      if (group[2] != "t") person.kept[live.catalogue.at(mapped.table).name] += to_number(group[1]);
+      continue;
+    }
     if (group[2] != "t" && is_filtered) person.filtered_table = mapped.table;
     if (group[2] != "t" && !is_filtered) person.counts[mapped.table] += to_number(group[1]);
     const Account account = group[3] != "t" ? Account::deleted : group[4] == "t" ? Account::live : Account::filtered;
@@ -150,9 +154,9 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
       if (file.store != store) continue;
       HF_TRY(const std::string from, from_sql(catalogue, mapped));
       // An anonymised account must not keep its picture, but an anonymised order may keep its invoice.
-      const std::string may_stay = is_under_hold(plan, mapped) ? "true"
-                                   : mapped.is_people          ? "false"
-                                                               : "NOT " + is_attributed_sql(mapped);
+      const std::string may_stay = is_under_hold(plan, mapped) || mapped.after_erasure != AfterErasure::removed ? "true"
+                                   : mapped.is_people ? "false"
+                                                      : "NOT " + is_attributed_sql(mapped);
       auto found =
           database.query(fmt::format(kClaimsQuery, enclosed(file.sql), enclosed(mapped.subject), may_stay, from),
                          {spellings_of(file.is_prefix ? folders : paths, file.is_prefix), mapped.id_prefix, subject});
@@ -200,8 +204,8 @@ Result<std::vector<RowsOfPerson>> LiveRows::rows_of(const std::vector<std::strin
   return out;
 }
 
-Result<std::vector<JoinedRows>> LiveRows::joined_rows_of(const std::string& subject) const {
-  std::vector<JoinedRows> out;
+Result<std::vector<RowIds>> LiveRows::joined_rows_of(const std::string& subject) const {
+  std::vector<RowIds> out;
   for (const CollectionMapping& mapped : mapping.collections) {
     if (mapped.joins.empty() || mapped.key.empty()) continue;
     HF_TRY(const auto keys, own_texts(*this, mapped, subject, enclosed(mapped.key) + "::text"));
@@ -211,8 +215,26 @@ Result<std::vector<JoinedRows>> LiveRows::joined_rows_of(const std::string& subj
   return out;
 }
 
-Result<void> LiveRows::add_orphans(const JoinedRows& rows, RowsOfPerson& out) const {
+Result<std::vector<RowIds>> LiveRows::row_ids_of(const std::string& subject) const {
+  std::vector<RowIds> out;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    std::vector<std::string> columns;
+    for (const Column& column : catalogue.at(mapped.table).key) columns.push_back("t." + quote_identifier(column.name));
+    if (mapped.is_people || (columns.empty() && mapped.key.empty())) continue;
+    out.push_back({&mapped, columns.empty(), {}});
+    if (columns.empty()) columns = {enclosed(mapped.subject), enclosed(mapped.key) + "::text"};
+    HF_TRY(const auto groups, group_by_person(*this, mapped, mapped.subject, "", {&subject, 1}, columns));
+    for (const Row& group : groups) {
+      std::string& id = out.back().ids.emplace_back();
+      for (std::size_t i = 2; i < group.size(); ++i) append_to_row_id(id, i == 2, group[i].value_or(""));
+    }
+  }
+  return out;
+}
+
+Result<void> LiveRows::add_orphans(const RowIds& rows, RowsOfPerson& out) const {
   const CollectionMapping& mapped = *rows.mapped;
+  if (mapped.after_erasure == AfterErasure::kept) return {};
   if (rows.ids.empty() || is_under_hold(plan, mapped) || (rows.is_polled && mapped.key.empty())) return {};
   HF_TRY(const std::string from, from_sql(catalogue, mapped));
   Selection selection{enclosed(mapped.key) + "::text IN (SELECT unnest($1::text[]))", {"{}"}};

@@ -16,6 +16,8 @@ struct RowsOfPerson {
   const CollectionMapping* people = nullptr;  ///< that has it
   /// By table: the rows that their erasure must remove.
   std::map<std::string, std::int64_t> counts;
+  /// By table: the rows that stay by design.
+  std::map<std::string, std::int64_t> kept;
   /// A table with rows that have their id, but are outside `where`. They may be another kind of owner's.
   std::string filtered_table;
   /// Other people's rows that may stay, but still have their id.
@@ -24,9 +26,8 @@ struct RowsOfPerson {
   bool is_deleted() const { return account <= Account::deleted; }
 };
 
-/// Rows that were a person's through a join, by their ids in the state: the primary key, or if polled the subject and
-/// key.
-struct JoinedRows {
+/// Rows by their ids in the state: the primary key, or if polled the subject and key.
+struct RowIds {
   const CollectionMapping* mapped = nullptr;
   bool is_polled = false;
   std::vector<std::string> ids;
@@ -51,8 +52,10 @@ struct LiveRows {
 
   /// Reads all tables in one snapshot, unless the connection is in a transaction already.
   Result<std::vector<RowsOfPerson>> rows_of(const std::vector<std::string>& subjects, bool only_people = false) const;
-  Result<std::vector<JoinedRows>> joined_rows_of(const std::string& subject) const;
-  Result<void> add_orphans(const JoinedRows& rows, RowsOfPerson& out) const;
+  Result<std::vector<RowIds>> joined_rows_of(const std::string& subject) const;
+  /// Their rows outside the tables of people.
+  Result<std::vector<RowIds>> row_ids_of(const std::string& subject) const;
+  Result<void> add_orphans(const RowIds& rows, RowsOfPerson& out) const;
   Result<std::vector<KnownFile>> files_of(const std::string& subject) const;
   Result<std::vector<std::string>> values_of(const std::string& subject) const;
   /// The claims on these files and their folders, other than by the rows that the erasure of `subject` must remove.

@@ -119,6 +119,23 @@ Result<void> rehearse(const SqlErasure& erasure, Preview& out) {
   return {};
 }
 
+/// The mirror removes files both before and after `clean-up`, so one stays only if a moved row names it at both times.
+Result<void> keep_moved_files(const LiveRows& live, const SqlErasure& erasure, std::span<const RowIds> rows,
+                              const MovedRows& at_end, Preview& out) {
+  if (at_end.files.empty()) return {};
+  HF_CHECK(erasure.begin(SqlErasure::Snapshot::one));
+  HF_CHECK(erasure.run_statements());
+  HF_TRY(const MovedRows at_first, read_moved_rows(live, erasure.people.id_prefix + erasure.id, rows));
+  HF_CHECK(live.database.run_script("ROLLBACK"));
+  for (auto& store : out.files) {
+    std::erase_if(store.second.removable, [&](const std::string& path) {
+      return at_first.holder_of(store.first, path) && at_end.holder_of(store.first, path) &&
+             store.second.needed.insert(path).second;
+    });
+  }
+  return {};
+}
+
 Result<Preview> make_preview(Connection& database, const Mapping& mapping, const agreement::Plan* plan,
                              const std::string& subject) {
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
@@ -141,14 +158,21 @@ Result<Preview> make_preview(Connection& database, const Mapping& mapping, const
     out.files[store.name] = swept.value_or(SweptFiles());
     if (!swept) out.files[store.name].refusal = swept.error().what;
   }
-  std::vector<std::string> statements = people->erase.statements;
+  HF_TRY(const auto own_rows, live.row_ids_of(subject));
+  const std::vector<std::string>& first = out.is_predicted ? people->erase.statements : people->erase.before;
+  std::vector<std::string> statements = first;
   statements.insert(statements.end(), people->clean_up.begin(), people->clean_up.end());
   HF_TRY(const auto joined_rows, live.joined_rows_of(subject));
   if (!statements.empty()) HF_CHECK(rehearse({database, mapping, catalogue, *people, statements, id}, out));
   HF_TRY(auto after, live.rows_of({subject}));
-  for (const JoinedRows& joined : joined_rows) HF_CHECK(live.add_orphans(joined, after.front()));
+  for (const RowIds& joined : joined_rows) HF_CHECK(live.add_orphans(joined, after.front()));
   out.remaining = after.front().counts;
+  out.kept = after.front().kept;
+  HF_TRY(const MovedRows moved, read_moved_rows(live, subject, own_rows));
+  for (const auto& [mapped, count] : moved.counts)
+    (mapped->after_erasure == AfterErasure::removed ? out.moved : out.kept)[catalogue.at(mapped->table).name] += count;
   HF_CHECK(database.run_script("ROLLBACK"));
+  HF_CHECK(keep_moved_files(live, {database, mapping, catalogue, *people, first, id}, own_rows, moved, out));
   return out;
 }
 

@@ -18,10 +18,12 @@ struct PreviewedRows {
 };
 
 struct Preview {
-  bool is_predicted = false;  ///< false if the app or an administrator erases; `rows` are then those of `clean-up`
+  bool is_predicted = false;  ///< false if the app or an administrator erases; `rows` are then those of the SQL
   std::vector<PreviewedRows> rows;
   /// The person's mapped rows that would stay, by table. Without a prediction, these are all their rows.
   std::map<std::string, std::int64_t> remaining;
+  /// By table: rows that would keep their content under another owner, and those that would stay by design.
+  std::map<std::string, std::int64_t> moved, kept;
   std::string obstacle;                     ///< why the erasure would fail or be rolled back
   std::map<std::string, SweptFiles> files;  ///< that their rows name now, by store
   std::set<std::string> mapped_tables;

@@ -39,6 +39,7 @@ Result<Changes> ChangeStream::take(std::chrono::milliseconds patience) {
   changed_.notify_all();
   Changes out = std::exchange(ready_, {});
   ready_.is_partial = out.is_partial;
+  out.columns = &streamed_;
   return out;
 }
 
@@ -113,7 +114,7 @@ void ChangeStream::add_relation() {
     return out;
   };
   key_columns_[table->first] = places_of(table->second->key, true);
-  streamed_places_[table->first] = places_of(streamed_[table->first], false);
+  if (streamed_.contains(table->first)) streamed_places_[table->first] = places_of(streamed_.at(table->first), false);
 }
 
 void ChangeStream::add_version() {
@@ -146,6 +147,7 @@ void ChangeStream::add_change() {
   ++open_.events;
   if (before) open_.rows[found->first][*before] = true;
   if (after) open_.rows[found->first][*after] = false;
+  if (before && after && *before != *after) open_.renamed.push_back({found->first, *before, *after});
   if (!before && !after) open_.unreadable.insert(found->first);
 }
 
@@ -166,6 +168,7 @@ Result<void> ChangeStream::hand_over(const std::stop_token& stop) {
   }
   for (auto& [table, versions] : open_.versions)
     std::ranges::move(versions, std::back_inserter(ready_.versions[table]));
+  std::ranges::move(open_.renamed, std::back_inserter(ready_.renamed));
   ready_.truncated.merge(open_.truncated);
   ready_.unreadable.merge(open_.unreadable);
   ready_.transactions.insert(ready_.transactions.end(), open_.transactions.begin(), open_.transactions.end());

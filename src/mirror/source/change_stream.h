@@ -18,11 +18,19 @@ using ChangedRows = std::unordered_map<std::string, bool>;
 /// By table.
 using StreamedColumns = std::map<std::uint32_t, std::vector<Column>>;
 
+/// An update that has changed a row's id.
+struct Renaming {
+  std::uint32_t table = 0;
+  std::string before, after;
+};
+
 /// Which rows have changed. Their values are read from the tables.
 struct Changes {
   std::map<std::uint32_t, ChangedRows> rows;  ///< by table
   /// The StreamedColumns of each row that was inserted or updated.
   std::map<std::uint32_t, std::vector<importer::postgres::Row>> versions;
+  const StreamedColumns* columns = nullptr;  ///< the stream owns them
+  std::vector<Renaming> renamed;
   std::set<std::uint32_t> truncated;
   std::set<std::uint32_t> unreadable;  ///< tables whose changes came with another key than the catalogue has now
   std::vector<std::uint32_t> transactions;
@@ -55,7 +63,7 @@ class ChangeStream {
   const Watchdog& watchdog_;
   std::map<std::uint32_t, const Table*> tables_;
   std::map<std::uint32_t, std::vector<std::size_t>> key_columns_, streamed_places_;
-  StreamedColumns streamed_;
+  const StreamedColumns streamed_;
   importer::postgres::ReplicationMessage message_;
   Changes open_;  ///< of the transaction that is arriving
   std::chrono::steady_clock::time_point next_report_;

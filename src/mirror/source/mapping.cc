@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/file.h"
 #include "importer/postgres/url.h"
+#include "mirror/source/content.h"
 #include "mirror/source/mapping_files.h"
 #include "mirror/source/placeholders.h"
 
@@ -45,20 +47,41 @@ std::vector<std::string> read_program(const Node& node, Findings& findings) {
   return out;
 }
 
+/// A name, which a colon and a scheme may follow.
+bool is_token_header(std::string_view text) {
+  const std::string_view name = text.substr(0, text.find(':'));
+  return !name.empty() &&
+         std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; }) &&
+         std::ranges::all_of(text, [](char c) { return c >= ' ' && c < '{'; });
+}
+
 EraseHook read_hook(const Node& node, Findings& findings) {
   EraseHook out;
   if (node.text == "by hand") return out;
-  const Terms terms(node, "erase", {"sql", "url", "method", "token-file", "program"}, findings);
+  const Terms terms(node, "erase", {"sql", "url", "method", "token-file", "token-header", "program", "before"},
+                    findings);
+  if (const Node* const sql = terms.optional("before")) out.before = read_statements(*sql, findings);
   if (const Node* const sql = terms.optional("sql")) out.statements = read_statements(*sql, findings);
   read_text(terms.optional("url"), out.url, findings);
   read_text(terms.optional("method"), out.method, findings);
   read_text(terms.optional("token-file"), out.token_file, findings);
+  if (const Node* const header = terms.optional("token-header")) {
+    read_text(header, out.token_header, findings);
+    if (out.token_file.empty() || !is_token_header(out.token_header))
+      findings.add(
+          kMappingError, header->at,
+          "expected a header's name, such as X-Api-Key or \"Authorization: Token\", and the token in 'token-file'");
+  }
   const bool has_url = out.url.starts_with("http://") || out.url.starts_with("https://");
   const Node* const program = terms.optional("program");
   if (program) out.program = read_program(*program, findings);
   if (has_url == out.url.empty() || int{has_url} + int{!out.statements.empty()} + int{program != nullptr} != 1)
     findings.add(kMappingError, node.at,
                  "expected one of 'sql', an http(s) 'url' and 'program', or the words 'by hand'");
+  if (!out.statements.empty()) {
+    out.statements.insert(out.statements.begin(), out.before.begin(), out.before.end());
+    out.before.clear();
+  }
   // People choose their own names, and must not choose who gets the token.
   for (const std::string& name : placeholders_in(out.url.substr(0, out.url.find_first_of("/?", 8)))) {
     if (name != "id") findings.add(kMappingError, node.at, "a column can stand only in the URL's path or query");
@@ -89,10 +112,10 @@ Join read_join(const Node::Member& member, Findings& findings) {
 
 CollectionMapping read_collection(const Node::Member& member, const std::vector<StoreAddress>& stores,
                                   Findings& findings) {
-  const Terms terms(
-      member.value, "a collection",
-      {"table", "joins", "where", "subject", "key", "fields", "people", "anonymised-when", "files", "distinctive"},
-      findings);
+  const Terms terms(member.value, "a collection",
+                    {"table", "joins", "where", "subject", "key", "fields", "people", "anonymised-when",
+                     "after-erasure", "files", "distinctive"},
+                    findings);
   CollectionMapping out;
   out.name = member.key;
   read_text(terms.required("table", "a table or view, such as public.users"), out.table, findings);
@@ -116,7 +139,23 @@ CollectionMapping read_collection(const Node::Member& member, const std::vector<
     each_text(*values, "SQL expressions", true, findings, [&](const Node& item) { list.push_back(item.text); });
   }
   if (const Node* const people = terms.optional("people")) read_people(*people, out, findings);
+  if (const Node* const fate = terms.optional("after-erasure")) {
+    out.after_erasure = fate->text == "kept" ? AfterErasure::kept : AfterErasure::handed_over;
+    if (fate->text != "kept" && fate->text != "handed-over")
+      findings.add(kMappingError, fate->at, "expected 'kept' or 'handed-over'");
+    if (out.is_people) findings.add(kMappingError, fate->at, "a person's own row cannot stay; see 'anonymised-when'");
+  }
   return out;
+}
+
+void collect_fillers(Mapping& mapping) {
+  std::vector<std::string> fillers;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    for (const auto* const statements : {&mapped.erase.before, &mapped.erase.statements, &mapped.clean_up}) {
+      for (const std::string& sql : *statements) std::ranges::move(assigned_texts(sql), std::back_inserter(fillers));
+    }
+  }
+  for (CollectionMapping& mapped : mapping.collections) mapped.fillers = fillers;
 }
 
 Mapping read_root(const Node& root, Findings& findings) {
@@ -151,6 +190,7 @@ Mapping read_root(const Node& root, Findings& findings) {
   each_named(*collections, "collections", 1000, findings, [&](const Node::Member& member) {
     out.collections.push_back(read_collection(member, out.stores, findings));
   });
+  collect_fillers(out);
   if (std::ranges::stable_partition(out.collections, &CollectionMapping::is_people).size() == out.collections.size())
     findings.add(kMappingError, collections->at,
                  "no collection has 'people'; add it to the table that lists the people");

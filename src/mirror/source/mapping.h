@@ -21,6 +21,8 @@ struct Join {
 struct EraseHook {
   std::vector<std::string> statements;
   std::string url, method = "POST", token_file;
+  std::string token_header;          ///< empty for a bearer token
+  std::vector<std::string> before;   ///< statements that commit before the call
   std::vector<std::string> program;  ///< its path, then its arguments
 
   /// True if the mirror can neither predict nor undo what the hook does.
@@ -36,6 +38,9 @@ struct FileMapping {
   std::string definition;         ///< all that decides which locations a person gets
 };
 
+/// What the app does by design with a collection's rows when it deletes their person.
+enum class AfterErasure : std::uint8_t { removed, kept, handed_over };
+
 /// The expressions are SQL, in which the table is called `t`.
 struct CollectionMapping {
   std::string name, table, subject, key;
@@ -47,6 +52,8 @@ struct CollectionMapping {
   std::string id_prefix;
   EraseHook erase;
   std::vector<std::string> clean_up;  ///< statements that run after the app's own deletion
+  AfterErasure after_erasure = AfterErasure::removed;
+  std::vector<std::string> fillers;  ///< the texts that the mapping's SQL assigns, such as "(erased)"
   std::vector<FileMapping> files;
   /// The values for the search for residue. Without it, the fields' categories decide.
   std::optional<std::vector<std::string>> distinctive;

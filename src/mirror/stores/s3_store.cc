@@ -225,7 +225,14 @@ class S3Store final : public FileStore {
            send("DELETE", object.path, object.version.empty() ? Query() : Query{{"versionId", object.version}}));
     const std::string code = parse_error_code(response.body);
     if (response.ok() || code == "NoSuchKey" || code == "NoSuchVersion") return {};
-    return unexpected_response(response, "s3:DeleteObjectVersion");
+    // Only the message tells a lock: MinIO's code is InvalidRequest, and that of AWS is AccessDenied.
+    for (const char* const words : {"WORM protected", "object lock", "Object Lock", "ObjectLocked"}) {
+      if (response.body.find(words) == std::string::npos) continue;
+      return store_failure(
+          address_,
+          "an object lock protects a file; lift its retention or legal hold in the bucket, or wait until it expires");
+    }
+    return unexpected_response(response, "s3:DeleteObject or s3:DeleteObjectVersion");
   }
 
   /// Not every server has DeleteObjects. Single requests replace it, and also find the reason for a failure.

@@ -6,6 +6,7 @@
 
 #include "mirror/source/mapped_sql.h"
 #include "mirror/state/traces.h"
+#include "mirror/sync/former_rows.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -41,11 +42,13 @@ Result<void> remember_versions(Connection& source, State& state, const Collectio
 StreamedColumns columns_of_files(const Mapping& mapping, const Catalogue& catalogue) {
   StreamedColumns out;
   for (const CollectionMapping& mapped : mapping.collections) {
-    if (mapped.files.empty()) continue;
     const Table& table = catalogue.at(mapped.table);
-    const std::string sql = owner_and_files_sql(mapped) + joins_sql(catalogue, mapped);
+    const Column* const owner = owner_column(mapped, table);
+    const std::string sql = mapped.files.empty() ? "" : owner_and_files_sql(mapped) + joins_sql(catalogue, mapped);
     for (const Column& column : table.columns) {
-      if (has_word(sql, column.name) && std::ranges::count(out[table.oid], column) == 0)
+      const bool tells_owner =
+          owner && (&column == owner || std::ranges::count(table.key, column.number, &Column::number) > 0);
+      if ((tells_owner || has_word(sql, column.name)) && std::ranges::count(out[table.oid], column) == 0)
         out[table.oid].push_back(column);
     }
   }

@@ -6,7 +6,7 @@
 
 namespace holdfast::mirror {
 
-/// The columns from which the mapping computes files and their owners.
+/// The columns from which the mapping computes files and their owners, and those that say whose row it is.
 StreamedColumns columns_of_files(const Mapping& mapping, const Catalogue& catalogue);
 
 /// Has PostgreSQL compute the files of each version in `changes`, and remembers them.

@@ -81,6 +81,7 @@ int work_left(const ledger::NoticeProgress& progress) {
     case ledger::Outcome::partly_checked:
       return 1;
     case ledger::Outcome::not_checked:
+    case ledger::Outcome::kept:
       return 2;
     case ledger::Outcome::residue_found:
       return 3;

@@ -4,7 +4,9 @@ HOLDFAST_FULL=1 runs 200 seeds, and HOLDFAST_SEED sets the first. A seed's folde
 import contextlib
 import json
 import os
+import random
 import re
+import signal
 import subprocess
 
 import pytest
@@ -51,6 +53,30 @@ def drafted_mirror(postgres, database, folder):
         stack.callback(mirror.kill)
         server.wait_for(lambda: (mirror.state / "status.json").exists() or mirror.process.poll() is not None)
         yield mirror
+
+
+def disturb_a_copy(postgres, database, schema, mirror):
+    """Has everything copied again. Meanwhile rows vanish and return, values change, and the mirror is killed. The rows end as they began."""
+    dice = random.Random(schema.sql())
+    tables = dice.sample([table for table in schema.tables if table is not schema.people], 2 if len(schema.tables) > 2 else 1)
+    for table in tables:
+        row, copies = dice.choice(table.rows), mirror.log.read_text().count("copying ")
+        where = f"WHERE id = {row.values['id']!r}"
+        for name in ("repair", "refresh"):
+            (mirror.state / f"{name}.request").touch()
+        mirror.server.wait_for(lambda: mirror.log.read_text().count("copying ") > copies)
+        # The mirror stands still somewhere in its copy, while the app changes rows before and behind it.
+        mirror.process.send_signal(signal.SIGSTOP)
+        postgres.sql(f"""SET session_replication_role = replica; CREATE TEMP TABLE kept AS SELECT * FROM {table.name} {where};
+                         DELETE FROM {table.name} {where}; INSERT INTO {table.name} TABLE kept;
+                         UPDATE {table.name} SET description = upper(description)""", database)
+        if dice.random() < 0.6:
+            mirror.kill()
+            mirror.start()
+        mirror.process.send_signal(signal.SIGCONT)
+        mirror.settle()
+        postgres.sql(f"UPDATE {table.name} SET description = lower(description)", database)
+    mirror.settle()
 
 
 def read_exports(client, schema):
@@ -137,6 +163,38 @@ def unreported_rows(schema, person, left, status):
     yield "rows stay, and no pending erasure names their table", {row for row in staying if row.table.name not in named}
 
 
+def placeholder_faults(postgres, database, schema, mirror, exports):
+    """The app deletes one more person, and keeps their rows under a placeholder user."""
+    client, ghost, people = mirror.server.client("app-us"), schema.placeholder().values["id"], schema.people.name
+    person = schema.random.choice(list(exports))
+    own = {row for row in rows_of(schema, person) & exports[person] - {person} if sum(row in rows for rows in exports.values()) == 1}
+    blanked = schema.random.choice([set(), exports[person] - {person}, {row for row in schema.rows if row in own and schema.chance(0.5)}])
+    way = schema.random.choice(["at once", "in two steps", "while the mirror is down", "after a request"])
+    print(f"the app hands over {len(own)} rows of {person} {way}, and blanks {len(blanked)}")
+    postgres.sql(f"INSERT INTO {people} (id, description) VALUES ({ghost!r}, 'Ghost')", database)
+    before, script = mirror.wait()["outcomes"], schema.hand_over_sql(person, blanked)
+    if way == "in two steps":
+        postgres.sql(script, database)
+        mirror.wait()
+    elif way != "at once":
+        mirror.kill()
+    if way == "after a request":
+        assert client.call("DELETE", f"/v1/subjects/{person.values['id']}").status == 200
+    postgres.sql(f"BEGIN; {script} DELETE FROM {people} WHERE id = {person.values['id']!r}; COMMIT", database)
+    if mirror.process.poll() is not None:
+        mirror.start()
+    after = mirror.wait(lambda status: sum(status["outcomes"].values()) > sum(before.values()))["outcomes"]
+    returned = MARKER.findall(client.call("GET", f"/v1/subjects/{ghost}/export").body.decode())
+    yield "rows returned under the placeholder", {row for row in own if row.marker in returned}
+    left = postgres.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
+    yield "rows were deleted because they had been the person's", {row for row in own - blanked if row.marker not in left}
+    if after.get("residue-found") == before.get("residue-found"):
+        yield "rows keep their content, but no residue was reported", own - blanked
+    for other, rows in read_exports(client, schema).items():
+        unrelated = exports[other] & rows_of(schema, other) - exports[person] - rows_of(schema, person, "recipient", "partner")
+        yield f"the vault lost records of {other} with the hand-over", unrelated - rows
+
+
 @pytest.mark.parametrize("seed", SEEDS)
 def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path, monkeypatch, seed):
     monkeypatch.setenv("PGPASSWORD", PASSWORD)
@@ -147,11 +205,13 @@ def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path,
     with drafted_mirror(postgres, database, tmp_path) as mirror:
         client = mirror.server.client("app-us")
         mirror.wait(lambda status: not status["problems"] and not status["rejected_rows"])
+        disturb_a_copy(postgres, database, schema, mirror)
         before = read_exports(client, schema)
         status = erase(mirror, client, person)
         after, left = read_exports(client, schema), read_database(postgres, database, schema)
+        handed_over = list(placeholder_faults(postgres, database, schema, mirror, after))
     print(f"seed {seed}: erasing {person} deleted {len(schema.rows) - len(left)} of {len(schema.rows)} rows; pending: {status['erasures']}")
     checks = [*export_faults(schema, before), *harm_in_database(schema, person, left), *harm_in_vault(schema, person, left, before, after),
-              *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"])]
+              *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"]), *handed_over]
     faults = [f"{what}: {', '.join(sorted(map(str, found)))}" for what, found in checks if found]
     assert not faults, "\n".join([f"see {tmp_path}", *faults])

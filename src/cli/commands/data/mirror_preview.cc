@@ -37,6 +37,8 @@ boost::json::object preview_json(const mirror::Preview& preview, const std::opti
                           {"predicted", preview.is_predicted},
                           {"obstacle", preview.obstacle},
                           {"rows", std::move(rows)},
+                          {"moved", value_from(preview.moved)},
+                          {"kept", value_from(preview.kept)},
                           {"remaining", value_from(preview.remaining)}};
   if (!residue) return out;
   out["searched_values"] = preview.values.size();
@@ -58,7 +60,7 @@ void print_previewed_files(const std::string& store, const mirror::SweptFiles& f
   print(files.removable, "removed", "");
   print(files.reported, "reported", "");
   print(files.doubtful, "kept", " that a row of nobody or a wider prefix names too");
-  print(files.needed, "kept", " that another person or a legal hold needs");
+  print(files.needed, "kept", " that another owner, a kept row or a legal hold needs");
   if (!files.refusal.empty())
     print_line("  UNKNOWN: " + files.refusal);
   else if (files.remaining() == 0 && files.needed.empty())
@@ -97,6 +99,11 @@ void print_previewed_rows(const std::vector<mirror::PreviewedRows>& rows, const 
   }
 }
 
+void print_table_counts(const std::string& title, const std::map<std::string, std::int64_t>& counts) {
+  if (!counts.empty()) print_line("\n" + title);
+  for (const auto& [table, count] : counts) print_line(fmt::format("  {}: {}", to_plain(table), rows_text(count)));
+}
+
 }  // namespace
 
 void print_erasure_preview(const mirror::Preview& preview, const std::optional<mirror::Residue>& residue,
@@ -111,8 +118,8 @@ void print_erasure_preview(const mirror::Preview& preview, const std::optional<m
   if (!preview.is_predicted) {
     print_line(
         "The preview cannot predict an HTTP call, a program or an erasure by hand. Try it on a copy of the app.");
-    if (!preview.obstacle.empty()) print_line("Without it, 'clean-up' would FAIL: " + preview.obstacle);
-    if (!preview.rows.empty()) print_line("By itself, 'clean-up' would affect these rows:");
+    if (!preview.obstacle.empty()) print_line("Without it, the mapping's SQL would FAIL: " + preview.obstacle);
+    if (!preview.rows.empty()) print_line("By itself, the mapping's SQL would affect these rows:");
   } else if (!preview.obstacle.empty()) {
     print_line("The erasure would FAIL: " + preview.obstacle);
   } else {
@@ -121,13 +128,18 @@ void print_erasure_preview(const mirror::Preview& preview, const std::optional<m
   }
   print_previewed_rows(preview.rows, subject);
   if (unknown > 0) print_line("\nAn owner is known only in a mapped table that the role may read in full.");
-  if (!preview.remaining.empty())
-    print_line(preview.is_predicted ? "\nThese rows of the person would stay:"
-                                    : "\nThe app must delete these mapped rows:");
-  for (const auto& [table, count] : preview.remaining)
-    print_line(fmt::format("  {}: {}", to_plain(table), rows_text(count)));
+  print_table_counts(
+      preview.is_predicted ? "These rows of the person would stay:" : "The app must delete these mapped rows:",
+      preview.remaining);
+  print_table_counts("These rows would keep their content under another owner or none, and count as RESIDUE:",
+                     preview.moved);
+  print_table_counts("These rows would stay by design:", preview.kept);
   for (const auto& [store, files] : preview.files) print_previewed_files(store, files);
   if (!preview.files.empty()) print_line("The erasure also covers files that the person's rows named earlier.");
+  if (!preview.is_predicted)
+    print_line(
+        "Rows that the app gives to another user stay, with their files. They count as residue, unless 'before' "
+        "deletes or blanks them.");
   if (residue) print_previewed_residue(preview, *residue);
   print_line("\nNothing was changed.");
 }

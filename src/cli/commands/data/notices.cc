@@ -57,6 +57,7 @@ void print_progress(const json::object& told) {
     print_line(fmt::format("  {}{}: {}{}", json_text(each, "party"),
                            json_member(each, "app") == true ? " (the app)" : "", state,
                            outcome.empty() ? "" : "; outcome: " + outcome));
+    if (outcome == "kept") print_line("    It keeps some content by design, or has handed it to another user.");
     if (!outcome.empty()) caveat = json_text(each, "caveat");
   }
   if (!caveat.empty()) print_line(caveat);

@@ -1,0 +1,103 @@
+#include "mirror/erasure/moved_rows.h"
+
+#include <fmt/format.h>
+
+#include "mirror/source/content.h"
+
+namespace holdfast::mirror {
+namespace {
+
+/// Without an agreement, the table's texts stand for the fields.
+agreement::Collection collection_or_texts(const LiveRows& live, const CollectionMapping& mapped) {
+  if (const auto index = live.plan ? live.plan->find_collection(mapped.name) : std::nullopt)
+    return live.plan->collections[*index];
+  agreement::Collection out;
+  for (const Column& column : live.catalogue.at(mapped.table).columns) {
+    if (has_word(mapped.subject + " " + mapped.key, column.name)) continue;
+    const bool is_text = column.type.find("text") != std::string::npos ||
+                         column.type.find("char") != std::string::npos || column.type.starts_with("json");
+    out.fields.push_back({column.name, is_text ? agreement::FieldType::text : agreement::FieldType::integer, "user"});
+  }
+  return out;
+}
+
+std::string key_text_sql(const CollectionMapping& mapped) {
+  return mapped.key.empty() ? "''::text" : enclosed(mapped.key) + "::text";
+}
+
+Selection select_former(const LiveRows& live, const RowIds& rows) {
+  const CollectionMapping& mapped = *rows.mapped;
+  if (!rows.is_polled) return select_by_key(live.catalogue.at(mapped.table), "t", rows.ids);
+  std::string subjects = "{}", keys = "{}";
+  std::vector<Cell> cells;
+  for (std::string id : rows.ids) {
+    if (!split_copy_line(id, cells) || cells.empty()) continue;
+    append_to_array(subjects, cells[0].text);
+    append_to_array(keys, cells.size() > 1 ? cells[1].text : "");
+  }
+  if (has_own_key(mapped)) return {key_text_sql(mapped) + " IN (SELECT unnest($1::text[]))", {keys}};
+  return {fmt::format("({}::text, {}) IN (SELECT unnest($1::text[]), unnest($2::text[]))", enclosed(mapped.subject),
+                      key_text_sql(mapped)),
+          {subjects, keys}};
+}
+
+Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, const RowIds& rows, MovedRows& out) {
+  const CollectionMapping& mapped = *rows.mapped;
+  const agreement::Collection collection = collection_or_texts(live, mapped);
+  HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
+  Selection selection = select_former(live, rows);
+  selection.parameters.push_back(subject);
+  std::string head = fmt::format("{} IS TRUE, {}", enclosed(mapped.anonymised_when), key_text_sql(mapped)), fields;
+  for (const FileMapping& file : mapped.files) head += fmt::format(", rtrim({}::text, '/')", enclosed(file.sql));
+  std::vector<FieldValue> values;
+  for (const auto& [field, sql] : fields_sql(live.mapping, live.catalogue, mapped, collection)) {
+    values.push_back({field, {}});
+    fields += ", " + enclosed(sql);
+  }
+  std::int64_t count = 0;
+  const auto read = [&](bool with_fields) {
+    count = 0;
+    const std::string sql =
+        fmt::format("SELECT {}{} FROM {} WHERE {} AND {}::text IS DISTINCT FROM ${}", head, with_fields ? fields : "",
+                    from, selection.where, enclosed(mapped.subject), selection.parameters.size());
+    return live.database.stream(sql, selection.parameters, [&](std::span<Cell> cells) {
+      auto cell = cells.begin() + 2;
+      for (const FileMapping& file : mapped.files) {
+        if (const Cell& path = *cell++; !path.is_null) out.files[file.store][std::string(path.text)] = &mapped;
+      }
+      for (auto value = values.begin(); cell != cells.end(); ++cell, ++value)
+        value->text = cell->is_null ? "" : cell->text;
+      if (cells[0].text != "t" && (!with_fields || has_content(mapped, cells[1].text, values))) ++count;
+      return Result<void>();
+    });
+  };
+  Result<void> outcome = read(true);
+  // A field need not work outside `where`. Such rows cannot be shown to be blank.
+  if (is_bad_value(outcome) && !live.database.is_in_transaction()) outcome = read(false);
+  if (count > 0) out.counts[&mapped] = count;
+  return outcome;
+}
+
+}  // namespace
+
+const CollectionMapping* MovedRows::holder_of(const std::string& store, const std::string& path) const {
+  const auto named = files.find(store);
+  if (named == files.end()) return nullptr;
+  std::vector<std::string> locations = folders_of(path);
+  locations.push_back(path);
+  for (const std::string& location : locations) {
+    if (const auto found = named->second.find(location); found != named->second.end()) return found->second;
+  }
+  return nullptr;
+}
+
+Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subject, std::span<const RowIds> former) {
+  MovedRows out;
+  for (const RowIds& rows : former) {
+    if (!rows.ids.empty() && !is_under_hold(live.plan, *rows.mapped))
+      HF_CHECK(add_moved_rows(live, subject, rows, out));
+  }
+  return out;
+}
+
+}  // namespace holdfast::mirror
