@@ -49,7 +49,7 @@ def compare(bench: Any, postgres: Any, subscriber: Any) -> None:
             replicated.append(CHANGES / subscriber_seconds(subscriber, replica, turn))
             followed.append(CHANGES / catch_up_seconds(mirror))
     bench.table.row("mirror_catch_up", f"catching up on {CHANGES:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber",
-                    replicated, reach=0.3)
+                    replicated)
 
 
 def measure(bench: Any) -> None:

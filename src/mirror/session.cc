@@ -5,21 +5,15 @@
 #include <algorithm>
 
 #include "base/plain.h"
+#include "mirror/server_report.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/new_tables.h"
 #include "mirror/sync/restoration.h"
 #include "mirror/sync/streamed_files.h"
 
 namespace holdfast::mirror {
-namespace {
 
 using namespace std::chrono_literals;
-
-tl::unexpected<Error> restart(const std::string& why) {
-  return fail(Code::unavailable, "mirror.restart", "", why + ", so the mirror reconnects");
-}
-
-}  // namespace
 
 Result<void> Session::report_progress(const std::string& activity) {
   if (Clock::now() < next_report_) return {};
@@ -47,51 +41,29 @@ Result<void> Session::check_vault() {
   return basis.agreement == plan_->version ? Result<void>() : restart("another version of the agreement is in force");
 }
 
-Result<void> Session::scan(TableSync& table, bool is_copy) {
-  const RowSource& source = table.source();
-  const Result<void> scanned = table.scan(is_copy, [&](std::int64_t rows, bool is_last) {
-    const std::string text =
-        fmt::format("{}: {} read", source.mapping().name, counted(static_cast<std::uint64_t>(rows), "row", "rows"));
-    if (is_copy && (is_last || rows % (1 << 20) == 0)) mirror_.log(text);
-    // A table that was rewritten looks empty to a statement that has waited for it.
-    return is_last ? check_catalogue() : report_progress("copying " + text);
-  });
-  std::vector<std::string>& problems = mirror_.health.problems;
-  const std::string about = source.mapping().name + ": ";
-  std::erase_if(problems, [&](const std::string& problem) { return problem.starts_with(about); });
-  if (is_bad_value(scanned) && source.is_polled()) {
-    problems.push_back(about + scanned.error().what);
-    return {};
-  }
-  HF_CHECK(scanned);
-  table.note_copied();
-  return state_.commit();
-}
-
-Result<void> Session::poll_tables() {
-  const UnixMillis begun = now();
-  bool is_any_due = false;
-  for (TableSync& table : tables_) {
-    const std::int64_t tag = table.source().tag();
-    if (!table.source().is_polled()) continue;
-    if (Clock::now() < next_poll_) return {};
-    is_any_due = true;
-    HF_CHECK(scan(table, state_.value("SELECT basis FROM copies WHERE collection = ?", {tag}).is_null));
-  }
-  if (is_any_due) next_poll_ = Clock::now() + mirror_.mapping.poll;
-  polled_at_ = begun;
-  return {};
-}
-
 Result<void> Session::advance_checks() {
   Health& health = mirror_.health;
   const bool lacks_only_rows = !broken_.empty() && health.problems.size() == broken_.size() &&
                                std::ranges::none_of(broken_, &CollectionMapping::is_people);
   health.may_open_app = has_caught_up_ && lacks_only_rows && Restoration(state_).open_early();
+  // A restored app is closed, and the copy may still find rows of erased people. A poll's rows are from its start.
+  const bool may_check = has_caught_up_ ? !polled_table_
+                                        : knows_people_ && !Restoration(state_).is_from_snapshot() &&
+                                              (!polled_table_ || polled_table_->is_copy_due());
   // A snapshot may have just captured an erased person's files. The saved state must still know where they are.
-  if (!has_caught_up_ || !health.problems.empty() || is_save_asked(mirror_.folder)) return {};
-  HF_CHECK(mirror_.checks.advance(plan_, health.current_at));
-  Restoration(state_).end_if_done();
+  if (!may_check || !health.problems.empty() || is_save_asked(mirror_.folder)) return {};
+  if (mirror_.checks.note_poll(polled_at_)) next_poll_ = {};
+  HF_CHECK(mirror_.checks.advance(plan_, streamed_at_));
+  if (has_caught_up_) Restoration(state_).end_if_done();
+  return {};
+}
+
+Result<void> Session::confirm_position() {
+  // The slot must never be ahead of the state, or the next start would take it for another mirror's.
+  if (applied_ > state_.setting("position").number) state_.set("position", applied_);
+  state_.set("current at", mirror_.health.current_at);
+  HF_CHECK(state_.commit());
+  stream_->confirm(applied_);
   return {};
 }
 
@@ -112,13 +84,10 @@ Result<void> Session::check_everything() {
   for (const TableSync& table : tables_) {
     if (table.source().mapping().is_people) Identities(state_).advance(table.source());
   }
+  HF_CHECK(report_to_server(mirror_.folder, state_, mirror_.vault, mirror_.health));
   HF_CHECK(advance_checks());
   std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
-  // The slot must never be ahead of the state, or the next start would take it for another mirror's.
-  if (applied_ > state_.setting("position").number) state_.set("position", applied_);
-  state_.set("current at", mirror_.health.current_at);
-  HF_CHECK(state_.commit());
-  stream_->confirm(applied_);
+  HF_CHECK(confirm_position());
   HF_CHECK(mirror_.report());
   if (markers_.size() >= 3600) markers_.pop_back();
   markers_.emplace_back(slot.end_of_log, time);
@@ -158,7 +127,7 @@ bool Session::wait_for_backlog(bool is_within_transaction) {
 
 /// Applies one batch, or several of a backlog, each of which is read while the vault stores the one before. Nothing is
 /// in flight afterwards. Returns true if the last transaction is incomplete.
-Result<bool> Session::apply_batches(std::chrono::milliseconds patience, std::int64_t& received) {
+Result<bool> Session::apply_batches(std::chrono::milliseconds patience) {
   // Removals, erasures and the slot wait for all of them.
   constexpr int kBatchesMax = 4;
   for (int count = 1;; ++count) {
@@ -168,7 +137,7 @@ Result<bool> Session::apply_batches(std::chrono::milliseconds patience, std::int
       state_.set("partial until", slot.end_of_log);
     }
     HF_CHECK(apply(changes));
-    received = std::max(received, changes.position);
+    received_ = std::max(received_, changes.position);
     if (count == kBatchesMax || !wait_for_backlog(changes.is_partial)) {
       HF_CHECK(outbox_.finish());
       return changes.is_partial;
@@ -188,7 +157,8 @@ Result<bool> Session::settle(bool is_between_transactions) {
     // Somebody who has also asked the vault needs the app's hook, and not only a soft delete.
     return mirror_.erasures.receive_notices([this] { return check_vault(); });
   };
-  if (erases) HF_CHECK(mirror_.erasures.erase_deleted(tables_, mirror_.health.current_at, check));
+  if (erases) HF_CHECK(copy_leaving_people());
+  if (erases) HF_CHECK(mirror_.erasures.erase_deleted(tables_, streamed_at_, check));
   bool is_settled = !erases;
   for (TableSync& table : tables_) {
     HF_TRY(const bool has_removed, is_between_transactions ? table.send_removals() : false);
@@ -198,88 +168,125 @@ Result<bool> Session::settle(bool is_between_transactions) {
   return is_settled;
 }
 
+void Session::note_people_known() {
+  knows_people_ = true;
+  for (const TableSync& table : tables_) {
+    if (!table.source().mapping().is_people) continue;
+    state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing' AND collection = ?", {table.source().tag()});
+    Identities(state_).doubt_missing(table.source());
+    if (std::string warning = protect_doubted_ids(control_, state_, table.source()); !warning.empty())
+      mirror_.health.warnings.push_back(std::move(warning));
+  }
+}
+
+/// The saved copy has the server's time, so that a restore can ask what this mirror has written since.
+Result<void> Session::save_state(UnixMillis followed_at) {
+  if (!is_save_asked(mirror_.folder) || !state_.setting("repair").is_null)
+    return save_state_if_asked(mirror_.folder, state_, followed_at);
+  const std::string& people = mirror_.mapping.collections.front().name;
+  HF_TRY(const auto basis, mirror_.vault.basis(people));
+  // This request is logged, so no later entry has an earlier time, even if the server's clock is set back.
+  if (mirror_.vault.written_since(people, basis.now)) state_.set("saved at", basis.now);
+  Result<void> saved = save_state_if_asked(mirror_.folder, state_, followed_at);
+  state_.set("saved at", {});
+  return saved ? state_.commit() : saved;
+}
+
 Result<void> Session::note_position() {
   if (markers_.empty() || markers_.front().first > applied_) return {};
-  if (std::exchange(needs_copy_, false)) {
-    HF_CHECK(copy());
-    announce("following " + control_.display());
-    has_caught_up_ = false;
-    markers_.clear();
-    return {};
-  }
-  UnixMillis followed_at = 0;
   for (; !markers_.empty() && markers_.front().first <= applied_; markers_.pop_front())
-    followed_at = markers_.front().second;
-  if (mirror_.health.problems.empty()) mirror_.health.current_at = followed_at;
-  if (!std::exchange(has_caught_up_, true)) {
-    mirror_.last_failure.clear();
-    state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing'");
-    state_.set("copying", {});
-    for (const TableSync& table : tables_) {
-      if (!table.source().mapping().is_people) continue;
-      Identities(state_).doubt_missing(table.source());
-      if (std::string warning = protect_doubted_ids(control_, state_, table.source()); !warning.empty())
-        mirror_.health.warnings.push_back(std::move(warning));
+    reached_at_ = markers_.front().second;
+  if (needs_copy_) return {};
+  Health& health = mirror_.health;
+  if (health.problems.empty()) streamed_at_ = reached_at_;
+  const auto lacks_people = [](const TableSync& each) {
+    return each.is_copy_due() && each.source().mapping().is_people;
+  };
+  if (!knows_people_ && std::ranges::none_of(tables_, lacks_people)) note_people_known();
+  // Whoever has asked for the present during a poll needs the next one.
+  const auto is_polled = [](const TableSync& each) { return each.source().is_polled() && !each.is_copy_due(); };
+  const bool awaits_poll =
+      (polled_table_ || next_poll_ == Clock::time_point()) && std::ranges::any_of(tables_, is_polled);
+  const UnixMillis followed_at = awaits_poll ? std::min(reached_at_, polled_at_) : reached_at_;
+  if (!is_copying_ && !polled_table_) {
+    if (health.problems.empty()) health.current_at = followed_at;
+    if (!std::exchange(has_caught_up_, true)) {
+      mirror_.last_failure.clear();
+      state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing'");
+      state_.set("copying", {});
     }
   }
-  HF_CHECK(save_state_if_asked(mirror_.folder, state_, followed_at));
+  HF_CHECK(report_to_server(mirror_.folder, state_, mirror_.vault, mirror_.health));
+  if (knows_people_) HF_CHECK(save_state(followed_at));
   return mirror_.report();
 }
 
 Result<void> Session::run_hooks() {
+  if (is_copying_ && Restoration(state_).is_from_snapshot()) return {};
+  HF_CHECK(copy_leaving_people());
   // A restored store is recognised by its files, and a hook may delete the only ones.
   if (!mirror_.mapping.stores.empty() && !mirror_.checks.has_inspected() && Restoration(state_).is_from_snapshot())
     return {};
-  UnixMillis files_known_at = mirror_.mapping.stores.empty() ? INT64_MAX : mirror_.health.current_at;
-  const auto has_polled_files = [](const TableSync& table) {
-    return table.source().is_polled() && !table.source().mapping().files.empty();
+  // After the hook, nothing shows which rows and files were the person's.
+  UnixMillis files_known_at = mirror_.mapping.stores.empty() ? reached_at_ : streamed_at_;
+  const auto needs_poll = [](const TableSync& table) {
+    return table.source().is_polled() && !table.is_copy_due() &&
+           (!table.source().mapping().is_people || !table.source().mapping().files.empty());
   };
-  if (std::ranges::any_of(tables_, has_polled_files)) {
+  if (std::ranges::any_of(tables_, needs_poll)) {
     if (mirror_.erasures.has_request_since(polled_at_)) next_poll_ = {};
     files_known_at = std::min(files_known_at, polled_at_);
   }
   return mirror_.erasures.run_hooks(files_known_at);
 }
 
-Result<void> Session::follow() {
+Result<void> Session::follow_once() {
   // Each round may leave work for the next. The bound keeps retries of bad rows from holding up the stream.
   constexpr int kRoundsMax = 4;
-  bool is_settled = false, is_partial = false, is_poll_due = false;
-  // An earlier session has applied part of a transaction that ends before this position.
-  const std::int64_t partial_until = state_.setting("partial until").number;
-  for (std::int64_t received = applied_;;) {
-    HF_TRY(const bool is_asked, take_requests(mirror_.folder, state_));
-    if (is_asked) {
-      next_poll_ = {};
-      mirror_.checks.hurry();
-    }
-    if (is_asked || Clock::now() >= next_check_) {
-      HF_CHECK(check_everything());
-      is_poll_due = true;
-    }
-    HF_TRY(is_partial, apply_batches(is_settled || is_partial ? 25ms : 0ms, received));
-    is_partial = is_partial || received < partial_until;
-    // A polled row needs its person, whom the stream delivers.
-    if (is_poll_due && (markers_.empty() || received >= markers_.front().first)) {
-      HF_CHECK(poll_tables());
-      is_poll_due = false;
-    }
-    is_settled = false;
-    for (int round = 0; round < kRoundsMax && !is_settled; ++round) {
-      HF_TRY(is_settled, settle(!is_partial));
-    }
-    HF_CHECK(run_hooks());
-    HF_CHECK(mirror_.file_copies.advance());
-    const bool has_only_rejections =
-        is_settled || (!mirror_.erasures.has_deleted_people() &&
-                       state_
-                           .value("SELECT 1 FROM removals WHERE hold IS NULL UNION ALL SELECT 1 FROM retries JOIN "
-                                  "copies USING (collection) "
-                                  "WHERE due = 0 AND identity <> 'polled' AND basis IS NOT NULL LIMIT 1")
-                           .is_null);
-    if (is_partial || !has_only_rejections) continue;
-    applied_ = received;
-    HF_CHECK(note_position());
+  HF_TRY(const bool is_asked, take_requests(mirror_.folder, state_));
+  if (is_asked) {
+    next_poll_ = {};
+    mirror_.checks.hurry();
+  }
+  if (is_asked || Clock::now() >= next_check_) {
+    HF_CHECK(check_everything());
+    is_poll_due_ = true;
+  }
+  HF_TRY(is_partial_, apply_batches(is_settled_ || is_partial_ ? 25ms : 0ms));
+  is_partial_ = is_partial_ || received_ < partial_until_;
+  // A polled row needs its person, whom the stream delivers.
+  if (is_poll_due_ && !polled_table_ && (markers_.empty() || received_ >= markers_.front().first)) {
+    is_poll_due_ = false;
+    HF_CHECK(poll_tables());
+  }
+  is_settled_ = false;
+  for (int round = 0; round < kRoundsMax && !is_settled_; ++round) {
+    HF_TRY(is_settled_, settle(!is_partial_));
+  }
+  HF_CHECK(run_hooks());
+  HF_CHECK(mirror_.file_copies.advance());
+  const bool has_only_rejections =
+      is_settled_ || (!mirror_.erasures.has_deleted_people() &&
+                      state_
+                          .value("SELECT 1 FROM removals WHERE hold IS NULL UNION ALL SELECT 1 FROM retries JOIN "
+                                 "copies USING (collection) "
+                                 "WHERE due = 0 AND identity <> 'polled' AND basis IS NOT NULL LIMIT 1")
+                          .is_null);
+  if (is_partial_ || !has_only_rejections) return {};
+  applied_ = received_;
+  return note_position();
+}
+
+Result<void> Session::follow() {
+  received_ = applied_;
+  partial_until_ = state_.setting("partial until").number;
+  streamed_at_ = mirror_.health.current_at;
+  while (true) {
+    HF_CHECK(copy());
+    announce("following " + control_.display());
+    while (!needs_copy_) HF_CHECK(follow_once());
+    // More unreadable changes may be on their way, and each would start the copy again.
+    for (const UnixMillis noticed = now(); reached_at_ < noticed;) HF_CHECK(follow_once());
   }
 }
 

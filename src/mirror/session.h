@@ -31,6 +31,9 @@ struct Mirror {
 
 /// True if a session has ended only so that the next one can see a change.
 inline bool is_restart(const Error& error) { return error.slug == "mirror.restart"; }
+inline tl::unexpected<Error> restart(const std::string& why) {
+  return fail(Code::unavailable, "mirror.restart", "", why + ", so the mirror reconnects");
+}
 
 class Session {
  public:
@@ -42,9 +45,9 @@ class Session {
         reader_(std::move(reader)),
         watchdog_(watchdog) {}
 
-  /// Checks both sides, and copies what the stream cannot deliver (session_start.cc).
+  /// Checks both sides, and opens the stream (session_start.cc).
   Result<void> start();
-  /// Returns only with an error (session.cc).
+  /// Copies what the stream cannot deliver, and follows it. Returns only with an error (session.cc).
   Result<void> follow();
 
  private:
@@ -61,21 +64,33 @@ class Session {
   Result<void> check_continuity(Connection& replication);
   Result<void> open_slot(Connection replication);
   Result<void> identify_people();
-  Result<void> repair();
-  Result<void> copy();
   void announce(std::string activity);
   Result<void> report_progress(const std::string& activity);
 
+  // session_copy.cc
+  Result<void> begin_repair();
+  Result<void> list_vault(bool of_people);
+  Result<void> plan_copies();
+  Result<void> await_publication();
+  Result<void> copy();
+  Result<void> scan(TableSync& table);
+  Result<std::int64_t> poll(TableSync& table, const TableSync::ScanHooks& hooks);
+  Result<void> poll_tables();
+  Result<void> keep_up(const std::string& activity);
+  Result<void> copy_leaving_people();
+
+  Result<void> follow_once();
   Result<void> apply(const Changes& changes);
-  Result<bool> apply_batches(std::chrono::milliseconds patience, std::int64_t& received);
+  Result<bool> apply_batches(std::chrono::milliseconds patience);
   bool wait_for_backlog(bool is_within_transaction);
   Result<bool> settle(bool is_between_transactions);
-  Result<void> scan(TableSync& table, bool is_copy);
-  Result<void> poll_tables();
   Result<void> check_catalogue();
   Result<void> check_vault();
   Result<void> advance_checks();
   Result<void> check_everything();
+  Result<void> confirm_position();
+  void note_people_known();
+  Result<void> save_state(UnixMillis followed_at);
   Result<void> note_position();
   Result<void> run_hooks();
 
@@ -92,14 +107,28 @@ class Session {
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
   std::string publication_hazard_;                ///< what keeps the publication from breaking the app's updates
   std::unique_ptr<ChangeStream> stream_;
+  /// A poll is one statement, and the stream's rows are read meanwhile. The first poll opens these.
+  std::unique_ptr<Connection> poller_;
+  std::unique_ptr<Watchdog> poller_watchdog_;
+  std::string
+      new_members_;  ///< the publication's tables, while the stream cannot be trusted for those that have joined
 
   std::int64_t applied_ = 0;  ///< the position up to which the vault has everything
   /// The end of the source's log at each check. Reaching one makes the vault current at its time.
   std::deque<std::pair<std::int64_t, UnixMillis>> markers_;
+  std::int64_t received_ = 0;
+  std::int64_t partial_until_ = 0;  ///< an earlier session has applied part of a transaction that ends before this
+  UnixMillis reached_at_ = 0;       ///< the time of the last marker that was reached
+  UnixMillis streamed_at_ = 0;      ///< as Health::current_at, but it also advances during a copy or a poll
   UnixMillis polled_at_ = 0;
-  bool needs_copy_ = false;  ///< the stream has delivered changes that cannot be read
+  std::set<std::string> copied_people_;  ///< ahead of the running copy
+  bool is_settled_ = false, is_partial_ = false, is_poll_due_ = false;
+  bool is_copying_ = false;
+  const TableSync* polled_table_ = nullptr;  ///< whose statement is running
+  bool knows_people_ = false;                ///< the stream has passed the copy of every table of people
+  bool needs_copy_ = false;                  ///< the stream has delivered changes that cannot be read
   bool has_caught_up_ = false;
-  Clock::time_point next_check_, next_poll_, next_report_;
+  Clock::time_point next_check_, next_poll_, next_report_, next_round_;
 };
 
 }  // namespace holdfast::mirror

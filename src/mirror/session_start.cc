@@ -31,6 +31,7 @@ Result<void> Session::open_vault() {
     if (!known.is_null) mirror_.log("the vault was restored from a backup");
     state_.set("restored at", basis.restored_at);
     state_.set("repair", "asked");
+    state_.set("saved at", {});
     state_.run("DELETE FROM notices");
   }
   HF_CHECK(state_.commit());
@@ -170,13 +171,16 @@ void Session::forget_unmapped() {
     tags.insert(agreement::tag_of(mapped.name));
     hooks += fmt::format("{}{}{}", mapped.erase.url, fmt::join(mapped.erase.program, " "),
                          fmt::join(mapped.erase.statements, ";"));
+    for (const std::string& statement : mapped.erase.before) hooks += statement;
+    hooks += mapped.erase.token_header;
   }
   for (const auto& row : state_.rows("SELECT collection FROM copies")) {
     if (tags.contains(row[0].number)) continue;
     for (const char* const statement :
          {"DELETE FROM rows WHERE collection = ?", "DELETE FROM links WHERE collection = ?",
           "DELETE FROM retries WHERE collection = ?", "DELETE FROM removals WHERE collection = ?",
-          "DELETE FROM copies WHERE collection = ?", "UPDATE people SET collection = 0 WHERE collection = ?"}) {
+          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?",
+          "UPDATE people SET collection = 0 WHERE collection = ?"}) {
       state_.run(statement, {row[0].number});
     }
   }
@@ -244,19 +248,26 @@ Result<void> Session::open_slot(Connection replication) {
   const Mapping& mapping = mirror_.mapping;
   HF_TRY(slot_, read_slot(control_, mapping));
   const std::int64_t position = state_.setting("position").number;
-  // A running transaction can miss a table that joins the publication. A new slot waits for those transactions.
   const std::string known = state_.setting("members").text;
+  const auto has_joined = [&](const Table* table) {
+    return table->is_followed() && known.find(" " + table->membership + " ") == std::string::npos;
+  };
   std::string members = " ";
-  bool has_new_member = slot_.publication != state_.setting("publication").text;
+  bool has_new_member = false;
   for (const auto& [name, table] : catalogue_) {
     members += table.membership + " ";
-    has_new_member =
-        has_new_member || (table.is_followed() && known.find(" " + table.membership + " ") == std::string::npos);
+    has_new_member = has_new_member || has_joined(&table);
   }
+  for (const TableSync& table : tables_) {
+    if (std::ranges::any_of(table.source().tables(), has_joined))
+      state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {table.source().tag()});
+  }
+  const bool is_republished =
+      slot_.publication != state_.setting("publication").text || (has_new_member && Restoration(state_).is_running());
   const bool is_other = is_other_database(), is_lost = is_slot_lost();
   // A crash also sets a slot back, but a copy of the server's disk looks the same.
   const bool may_be_restored = slot_.confirmed < position && slot_.started != state_.setting("started").text;
-  if (is_other || is_lost || has_new_member || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
+  if (is_other || is_lost || is_republished || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
   if (is_other) {
     state_.run("UPDATE tombstones SET may_return = 0");
     state_.run("UPDATE checks SET started = NULL");
@@ -264,7 +275,7 @@ Result<void> Session::open_slot(Connection replication) {
     state_.run("UPDATE people SET hold = iif(?, hold, 'requests'), retry_at = 0 WHERE stage = 'requested'",
                {std::int64_t{Restoration(state_).is_from_snapshot()}});
   }
-  if (is_other || is_lost || has_new_member) {
+  if (is_other || is_lost || is_republished) {
     const std::string_view why = is_other  ? "the database was restored or replaced"
                                  : is_lost ? "the slot was lost"
                                            : "the publication has changed";
@@ -278,6 +289,8 @@ Result<void> Session::open_slot(Connection replication) {
     HF_TRY(slot_, read_slot(control_, mapping));
     state_.set("position", slot_.confirmed);
     state_.set("partial until", {});
+  } else if (has_new_member) {
+    new_members_ = std::exchange(members, known);
   }
   state_.set("system", system_);
   state_.set("started", slot_.started);
@@ -288,74 +301,6 @@ Result<void> Session::open_slot(Connection replication) {
   stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_, watchdog_,
                                            columns_of_files(mapping, catalogue_));
   applied_ = slot_.confirmed;
-  return {};
-}
-
-/// The vault may differ from the state in any way: at the first start, after a restore, or as `compare` has found.
-Result<void> Session::repair() {
-  if (state_.setting("repair").text == "asked") {
-    state_.run("UPDATE rows SET hash = ? WHERE hash <> 0", {kStale});
-    state_.run("UPDATE people SET pseudonym = NULL");
-    state_.run("UPDATE copies SET basis = NULL");
-    state_.people_changed();
-    state_.set("repair", "listing");
-  }
-  if (state_.setting("repair").is_null) return {};
-  if (const auto& terms = plan_->mirrored_by) HF_CHECK(mirror_.erasures.find_past_requests(terms->erase_within));
-  for (const TableSync& table : tables_) {
-    const std::string activity = "listing the vault's records of " + table.source().mapping().name;
-    const auto listed =
-        mirror_.erasures.adopt_records(table.source(), [&] { static_cast<void>(report_progress(activity)); });
-    if (listed) continue;
-    // Without the list, a new or a saved state would not know which ids the vault has.
-    const bool needs_list = state_.setting("position").is_null || Restoration(state_).is_from_snapshot();
-    if (listed.error().code != Code::refused || needs_list) return tl::unexpected<Error>(listed.error());
-    // A suspended party can still deposit.
-    mirror_.health.warnings.push_back(
-        "the vault may have records that the database lacks; restart the mirror when it may list them: " +
-        listed.error().what);
-    return {};
-  }
-  if (broken_.empty()) state_.set("repair", {});
-  return {};
-}
-
-Result<void> Session::copy() {
-  for (TableSync& table : tables_) {
-    const RowSource& source = table.source();
-    const State::Value basis = state_.value("SELECT basis FROM copies WHERE collection = ?", {source.tag()});
-    HF_TRY(const bool is_copied, basis.number == state_.hash(source.basis()) ? true : table.adopt_new_partitions());
-    if (is_copied) {
-      table.note_copied();
-      continue;
-    }
-    if (table.can_resume()) {
-      announce("resuming the copy of " + source.mapping().name);
-      HF_CHECK(scan(table, true));
-      continue;
-    }
-    if (!basis.is_null) {
-      state_.set(
-          "last copy",
-          fmt::format("at {:.19} UTC, {} was compared again, because it was truncated, rewritten or repartitioned, "
-                      "or its columns or mapping changed",
-                      to_rfc3339(now()), source.mapping().table));
-    }
-    // Rows that were read just before may already have come from the changed table.
-    state_.run(
-        "UPDATE removals SET hold = 'missing' WHERE (hold IS NULL OR hold = 'person') AND collection = ?1 AND subject "
-        "IN "
-        "(SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?1)",
-        {source.tag()});
-    state_.run("UPDATE people SET hold = 'missing' WHERE stage = 'deleted' AND hold IS NULL AND collection = ?",
-               {source.tag()});
-    if (state_.run("UPDATE copies SET identity = ?1 WHERE collection = ?2 AND identity <> ?1",
-                   {source.identity(), source.tag()}) > 0)
-      table.forget_rows();
-    state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {source.tag()});
-    announce("copying " + source.mapping().name);
-    HF_CHECK(scan(table, true));
-  }
   return {};
 }
 
@@ -387,12 +332,9 @@ Result<void> Session::start() {
   HF_CHECK(mirror_.erasures.finish_erasing());
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
   state_.set("copying", 1);
-  HF_CHECK(repair());
+  HF_CHECK(begin_repair());
   HF_CHECK(open_slot(std::move(replication)));
-  HF_CHECK(identify_people());
-  HF_CHECK(copy());
-  announce("following " + control_.display());
-  return {};
+  return identify_people();
 }
 
 }  // namespace holdfast::mirror

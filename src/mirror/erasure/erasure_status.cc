@@ -19,12 +19,13 @@ json::value parse_or(const State::Value& text, const json::value& otherwise) {
 json::array pending_erasures(State& state, const Mapping& mapping) {
   constexpr const char* kPending = R"(
     SELECT subject, coalesce(c.deadline, c.since), remains, residue, stage IS 'requested', CASE
-      WHEN outcome IS NOT NULL THEN 'nothing is left; waiting until the mirror is current'
+      WHEN outcome IS NOT NULL THEN 'the check is done; waiting until the mirror is current'
       WHEN subject IN contested_people THEN 'the account with this id may be another person''s; see the pauses'
       WHEN coalesce(problem, failure, doubt) IS NOT NULL THEN coalesce(iif(deleted_at IS NULL, problem, NULL), failure, doubt, problem)
       WHEN stage = 'requested' AND (hold IS NOT 'approved' OR retry_at IS NOT NULL) THEN 'not started'
       WHEN is_incomplete AND remains ->> 'rows' = '{}' THEN 'incomplete: files stay, as with ''report-only''; --paths lists them'
       WHEN is_incomplete THEN 'incomplete: the account is gone, but these stay; delete them, or cover them by ''clean-up'' or ''anonymised-when'''
+      WHEN due = 0x7fffffffffffffff THEN 'waiting for the next search for residue; --wait starts it'
       WHEN remains IS NULL OR deleted_at IS NOT NULL THEN 'checking what remains'
       ELSE 'waiting for the app; if it anonymises rows, set ''anonymised-when''' END
     FROM checks c LEFT JOIN people USING (subject) ORDER BY 2 LIMIT 20)";

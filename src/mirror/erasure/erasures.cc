@@ -86,11 +86,11 @@ Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, UnixMillis c
 }
 
 /// The person's notices wait until the check of what the app still has of them ends.
-void Erasures::begin_check(const std::string& id) {
-  state_.run(
+void Erasures::begin_check(const std::string& id, UnixMillis erased) {
+  constexpr const char* kBegin =
       "INSERT OR IGNORE INTO checks (subject, collection, since) SELECT subject, collection, ? FROM people WHERE "
-      "subject = ?",
-      {now(), id});
+      "subject = ?";
+  if (state_.run(kBegin, {now(), id}) > 0) follow_rows_of(state_, id, erased);
   for (const CollectionMapping& mapped : mapping_.collections) {
     if (mapped.joins.empty()) continue;
     state_.run(
@@ -115,7 +115,7 @@ Result<void> Erasures::finish_erasing() {
         state_.run("REPLACE INTO tombstones VALUES (?, 1)", {state_.hash(id)});
         state_.end_check(id, "not-checked");
       } else {
-        begin_check(id);
+        begin_check(id, now());
       }
       state_.forget(id);
     }
@@ -123,15 +123,18 @@ Result<void> Erasures::finish_erasing() {
   }
 }
 
-Result<void> Erasures::adopt_records(const RowSource& source, const std::function<void()>& on_record) {
+Result<void> Erasures::adopt_records(const RowSource& source, const std::function<Result<void>()>& between_pages) {
   const bool is_shared = source.collection().depositors.size() > 1;
   // After a restore of the app, the vault is the newer side, so nothing goes from it without confirmation.
   const bool is_vault_newer = Restoration(state_).is_from_snapshot();
-  const bool was_copied = !Restoration(state_).is_running() &&
-                          !state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source.tag()}).is_null;
+  const bool was_copied =
+      !Restoration(state_).is_running() &&
+      !state_
+           .value("SELECT last_basis FROM copies JOIN rows USING (collection) WHERE collection = ? LIMIT 1",
+                  {source.tag()})
+           .is_null;
   std::set<std::string> requested;
-  HF_CHECK(vault_.list(source.collection().name, true, [&](const ListedRecord& record) -> Result<void> {
-    on_record();
+  const auto adopt = [&](const ListedRecord& record) -> Result<void> {
     const std::string& id = record.subject;
     const Person::Stage stage = state_.person(id).stage;
     if (stage == Person::Stage::erased && !is_vault_newer) requested.insert(id);
@@ -143,6 +146,7 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
     if (stage == Person::Stage::unknown && source.mapping().is_people) {
       // In a shared collection, another depositor may have created them.
       const bool was_erased = !state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null;
+      if (is_shared && !was_erased && is_vault_newer) Identities(state_).note_unclaimed(source, record);
       if (is_shared && !was_erased) return {};
       const bool erases = was_erased && !is_shared && !is_vault_newer;
       if (!erases) Identities(state_).doubt(source, record);
@@ -152,19 +156,23 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
       state_.wake(id);
     }
     if (is_shared) return {};
+    Identities(state_).claim(id);
     state_.run(
         "INSERT OR IGNORE INTO removals SELECT ?1, ?2, ?3, NULL, ?4 WHERE NOT EXISTS "
         "(SELECT 1 FROM rows WHERE subject = ?1 AND collection = ?2 AND key = ?3)",
         {id, source.tag(), record.key, or_null(was_copied && stage == Person::Stage::live ? "" : "missing")});
     return {};
-  }));
+  };
+  HF_CHECK(vault_.list(source.collection().name, true, adopt, between_pages));
   HF_CHECK(state_.commit());
+  // An id whose erasure has ended meanwhile may belong to a new account.
+  std::erase_if(requested, [this](const std::string& id) { return state_.person(id).has_records(); });
   HF_CHECK(vault_.erase(std::vector(requested.begin(), requested.end())));
   return finish_erasing();
 }
 
-void Erasures::note_request(const std::string& id, UnixMillis due) {
-  begin_check(id);
+void Erasures::note_request(const std::string& id, UnixMillis erased, UnixMillis due) {
+  begin_check(id, erased);
   state_.run("UPDATE checks SET deadline = ? WHERE subject = ?", {due, id});
   if (state_.person(id).stage == Person::Stage::unknown) return;  // The mirror has erased them itself.
   state_.run("DELETE FROM file_copies WHERE subject = ?", {id});
@@ -191,7 +199,7 @@ Result<void> Erasures::receive_notices(const std::function<Result<void>()>& chec
       const bool is_unknown = known.empty() && !notice.pseudonym.empty();
       state_.run("INSERT INTO notices VALUES (?, ?, ?)",
                  {notice.number, or_null(notice.pseudonym), or_null(is_unknown ? "strangers" : "")});
-      if (!known.empty() && !known.front().empty()) note_request(known.front(), notice.due);
+      if (!known.empty() && !known.front().empty()) note_request(known.front(), notice.erased, notice.due);
     }
     HF_CHECK(state_.commit());
   }
@@ -207,7 +215,7 @@ Result<void> Erasures::find_past_requests(std::chrono::milliseconds erase_within
     HF_TRY(const auto erased, vault_.erased_among(mapping_.collections.front().name, page));
     for (const auto& [pseudonym, at] : erased) {
       const std::string id = state_.value("SELECT subject FROM pseudonyms WHERE pseudonym = ?", {pseudonym}).text;
-      note_request(id, at + erase_within.count());
+      note_request(id, at, at + erase_within.count());
       if (!Restoration(state_).is_from_snapshot()) continue;
       // The notice is acknowledged, so whatever held this erasure up has been decided.
       state_.run("DELETE FROM excused WHERE who = ?", {id});

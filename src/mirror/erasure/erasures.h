@@ -22,7 +22,7 @@ class Erasures {
   Result<void> finish_erasing();
   /// Notes what the vault has and the state does not, as after an earlier import or a restore. A copy then claims what
   /// the database still has.
-  Result<void> adopt_records(const RowSource& source, const std::function<void()>& on_record);
+  Result<void> adopt_records(const RowSource& source, const std::function<Result<void>()>& between_pages);
 
   // ---- to the app
   /// `check` runs before the notices are used, because a restore makes their numbers mean something else.
@@ -38,8 +38,8 @@ class Erasures {
   void approve(std::string_view stage, std::string_view pause);
   void approve_requests();
   bool is_app_erasing(UnixMillis current_at);
-  void begin_check(const std::string& id);
-  void note_request(const std::string& id, UnixMillis due);
+  void begin_check(const std::string& id, UnixMillis erased);
+  void note_request(const std::string& id, UnixMillis erased, UnixMillis due);
 
   State& state_;
   VaultClient& vault_;

@@ -192,6 +192,7 @@ std::vector<std::string> RowSource::unfilled_fields() const {
 
 std::string RowSource::basis(bool with_storage) const {
   std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
+  if (mapped_->after_erasure == AfterErasure::handed_over) out += " handed over";
   for (const FileMapping& file : mapped_->files) out += file.definition + (copies(file) ? file.copy_to : "");
   for (const Table* const table : tables_) {
     if (with_storage) out += table->storage;
@@ -215,20 +216,29 @@ Selection RowSource::by_subjects(std::span<const std::string> ids) const {
   return out;
 }
 
-Selection RowSource::in_key_order(std::optional<std::string> id) const {
+std::string RowSource::key_order_sql() const {
+  std::map<std::uint32_t, std::string> columns;
+  for (const Column& column : tables_.front()->key) columns[column.key_position] = "t." + quote_identifier(column.name);
+  return fmt::format("{}", fmt::join(std::views::values(columns), ", "));
+}
+
+void RowSource::restrict_to_after(std::optional<std::string> id, Selection& selection) const {
   const std::vector<Column>& key = tables_.front()->key;
   std::vector<Cell> cells;
-  const bool resumes = id && split_copy_line(*id, cells) && cells.size() == key.size();
-  Selection out;
-  std::map<std::uint32_t, std::string> columns, values;
+  if (!id || !split_copy_line(*id, cells) || cells.size() != key.size()) return;
+  std::map<std::uint32_t, std::string> values;
   for (std::size_t i = 0; i < key.size(); ++i) {
-    columns[key[i].key_position] = "t." + quote_identifier(key[i].name);
-    values[key[i].key_position] = fmt::format("${}::{}", i + 1, key[i].type);
-    if (resumes) out.parameters.emplace_back(cells[i].text);
+    selection.parameters.emplace_back(cells[i].text);
+    values[key[i].key_position] = fmt::format("${}::{}", selection.parameters.size(), key[i].type);
   }
-  const std::string order = fmt::format("{}", fmt::join(std::views::values(columns), ", "));
-  if (resumes) out.where = fmt::format("({}) > ({})", order, fmt::join(std::views::values(values), ", "));
-  out.where += " ORDER BY " + order;
+  selection.where += fmt::format(" AND ({}) > ({})", key_order_sql(), fmt::join(std::views::values(values), ", "));
+}
+
+Selection RowSource::in_key_order(std::optional<std::string> id, std::size_t count) const {
+  Selection out;
+  restrict_to_after(std::move(id), out);
+  // The ties are the repetitions of a row by a wrong join, which the caller reports.
+  out.where += fmt::format(" ORDER BY {} FETCH FIRST {} ROWS WITH TIES", key_order_sql(), count);
   return out;
 }
 
@@ -285,6 +295,18 @@ Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
                   selection.parameters.empty() ? tables_.front()->name + " t" : from_, selection.where),
       selection.parameters,
       [&](std::span<Cell> cells) { return take(take_row_id(cells, cells.size())), Result<void>(); });
+}
+
+Result<void> RowSource::read_keys(Connection& source, const Selection& selection, bool with_subject,
+                                  const std::function<void(std::string id, std::string_view subject)>& take) const {
+  const std::string sql =
+      fmt::format("SELECT {}, {} FROM {} WHERE {}", key_sql(0), with_subject ? enclosed(mapped_->subject) : "NULL",
+                  with_subject ? from_ : tables_.front()->name + " t", selection.where);
+  return source.stream(sql, selection.parameters, [&](std::span<Cell> cells) {
+    const std::string_view subject = cells.back().text;
+    take(take_row_id(cells, cells.size() - 1), subject);
+    return Result<void>();
+  });
 }
 
 /// The role may read only the partitioned table, so the partition's constraint selects the rows.

@@ -66,8 +66,9 @@ class RowSource {
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
   Selection by_subjects(std::span<const std::string> ids) const;
-  /// The rows in the order of their key, after the row `id` if it is given. Not for a polled source.
-  Selection in_key_order(std::optional<std::string> id) const;
+  /// `count` rows in the order of their key, after the row `id` if it is given. Not for a polled source.
+  Selection in_key_order(std::optional<std::string> id, std::size_t count) const;
+  void restrict_to_after(std::optional<std::string> id, Selection& selection) const;
   /// Together these select all rows, and the failing ones without their fields.
   std::vector<Selection> all_rows(const FailingRows& failing) const;
   std::string link_to(std::size_t table, std::string_view id) const;
@@ -77,6 +78,9 @@ class RowSource {
   /// Evaluates no field, so it also works where read() fails on a value. Not for a polled source.
   Result<void> read_ids(Connection& source, const Selection& selection,
                         const std::function<void(const std::string&)>& take) const;
+  /// The same for a selection by the key. Without the subject, it evaluates no join either.
+  Result<void> read_keys(Connection& source, const Selection& selection, bool with_subject,
+                         const std::function<void(std::string id, std::string_view subject)>& take) const;
 
   /// The ids of the rows that are in this partition of one of tables(), or join a row of it.
   Result<void> read_partition_ids(Connection& source, std::size_t table, const std::string& partition,
@@ -98,6 +102,7 @@ class RowSource {
   Result<void> find_tables(const Catalogue& catalogue);
   void write_queries(const std::string& flags);
   std::string key_sql(std::size_t table) const;
+  std::string key_order_sql() const;
   std::string hash_sql() const;
   void name_row(SourceRow& row, std::span<Cell> cells) const;
 

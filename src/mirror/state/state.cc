@@ -20,8 +20,11 @@ constexpr const char* kSchema = R"(
   CREATE TABLE IF NOT EXISTS rows (collection INT, row TEXT, subject TEXT, key TEXT, hash INT,
     PRIMARY KEY (collection, row)) WITHOUT ROWID;
   CREATE UNIQUE INDEX IF NOT EXISTS records ON rows (subject, collection, key);
-  -- The rows that a running scan has met.
+  -- The rows that a running poll has met.
   CREATE TABLE IF NOT EXISTS seen (row TEXT PRIMARY KEY) WITHOUT ROWID;
+  -- The rows that a copy has yet to read, a line each. `people` numbers a range of people (table_copy.h).
+  CREATE TABLE IF NOT EXISTS copy_queue (collection INT, people INT, ids TEXT);
+  CREATE INDEX IF NOT EXISTS copy_order ON copy_queue (collection, people);
   -- A row depends on joined rows, on the people whom it references, and on its own person while they are unknown.
   CREATE TABLE IF NOT EXISTS links (collection INT, row TEXT, target INT, PRIMARY KEY (collection, row, target)) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS dependents ON links (target);
@@ -60,6 +63,19 @@ constexpr const char* kSchema = R"(
     outcome TEXT, failure TEXT, doubt TEXT, remains TEXT, residue TEXT) WITHOUT ROWID;
   -- Rows that were a person's through a join. Once the joined row is gone, the database no longer shows that.
   CREATE TABLE IF NOT EXISTS joined_rows (subject TEXT, collection INT, row TEXT, PRIMARY KEY (subject, collection, row)) WITHOUT ROWID;
+  -- The rows that a person had when their erasure began, or that have left them lately (former_rows.h). `owner` is the hash
+  -- of the next owner's id, and NULL while the row has not moved.
+  CREATE TABLE IF NOT EXISTS former_rows (subject TEXT, collection INT, row TEXT, key TEXT, hash INT, owner INT, at INT,
+    PRIMARY KEY (subject, collection, row)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS former_owners ON former_rows (collection, row);
+  CREATE INDEX IF NOT EXISTS former_keys ON former_rows (collection, key) WHERE key IS NOT NULL;
+  -- The rows that are new in the running poll.
+  CREATE TABLE IF NOT EXISTS arrivals (collection INT, mark TEXT, row TEXT, owner INT, PRIMARY KEY (collection, mark, row)) WITHOUT ROWID;
+  -- The records that stay out of the vault, because they have an erased person's content. All but `collection` are hashes.
+  CREATE TABLE IF NOT EXISTS withheld (record INT, collection INT, row INT, owner INT, person INT,
+    PRIMARY KEY (collection, row)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS withheld_records ON withheld (record);
+  CREATE INDEX IF NOT EXISTS placeholder_users ON withheld (owner);
   CREATE TABLE IF NOT EXISTS outcomes (pseudonym TEXT PRIMARY KEY, outcome TEXT) WITHOUT ROWID;
   -- The ended checks by outcome, and their residue by table and column.
   CREATE TABLE IF NOT EXISTS tallies (name TEXT, part TEXT, count INT, PRIMARY KEY (name, part)) WITHOUT ROWID;
@@ -77,6 +93,8 @@ constexpr const char* kSchema = R"(
   -- `row` has the id, but does not resemble the person. `is_same` is the administrator's confirmation.
   CREATE TABLE IF NOT EXISTS doubts (subject TEXT PRIMARY KEY, collection INT, row TEXT, is_same INT DEFAULT 0) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS contests ON doubts (collection, row) WHERE row IS NOT NULL;
+  -- Those whom a restored state lacks, but whom another depositor may have created.
+  CREATE TABLE IF NOT EXISTS unclaimed (person INTEGER PRIMARY KEY, collection INT);
   -- What a restoration does not wait for (restoration.h): the subjects of checks, and the hashes of returned people.
   CREATE TABLE IF NOT EXISTS excused (who PRIMARY KEY) WITHOUT ROWID;
 
@@ -105,6 +123,8 @@ std::int64_t keyed_hash(const Key256& key, std::string_view text) {
   return static_cast<std::int64_t>(ByteReader(out.view()).u64() | 1);
 }
 
+Key256 state_key(const Key256& key_from_server) { return derive_key(key_from_server, "mirror"); }
+
 Result<State> State::open(const std::string& folder) {
   HF_TRY(Database database, Database::open(folder + "/state.db", kSchema));
   State out(std::move(database));
@@ -121,7 +141,7 @@ Result<State> State::open(const std::string& folder) {
 }
 
 Result<void> State::use_key(const Key256& key) {
-  key_ = derive_key(key, "mirror");
+  key_ = state_key(key);
   cipher_ = StateCipher(key);
   run("INSERT OR IGNORE INTO settings VALUES ('key', ?)", {hash("")});
   const bool is_same = setting("key").number == hash("");
@@ -184,6 +204,7 @@ void State::forget(const std::string& id) {
   if (value("SELECT 1 FROM checks WHERE subject = ?", {id}).is_null) {
     run("UPDATE pseudonyms SET subject = NULL WHERE subject = ?", {id});
     run("DELETE FROM joined_rows WHERE subject = ?", {id});
+    run("DELETE FROM former_rows WHERE subject = ?", {id});
     run("DELETE FROM traces WHERE subject = ?", {id});
   }
   run("UPDATE fingerprints SET until = ? WHERE person = ?", {now() + kFingerprintsKept, hash(id)});

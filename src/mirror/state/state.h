@@ -12,6 +12,9 @@ inline UnixMillis now() { return SystemClock().now(); }
 /// SipHash-2-4. It is never 0.
 std::int64_t keyed_hash(const Key256& key, std::string_view text);
 
+/// The key of the state's hashes.
+Key256 state_key(const Key256& key_from_server);
+
 /// The hash of a row whose record is stored, but must be sent again. No keyed hash is even.
 inline constexpr std::int64_t kStale = 2;
 

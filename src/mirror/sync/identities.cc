@@ -82,11 +82,31 @@ void Identities::doubt_everybody() {
   state_.set("identifying", 1);
 }
 
-void Identities::doubt(const RowSource& people, const ListedRecord& record) {
+void Identities::remember(const RowSource& people, const ListedRecord& record) {
   const std::int64_t person = state_.hash(record.subject);
   state_.run("DELETE FROM fingerprints WHERE person = ?", {person});
   for (const std::int64_t hash : of_digests(people, record.digests))
     state_.run("REPLACE INTO fingerprints VALUES (?, ?, NULL)", {person, hash});
+}
+
+void Identities::note_unclaimed(const RowSource& people, const ListedRecord& record) {
+  remember(people, record);
+  state_.run("REPLACE INTO unclaimed VALUES (?, ?)", {state_.hash(record.subject), people.tag()});
+}
+
+void Identities::claim(const std::string& id) {
+  if (state_.person(id).stage != Person::Stage::unknown) return;
+  const State::Value collection = state_.value("SELECT collection FROM unclaimed WHERE person = ?", {state_.hash(id)});
+  if (collection.is_null) return;
+  state_.run("DELETE FROM unclaimed WHERE person = ?", {state_.hash(id)});
+  state_.run("INSERT INTO people (subject, collection, stage, hold) VALUES (?, ?, 'deleted', 'missing')",
+             {id, collection.number});
+  state_.run("REPLACE INTO doubts (subject) VALUES (?)", {id});
+  state_.person_changed(id);
+}
+
+void Identities::doubt(const RowSource& people, const ListedRecord& record) {
+  remember(people, record);
   state_.run("REPLACE INTO doubts (subject) VALUES (?)", {record.subject});
   state_.person_changed(record.subject);
   state_.set("identifying", 1);
@@ -125,6 +145,7 @@ void Identities::end_doubt(const std::string& id) {
 }
 
 bool Identities::recognise(RowSource& people, SourceRow& row) {
+  if (row.is_live) claim(row.subject);
   const Person person = state_.person(row.subject);
   if (person.doubt == Person::Doubt::none) return true;
   const bool is_erased = person.stage == Person::Stage::erased;

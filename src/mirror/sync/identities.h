@@ -18,6 +18,10 @@ class Identities {
   void doubt_everybody();
   /// For a person whom only the vault knows.
   void doubt(const RowSource& people, const ListedRecord& record);
+  /// The same in a collection with other depositors, whose people must not be withheld. Only claim() begins the doubt.
+  void note_unclaimed(const RowSource& people, const ListedRecord& record);
+  /// Call it when a row or a record shows that the id is the app's.
+  void claim(const std::string& id);
   /// For those whom a copy has not found, because the table's sequence may have gone back too.
   void doubt_missing(const RowSource& people);
 
@@ -33,6 +37,7 @@ class Identities {
   std::vector<std::int64_t> of_distinctive_values(const SourceRow& row) const;
   std::int64_t of_whole_row(const SourceRow& row) const;
   std::vector<std::int64_t> of_digests(const RowSource& people, std::map<std::string, std::string> digests) const;
+  void remember(const RowSource& people, const ListedRecord& record);
   void end_doubt(const std::string& id);
 
   State& state_;

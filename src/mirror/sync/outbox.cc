@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "mirror/sync/file_copies.h"
+
 namespace holdfast::mirror {
 namespace {
 
@@ -91,6 +93,8 @@ Result<void> Outbox::finish() {
   return settle();
 }
 
+std::size_t Outbox::rows_per_chunk() const { return 1 + std::min(kChunkRows, kChunkBytes / row_bytes_) * 3 / 4; }
+
 void Outbox::append_subject(std::string& csv, const std::string& id) {
   // No person has this pseudonym, so the server rejects the row, and says so if the id is the cause.
   constexpr std::string_view kNoPseudonym = "______________________";
@@ -101,7 +105,7 @@ void Outbox::append_subject(std::string& csv, const std::string& id) {
 }
 
 std::string Outbox::to_csv(const std::vector<OutgoingRow>& rows) {
-  std::string csv = sent_source_->header();
+  std::string csv = header_with_file_notes(*sent_source_);
   for (const OutgoingRow& row : rows) {
     append_subject(csv, row.record.subject);
     csv += row.line;
@@ -121,7 +125,7 @@ Result<void> Outbox::send() {
   HF_CHECK(settle());
   sent_ = std::exchange(open_, {});
   sent_source_ = open_source_;
-  bytes_ = 0;
+  row_bytes_ = 1 + std::exchange(bytes_, 0) / sent_.size();
   std::vector<std::string> strangers;
   for (const OutgoingRow& row : sent_) {
     if (!row.has_pseudonym) strangers.push_back(row.record.subject);

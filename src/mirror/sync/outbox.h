@@ -32,6 +32,8 @@ class Outbox {
   bool is_busy_after(std::chrono::milliseconds patience) const;
   /// Afterwards, each row is either stored or listed as rejected.
   Result<void> finish();
+  /// How many rows like the last ones fit into a chunk, with room to spare.
+  std::size_t rows_per_chunk() const;
 
  private:
   Result<void> send();
@@ -44,7 +46,8 @@ class Outbox {
   VaultClient& vault_;
   const RowSource *open_source_ = nullptr, *sent_source_ = nullptr;
   std::vector<OutgoingRow> open_, sent_;
-  std::size_t bytes_ = 0;  ///< of open_
+  std::size_t bytes_ = 0;      ///< of open_
+  std::size_t row_bytes_ = 1;  ///< the mean of the last chunk
   std::future<Result<Rejections>> response_;
 };
 

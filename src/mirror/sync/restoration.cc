@@ -21,6 +21,8 @@ void Restoration::begin() {
       WHERE is_incomplete OR doubt IS NOT NULL OR hold = 'requests' OR subject IN contested_people)");
   }
   Identities(state_).doubt_everybody();
+  // A physical backup also brings back those whom the app has deleted.
+  state_.run("UPDATE tombstones SET may_return = 0");
   state_.run("UPDATE copies SET basis = NULL");
   if (state_.setting("repair").is_null) state_.set("repair", "listing");
   if (!is_running()) state_.set("restoration", "database");

@@ -1,8 +1,9 @@
-// The parts of TableSync that read a whole table: copies, their resumption, and polls.
+// The parts of TableSync that read a whole table: polls, and what surrounds a copy (table_copy.h).
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <sstream>
+#include <unordered_set>
 
 #include "mirror/sync/identities.h"
 #include "mirror/sync/table_sync.h"
@@ -10,7 +11,7 @@
 namespace holdfast::mirror {
 namespace {
 
-constexpr std::int64_t kRowsPerCheck = 4096;
+constexpr std::int64_t kRowsPerCheck = 64;
 
 std::set<std::string> lines_of(const std::string& text) {
   std::set<std::string> out;
@@ -38,52 +39,46 @@ void TableSync::forget_rows() {
   state_.run("DELETE FROM seen");
   drop_unseen();
   state_.run("DELETE FROM joined_rows WHERE collection = ?", {source_.tag()});
+  if (state_.run("DELETE FROM former_rows WHERE collection = ?", {source_.tag()}) > 0)
+    state_.set("rows known since", now());
   state_.run("UPDATE removals SET row = NULL WHERE collection = ?", {source_.tag()});
 }
 
-/// An interrupted copy has a mark as its basis, so whatever demands a new copy also prevents its resumption.
-bool TableSync::can_resume() {
-  const State::Value until = state_.setting("copied until");
-  return !until.is_null && state_.value("SELECT basis FROM copies WHERE collection = ?", {source_.tag()}).number ==
-                               state_.hash(until.text + "\n" + source_.basis());
+TableSync::Cause TableSync::copy_cause() const {
+  const State::Value last = state_.value("SELECT last_basis FROM copies WHERE collection = ?", {source_.tag()});
+  return last.number == state_.hash(source_.basis()) ? Cause::copy : Cause::new_copy;
 }
 
-/// It needs no snapshot, because the stream delivers every row that changes meanwhile.
-Result<void> TableSync::scan_followed(const Check& check, std::int64_t& count) {
-  const auto note = [this](const std::string& id) {
-    if (!is_first_copy_) state_.run("INSERT OR IGNORE INTO seen VALUES (?)", {id});
-  };
-  std::optional<std::string> last;
-  if (can_resume()) last = state_.setting("copied until").text;
-  // A sort would write the whole table to the database's disk.
-  HF_CHECK(reader_.run_script("SET enable_sort = off"));
-  Result<void> outcome = read(source_.in_key_order(last), [&](const std::string& id) -> Result<bool> {
-    if (++count % kRowsPerCheck == 0) HF_CHECK(check(count, false));
-    note(id);
-    return std::exchange(last, id) != id;
-  });
-  if (is_interrupted(outcome) && last) {
-    state_.set("copied until", *last);
-    state_.run("UPDATE copies SET basis = ? WHERE collection = ?",
-               {state_.hash(*last + "\n" + source_.basis()), source_.tag()});
-    HF_CHECK(state_.commit());
+Result<void> TableSync::copy_people(std::span<const std::string> subjects) {
+  begin(copy_cause());
+  const Selection theirs = source_.by_subjects(subjects);
+  std::unordered_set<std::string> seen;
+  Result<void> outcome = read(theirs, [&](const std::string& id) { return seen.insert(id).second; });
+  if (is_bad_value(outcome) && subjects.size() > 1) {
+    HF_CHECK(copy_people(subjects.first(subjects.size() / 2)));
+    return copy_people(subjects.subspan(subjects.size() / 2));
   }
-  if (outcome || is_bad_value(outcome)) HF_CHECK(reader_.run_script("RESET enable_sort"));
-  if (!is_bad_value(outcome)) return outcome;
-  return source_.read_ids(reader_, {}, [&](const std::string& id) {
-    note(id);
-    read_later(id);
-  });
+  if (is_bad_value(outcome) && !source_.is_polled()) {
+    std::vector<std::string> ids;
+    outcome = source_.read_ids(reader_, theirs, [&](const std::string& id) { ids.push_back(id); });
+    if (outcome) outcome = read_rows(ids, nullptr);
+  }
+  // The inspection reports what still cannot be read.
+  return outcome || is_bad_value(outcome) ? outbox_.finish() : outcome;
 }
 
-Result<void> TableSync::scan_polled(const Check& check, std::int64_t& count) {
+Result<void> TableSync::read_polled(Connection& connection, const ScanHooks& hooks, std::int64_t& count) {
+  const Cause cause = cause_;
   const OnSeen on_seen = [&](const std::string& id) -> Result<bool> {
-    if (++count % kRowsPerCheck == 0) HF_CHECK(check(count, false));
-    return is_first_copy_ || state_.run("INSERT OR IGNORE INTO seen VALUES (?)", {id}) > 0;
+    if (++count % kRowsPerCheck == 0) {
+      HF_CHECK(hooks.on_progress(count));
+      begin(cause);
+    }
+    return state_.run("INSERT OR IGNORE INTO seen VALUES (?)", {id}) > 0;
   };
   const auto read_all = [&]() -> Result<void> {
-    for (const Selection& part : source_.all_rows(failing_)) HF_CHECK(read(part, on_seen));
-    return {};
+    for (const Selection& part : source_.all_rows(failing_)) HF_CHECK(read(part, on_seen, &connection));
+    return outbox_.finish();
   };
   for (const auto& [hash, why] : std::exchange(failing_, {}))
     HF_CHECK(source_.find_failing(reader_, failing_, hash, hash));
@@ -104,22 +99,20 @@ Result<void> TableSync::identify() {
   return is_bad_value(outcome) ? Result<void>() : outcome;  // The copy recognises the others.
 }
 
-Result<void> TableSync::scan(bool is_copy, const Check& check) {
-  const State::Value last = state_.value("SELECT last_basis FROM copies WHERE collection = ?", {source_.tag()});
-  begin(!is_copy ? Cause::poll : last.number == state_.hash(source_.basis()) ? Cause::copy : Cause::new_copy);
-  if (!can_resume()) {
-    state_.set("copied until", {});
-    state_.run("DELETE FROM seen");
-    is_first_copy_ = state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
-    state_.set("scan began empty", std::int64_t{is_first_copy_});
-  }
-  std::int64_t count = 0;
-  HF_CHECK(source_.is_polled() ? scan_polled(check, count) : scan_followed(check, count));
-  HF_CHECK(check(count, true));
-  if (state_.setting("scan began empty").number == 0) drop_unseen();
+Result<std::int64_t> TableSync::poll(Connection& connection, const ScanHooks& hooks) {
+  const bool is_copy = state_.value("SELECT basis FROM copies WHERE collection = ?", {source_.tag()}).is_null;
+  begin(is_copy ? copy_cause() : Cause::poll);
   state_.run("DELETE FROM seen");
-  state_.set("copied until", {});
-  return {};
+  std::int64_t count = 0;
+  const Result<void> outcome = read_polled(connection, hooks, count);
+  // If it has failed, the next poll is the copy.
+  is_copy_due_ = false;
+  HF_CHECK(outcome);
+  HF_CHECK(hooks.check_table());
+  drop_unseen();
+  state_.run("DELETE FROM seen");
+  former_.end_poll();
+  return count;
 }
 
 /// A line for the mapping and the columns, and one for each partition.
@@ -130,6 +123,9 @@ std::string TableSync::layout() const {
 }
 
 void TableSync::note_copied() {
+  is_copy_due_ = false;
+  if (state_.value("SELECT last_basis FROM copies WHERE collection = ?", {source_.tag()}).is_null)
+    state_.set("rows known since", now());
   state_.run("UPDATE copies SET basis = ?1, last_basis = ?1 WHERE collection = ?2",
              {state_.hash(source_.basis()), source_.tag()});
   state_.set(fmt::format("layout {}", source_.tag()), layout());

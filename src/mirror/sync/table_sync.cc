@@ -7,6 +7,7 @@
 #include "mirror/sync/file_copies.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/restoration.h"
+#include "mirror/sync/table_copy.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -35,14 +36,16 @@ std::vector<std::string> ids_of(const ChangedRows& rows) {
 
 void TableSync::begin(Cause cause) {
   cause_ = cause;
-  is_first_copy_ = false;
+  using Read = FormerRows::Read;
+  former_.begin(cause == Cause::new_copy ? Read::new_mapping
+                : cause == Cause::copy   ? Read::after_gap
+                                         : Read::continuous);
   reads_snapshot_ = Restoration(state_).is_from_snapshot() && !state_.setting("copying").is_null;
   has_retries_ = !state_.value("SELECT 1 FROM retries WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
   has_removals_ = !state_.value("SELECT 1 FROM removals LIMIT 1").is_null;
 }
 
 TableSync::Stored TableSync::find(const std::string& id) {
-  if (is_first_copy_) return {};
   for (State::Row& row :
        state_.rows("SELECT subject, key, hash FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id}))
     return {true, !row[1].is_null, {std::move(row[0].text), std::move(row[1].text)}, row[2].number};
@@ -116,6 +119,7 @@ void TableSync::drop(const std::string& id) {
   vouch_for(id);
   take_attempts(id);
   const Stored stored = find(id);
+  former_.note_dropped(id);
   if (stored.exists) release(id, stored, Loss::missing);
   if (source_.mapping().is_people) Identities(state_).note_deleted_row(source_, id);
   state_.run("DELETE FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id});
@@ -154,12 +158,14 @@ std::optional<Rejection> TableSync::admit_person(const std::string& id) {
     if (!state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null) {
       state_.end_check(id, "not-checked");  // What the app has of them is a living person's again.
       state_.run("DELETE FROM fingerprints WHERE person = ?", {state_.hash(id)});
+      state_.run("DELETE FROM former_rows WHERE subject = ?", {id});
     }
     state_.run("INSERT INTO people (subject, collection) VALUES (?, ?)", {id, source_.tag()});
     state_.wake(id);
   } else {
     state_.run("UPDATE people SET stage = NULL, hold = NULL, collection = ? WHERE subject = ?", {source_.tag(), id});
     state_.run("UPDATE removals SET hold = NULL WHERE subject = ? AND +hold = 'person'", {id});
+    wake_former_rows(state_, id);
   }
   state_.person_changed(id);
   return std::nullopt;
@@ -195,8 +201,9 @@ void TableSync::remember_traces(const SourceRow& row) {
   for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
 }
 
-void TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after) {
-  if (row.files.empty()) return;
+bool TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after, std::string& line) {
+  if (row.files.empty()) return false;
+  bool has_note = false;
   const bool is_stored =
       before.hash != 0 && before.hash != kStale && before.record.subject == row.subject && before.record.key == row.key;
   const RowChange change = !is_stored                                           ? RowChange::new_record
@@ -205,8 +212,16 @@ void TableSync::queue_files(const SourceRow& row, const Stored& before, const St
   for (std::size_t i = 0; i < row.files.size(); ++i) {
     const FileMapping& file = source_.mapping().files[i];
     if (source_.copies(file))
-      queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text, row.file_names[i].text, change);
+      has_note |= queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text,
+                                  row.file_names[i].text, change, line);
   }
+  return has_note;
+}
+
+bool TableSync::is_withheld(SourceRow& row, const Stored& before) {
+  if (std::string line; !before.exists && former_.needs_arrivals())
+    former_.note_arrival(row, source_.convert(row, line) ? hash_of(line) : 1);
+  return former_.withholds(row, before.record.subject);
 }
 
 Result<void> TableSync::take(SourceRow& row) {
@@ -228,6 +243,7 @@ Result<void> TableSync::take(SourceRow& row) {
   if (is_people && row.is_filtered) hold_erasure(row.subject);
   if (reads_snapshot_) Restoration(state_).erase_again(source_, row);
   if (is_people && !row.subject.empty()) rejection = take_person(row);
+  const bool may_store = !is_withheld(row, before) && !rejection && row.is_live;
   remember_traces(row);
   const Person& person = state_.person(row.subject);
   const Person::Stage stage = person.stage_of_rows();
@@ -236,8 +252,7 @@ Result<void> TableSync::take(SourceRow& row) {
     drop(row.id);  // Its id is usually the person's, which must not stay.
     return {};
   }
-  Stored after{true, !rejection && row.is_live && (stage == Person::Stage::live || stage == Person::Stage::deleted),
-               out.record};
+  Stored after{true, may_store && (stage == Person::Stage::live || stage == Person::Stage::deleted), out.record};
   const bool is_settled =
       stage == Person::Stage::erased && (row.is_anonymised || (source_.collection().legal_hold && !is_people));
   std::vector<std::string>& links = row.joined;
@@ -254,7 +269,7 @@ Result<void> TableSync::take(SourceRow& row) {
   if (fate == RowSource::Fate::stored) {
     if (const Result<void> converted = source_.convert(row, out.line); !converted)
       rejection = as_rejection(converted.error());
-    after.hash = (state_.hash(out.line) ^ format_) | 1;
+    after.hash = hash_of(out.line);
   }
   if (fate == RowSource::Fate::frozen) {
     // The vault keeps the stored record under its legal hold, and takes no new one.
@@ -274,28 +289,31 @@ Result<void> TableSync::take(SourceRow& row) {
   for (const std::string& target : links)
     state_.run("INSERT OR IGNORE INTO links VALUES (?, ?, ?)", {source_.tag(), row.id, state_.hash(target)});
   if (rejection) reject_row(state_, source_.tag(), row.id, out.attempts, *rejection);
-  if (!rejection && fate == RowSource::Fate::stored) queue_files(row, before, after);
-  const bool is_unchanged = before.hash == after.hash && before.record.subject == row.subject;
+  const bool has_note = !rejection && fate == RowSource::Fate::stored && queue_files(row, before, after, out.line);
+  const bool is_unchanged = !has_note && before.hash == after.hash && before.record.subject == row.subject;
   return rejection || fate != RowSource::Fate::stored || is_unchanged ? Result<void>()
                                                                       : outbox_.add(source_, std::move(out));
 }
 
-Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen) {
-  Result<void> outcome = source_.read(reader_, selection, [&](SourceRow& row) -> Result<void> {
-    // A polled row that is filtered out can share its name with a live one.
-    if (source_.is_polled() && !row.is_live) row.id += '\t';
-    HF_TRY(const bool is_new, on_seen(row.id));
-    if (is_new) return take(row);
-    if (row.is_live) reject_row(state_, source_.tag(), row.id, 10, duplicate());
-    return {};
-  });
+Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen, Connection* connection) {
+  Result<void> outcome =
+      source_.read(connection ? *connection : reader_, selection, [&](SourceRow& row) -> Result<void> {
+        // A polled row that is filtered out can share its name with a live one.
+        if (source_.is_polled() && !row.is_live) row.id += '\t';
+        HF_TRY(const bool is_new, on_seen(row.id));
+        if (is_new) return take(row);
+        if (row.is_live) reject_row(state_, source_.tag(), row.id, 10, duplicate());
+        return {};
+      });
   if (outcome && cause_ == Cause::change) return outbox_.flush();
+  if (outcome && cause_ >= Cause::copy) return {};
   if (outcome || is_bad_value(outcome) || is_interrupted(outcome)) HF_CHECK(outbox_.finish());
   return outcome;
 }
 
 /// A missing row counts as deleted only if the stream says so. Otherwise a later event explains it, perhaps a TRUNCATE.
 Result<void> TableSync::read_rows(std::span<const std::string> ids, const ChangedRows* changed) {
+  if (is_copy_due_ && cause_ < Cause::copy) HF_CHECK(TableCopy(*this).run_ahead(ids));
   std::unordered_set<std::string> seen;
   const OnSeen on_seen = [&](const std::string& id) { return seen.insert(id).second; };
   Selection selection = source_.by_rows(0, ids);
@@ -341,7 +359,9 @@ Result<void> TableSync::apply(const Changes& changes) {
     const auto found = changes.rows.find(source_.tables()[table]->oid);
     if (found == changes.rows.end()) continue;
     begin(Cause::change);
+    if (table == 0) former_.note_changes(changes);
     HF_CHECK(table == 0 ? read_rows(ids_of(found->second), &found->second) : read_joined(table, found->second));
+    former_.end_changes();
   }
   return {};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "mirror/source/change_stream.h"
+#include "mirror/sync/former_rows.h"
 #include "mirror/sync/outbox.h"
 
 namespace holdfast::mirror {
@@ -19,14 +20,22 @@ class TableSync {
 
   const RowSource& source() const { return source_; }
 
-  /// Reads all rows. With `is_copy`, the stream has not vouched for the deletions that it finds, so they wait for
-  /// confirmation. `check` gets the count of rows now and then, and runs once more before any counts as missing.
-  using Check = std::function<Result<void>(std::int64_t rows, bool is_last)>;
-  Result<void> scan(bool is_copy, const Check& check);
+  struct ScanHooks {
+    /// It may finish the outbox, and then use this table in any other way.
+    std::function<Result<void>(std::int64_t rows)> on_progress;
+    /// Runs before a row counts as missing. A table that was rewritten looks empty to a statement that waited for it.
+    std::function<Result<void>()> check_table;
+  };
+  /// Reads all rows of a polled source, and returns their number. It occupies `connection` throughout. If a copy is
+  /// due, the deletions that it finds wait for confirmation.
+  Result<std::int64_t> poll(Connection& connection, const ScanHooks& hooks);
+  /// True while the state may lack rows, or have old ones.
+  bool is_copy_due() const { return is_copy_due_; }
+  void note_copy_due() { is_copy_due_ = true; }
+  /// Copies these people's rows out of turn, because their erasure needs to know them and their files.
+  Result<void> copy_people(std::span<const std::string> subjects);
   /// Looks in a table of people for those whose ids are in doubt. It precedes the copy, in which rows reference them.
   Result<void> identify();
-  /// True if the database has interrupted the last copy, and scan() will continue it.
-  bool can_resume();
   /// Records that the stream now tells all changes.
   void note_copied();
   /// If only partitions were added since the last copy, it queues their rows and returns true.
@@ -43,6 +52,8 @@ class TableSync {
   Result<bool> send_removals();
 
  private:
+  friend class TableCopy;
+
   enum class Cause : std::uint8_t {
     change,
     retry,
@@ -61,15 +72,19 @@ class TableSync {
   using OnSeen = std::function<Result<bool>(const std::string& id)>;
 
   void begin(Cause cause);
-  Result<void> read(const Selection& selection, const OnSeen& on_seen);
-  Result<void> scan_followed(const Check& check, std::int64_t& count);
-  Result<void> scan_polled(const Check& check, std::int64_t& count);
+  Cause copy_cause() const;
+  /// In a copy, the rows stay in the outbox. The default connection is reader_.
+  Result<void> read(const Selection& selection, const OnSeen& on_seen, Connection* connection = nullptr);
+  Result<void> read_polled(Connection& connection, const ScanHooks& hooks, std::int64_t& count);
   std::string layout() const;
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row);
+  bool is_withheld(SourceRow& row, const Stored& before);
+  std::int64_t hash_of(const std::string& line) const { return (state_.hash(line) ^ format_) | 1; }
   void remember_traces(const SourceRow& row);
-  void queue_files(const SourceRow& row, const Stored& before, const Stored& after);
+  /// Returns true if it has noted a missing file in `line`.
+  bool queue_files(const SourceRow& row, const Stored& before, const Stored& after, std::string& line);
   std::optional<Rejection> take_person(SourceRow& row);
   std::optional<Rejection> admit_person(const std::string& id);
   Stored find(const std::string& id);
@@ -88,10 +103,12 @@ class TableSync {
   Connection& reader_;
   RowSource source_;
   std::int64_t format_;
+  FormerRows former_{state_, source_};
   FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
   Cause cause_ = Cause::change;
+  bool is_copy_due_ = false;
   // These spare a lookup for each row in the usual case:
-  bool is_first_copy_ = false, has_retries_ = false, has_removals_ = false, reads_snapshot_ = false;
+  bool has_retries_ = false, has_removals_ = false, reads_snapshot_ = false;
 };
 
 }  // namespace holdfast::mirror

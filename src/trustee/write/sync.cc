@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <set>
 #include <unordered_set>
 
 #include "trustee/write/erasure_check.h"
@@ -63,6 +64,32 @@ Result<std::string> past_erasures(Trustee::Impl& self, const std::string& mirror
   return boost::json::serialize(out);
 }
 
+/// The collections in which the log shows a write of `party` at or after `since`. If too many entries have followed, it
+/// names all collections.
+Result<std::string> written_since(Trustee::Impl& self, const agreement::Plan& plan, const std::string& party,
+                                  UnixMillis since) {
+  constexpr std::uint64_t kPageEntries = 1024, kEntriesMax = 1 << 20;
+  std::set<std::string> names;
+  bool is_complete = false;
+  const auto note = [&](std::uint64_t index, ByteView record) -> Result<bool> {
+    HF_TRY(const evidence::Entry entry, evidence::Entry::decode(record));
+    is_complete = is_complete || index == 0 || entry.at < since;
+    if (entry.at < since || entry.party != party) return true;
+    if (const auto* const each = std::get_if<evidence::Deposited>(&entry.event); each && each->records > 0)
+      names.insert(each->collection);
+    if (const auto* const each = std::get_if<evidence::RecordCorrected>(&entry.event)) names.insert(each->collection);
+    if (const auto* const each = std::get_if<evidence::RecordRemoved>(&entry.event)) names.insert(each->collection);
+    return true;
+  };
+  const std::uint64_t size = self.log().size();
+  for (std::uint64_t end = size; !is_complete && size - end < kEntriesMax; end -= std::min(end, kPageEntries))
+    HF_CHECK(self.log().entries(end - std::min(end, kPageEntries), end, note));
+  for (const agreement::Collection& collection : plan.collections) {
+    if (!is_complete) names.insert(collection.name);
+  }
+  return boost::json::serialize(boost::json::object{{"written", boost::json::array(names.begin(), names.end())}});
+}
+
 Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& caller, const std::string& collection,
                                           const std::string& request) {
   HF_TRY(const auto active, self.active());
@@ -71,9 +98,11 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   boost::system::error_code wrong;
   boost::json::value parsed = boost::json::parse(request, wrong);
   boost::json::object* const people = parsed.if_object();
-  if (!people && !parsed.is_array())
+  const auto since = from_rfc3339(parsed.is_string() ? std::string_view(parsed.get_string()) : "");
+  if (!people && !parsed.is_array() && !since)
     return fail(Code::invalid, "request.sync", "", R"(expected JSON such as {"person-1": null})");
   HF_CHECK(self.append_now(caller.name, evidence::Deposited{collection, std::nullopt, 0, 0, salted(request).digest}));
+  if (since) return written_since(self, *active->plan, caller.name, *since);
   if (!people) return past_erasures(self, caller.name, parsed.get_array());
   std::vector<std::string_view> ids;
   for (const auto& person : *people) ids.push_back(person.key());

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from holdfast import BINARY, HANG_SECONDS, Holdfast, run
-from mirroring import ERASE, SETTINGS, Shop, app_endpoint
+from mirroring import ERASE, SETTINGS, Shop, app_endpoint, with_shop
 from network.test_sign_in import JSON, Browser, link
 from postgres import MISSING, Postgres
 
@@ -279,3 +279,16 @@ def test_a_new_state_recognises_people_by_the_vaults_records(shop):
     shop.confirm("same-people", 1)
     shop.settle()
     assert shop.pseudonym(3) == pseudonym
+
+
+def test_a_lost_persons_id_is_withheld_also_if_other_parties_deposit_people(shop):
+    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("  users:\n    from: [app-us]", "  users:\n    from: [app-us, oracle]"))
+    shop.start().wait()
+    script, state = dump(shop), save(shop)
+    shop.sql("INSERT INTO users VALUES (11, 'lea@example.org'), (12, 'cem@example.org'); INSERT INTO orders VALUES (11, 11, now())")
+    shop.settle()
+    restore(shop, script, state)
+    await_ready(shop.start())
+    assert shop.read(11) == 403 and shop.read(12)["users"]
+    shop.sql("INSERT INTO users VALUES (12, 'noa@example.org')")
+    assert shop.pauses()["other-people"] == 1 and shop.read(12) == 403

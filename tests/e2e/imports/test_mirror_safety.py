@@ -1,6 +1,7 @@
 """The mirror removes nobody by accident, and the app works as it does without the mirror."""
 import contextlib
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -142,7 +143,7 @@ def test_a_copy_gives_way_to_a_migration_and_resumes(shop):
     shop.sql("SET lock_timeout = '20s'; UPDATE pace SET seconds = 0; DELETE FROM lines WHERE order_id = 1;"
              "BEGIN; ALTER TABLE users ADD nick text; ALTER TABLE lines ADD note text; COMMIT")
     shop.settle()
-    assert 0 < int(shop.log.read_text().split("resuming the copy of lines")[1].split("lines: ")[1].split()[0]) < 1000
+    assert 0 < int(re.findall(r"lines: (\d+) rows read", shop.log.read_text().split("resuming the copy of lines")[1])[0]) < 1000
 
 
 def test_postgres_stops_and_commits_while_the_vault_hangs(shop, postgres):
