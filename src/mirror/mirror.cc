@@ -31,7 +31,10 @@ void note_failure(Mirror& mirror, const Error& error) {
 }  // namespace
 
 Result<void> Mirror::report() {
-  HF_CHECK(publish_withheld(folder, state));
+  if (const UnixMillis begun = now(); begun >= publish_due) {
+    HF_CHECK(publish_withheld(folder, state));
+    if (const UnixMillis took = now() - begun; took > 250) publish_due = now() + 20 * took;
+  }
   HF_TRY(std::vector<std::string> lines, write_status(folder, state, mapping, health));
   for (const std::string& problem : health.problems) lines.push_back("error: " + problem);
   for (const std::string& why : erasure_failures(state))

@@ -52,7 +52,7 @@ Result<void> Session::advance_checks() {
                                               (!polled_table_ || polled_table_->is_copy_due());
   // A snapshot may have just captured an erased person's files. The saved state must still know where they are.
   if (!may_check || !health.problems.empty() || is_save_asked(mirror_.folder)) return {};
-  if (mirror_.checks.note_poll(polled_at_)) next_poll_ = {};
+  if (mirror_.checks.note_poll(polled_at_) && now() >= poll_rests_until_) next_poll_ = {};
   HF_CHECK(mirror_.checks.advance(plan_, streamed_at_));
   if (has_caught_up_) Restoration(state_).end_if_done();
   return {};
@@ -109,11 +109,13 @@ Result<void> Session::apply(const Changes& changes) {
     // After a TRUNCATE, a row with the same id is another row, and cannot vouch for a deletion.
     if (changes.truncated.contains(read.front()->oid))
       state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing' AND collection = ?", {table.source().tag()});
-    if (std::ranges::any_of(read, [&](const Table* each) { return changes.unreadable.contains(each->oid); }))
+    if (std::ranges::any_of(read, [&](const Table* each) { return changes.unreadable.contains(each->oid); })) {
       state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {table.source().tag()});
+      needs_copy_ = needs_copy_ || !table.is_copy_due();  // A running copy starts again by itself.
+      copied_people_.clear();
+    }
     HF_CHECK(table.apply(changes));
   }
-  needs_copy_ = needs_copy_ || !changes.unreadable.empty();
   return remember_streamed_files(reader_, state_, mirror_.mapping, catalogue_, changes);
 }
 
@@ -234,7 +236,7 @@ Result<void> Session::run_hooks() {
            (!table.source().mapping().is_people || !table.source().mapping().files.empty());
   };
   if (std::ranges::any_of(tables_, needs_poll)) {
-    if (mirror_.erasures.has_request_since(polled_at_)) next_poll_ = {};
+    if (!polled_table_ && now() >= poll_rests_until_ && mirror_.erasures.has_request_since(polled_at_)) next_poll_ = {};
     files_known_at = std::min(files_known_at, polled_at_);
   }
   return mirror_.erasures.run_hooks(files_known_at);

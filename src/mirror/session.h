@@ -24,6 +24,7 @@ struct Mirror {
   Health health{};
   std::set<std::string> logged{};
   std::string last_failure{};  ///< the slug of the error that ended a session, until another session catches up
+  UnixMillis publish_due = 0;  ///< a long list of withheld records is rewritten seldom
 
   /// Writes the status, and logs what is new in it.
   Result<void> report();
@@ -121,6 +122,7 @@ class Session {
   UnixMillis reached_at_ = 0;       ///< the time of the last marker that was reached
   UnixMillis streamed_at_ = 0;      ///< as Health::current_at, but it also advances during a copy or a poll
   UnixMillis polled_at_ = 0;
+  UnixMillis poll_rests_until_ = 0;      ///< before this, no erasure brings a long poll forward
   std::set<std::string> copied_people_;  ///< ahead of the running copy
   bool is_settled_ = false, is_partial_ = false, is_poll_due_ = false;
   bool is_copying_ = false;

@@ -41,8 +41,12 @@ Result<void> Session::copy_leaving_people() {
       "SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL UNION ALL "
       "SELECT subject FROM people WHERE stage IN ('deleted', 'requested') AND hold = 'approved'");
   std::erase_if(ids, [this](const std::string& id) { return !copied_people_.insert(id).second; });
+  // The read can scan a whole table. After the app's own deletion, only a legal hold still needs it.
+  auto requested = ids;
+  std::erase_if(requested, [this](const std::string& id) { return state_.person(id).stage == Person::Stage::deleted; });
   for (TableSync& table : tables_) {
-    if (table.is_copy_due() && !ids.empty()) HF_CHECK(table.copy_people(ids));
+    const auto& wanted = table.source().collection().legal_hold ? ids : requested;
+    if (table.is_copy_due() && !wanted.empty()) HF_CHECK(table.copy_people(wanted));
   }
   return {};
 }
@@ -167,8 +171,11 @@ Result<void> Session::copy() {
   HF_CHECK(plan_copies());
   if (!new_members_.empty()) return await_publication();
   next_round_ = Clock::now() + kShortRoundInterval;
-  HF_CHECK(list_vault(false));
+  bool has_listed = false;
   for (TableSync& table : tables_) {
+    // Erasures wait for the copy of people, so it precedes the long listing. A restored app is closed anyway.
+    const bool may_list = !table.source().mapping().is_people || Restoration(state_).is_from_snapshot();
+    if (may_list && !std::exchange(has_listed, true)) HF_CHECK(list_vault(false));
     if (!table.is_copy_due()) continue;
     const CollectionMapping& mapped = table.source().mapping();
     mirror_.health.activity = "copying " + mapped.name;
@@ -234,6 +241,8 @@ Result<void> Session::poll_tables() {
   // A request that has arrived meanwhile has set an earlier time.
   next_poll_ = std::min(next_poll_, Clock::now() + mirror_.mapping.poll);
   polled_at_ = begun;
+  const UnixMillis took = now() - begun;
+  poll_rests_until_ = took > 1000 ? now() + 4 * took : 0;
   return {};
 }
 

@@ -116,6 +116,8 @@ Result<void> Erasures::finish_erasing() {
         state_.end_check(id, "not-checked");
       } else {
         begin_check(id, now());
+        // Their rows may have moved while their id was in doubt.
+        if (state_.person(id).doubt != Person::Doubt::none) state_.set("rows known since", now());
       }
       state_.forget(id);
     }

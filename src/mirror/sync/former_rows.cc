@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mirror/state/withheld.h"
+#include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -86,7 +87,10 @@ void FormerRows::reopen_check(const std::string& subject) {
 void FormerRows::add(const std::string& subject, const std::string& id, State::Argument key, State::Argument owner) {
   const Person& person = state_.person(subject);
   const bool is_live = person.stage == Person::Stage::live;
-  if (subject.empty() || person.doubt != Person::Doubt::none || (is_live && read_ == Read::new_mapping)) return;
+  // Without a restore, somebody whom a copy has not found was deleted during a gap in the stream.
+  const bool is_unsure = person.doubt == Person::Doubt::contested ||
+                         (person.doubt == Person::Doubt::unseen && Restoration(state_).is_running());
+  if (subject.empty() || is_unsure || (is_live && read_ == Read::new_mapping)) return;
   if (person.stage == Person::Stage::unknown && !has_open_check(state_, subject)) return;
   has_former_ = true;
   const bool is_new = state_.run("INSERT OR IGNORE INTO former_rows VALUES (?, ?, ?, ?, NULL, ?, ?)",
@@ -152,7 +156,10 @@ void FormerRows::note_arrival(const SourceRow& row, std::int64_t hash) {
 void FormerRows::note_dropped(const std::string& id) {
   const std::int64_t tag = source_.tag();
   if (!source_.is_polled()) {
-    // The app may give the id to a new row.
+    // The app may give the id to a new row. If the row itself returns, its record's name still finds it.
+    if (read_ != Read::continuous && has_withheld_)
+      state_.run("UPDATE OR REPLACE withheld SET row = record WHERE collection = ? AND row = ?",
+                 {tag, state_.hash(id)});
     if (read_ != Read::continuous || source_.mapping().is_people) return;
     if (has_former_) state_.run("DELETE FROM former_rows WHERE collection = ? AND row = ?", {tag, id});
     if (has_withheld_) release(state_.hash(id));
@@ -237,11 +244,13 @@ bool FormerRows::withholds(const SourceRow& row, const std::string& last_owner) 
   const std::int64_t record = state_.hash(withheld_name(tag, row.subject, row.key));
   const auto known = state_.rows(R"(
     SELECT row, record, person FROM withheld WHERE collection = ?1 AND row = ?2 UNION ALL
-    SELECT row, record, person FROM withheld WHERE ?4 AND record = ?3 LIMIT 1)",
+    SELECT row, record, person FROM withheld WHERE record = ?3 AND (?4 OR row = record) LIMIT 1)",
                                  {tag, id, record, std::int64_t{read_ != Read::continuous}});
   if (leaving.empty() && known.empty()) return false;
   const std::int64_t owner = state_.hash(row.subject),
                      person = known.empty() ? state_.hash(leaving) : known[0][2].number;
+  // A dump has brought the erased person back, and the app may hand the row over again.
+  if (!known.empty() && person == owner && !state_.person(row.subject).has_records()) return true;
   const bool is_other_row = leaving.empty() && read_ != Read::continuous && known[0][1].number != record;
   const bool is_withheld = source_.mapping().after_erasure != AfterErasure::handed_over && !is_other_row &&
                            person != owner && keeps_content(row);

@@ -141,7 +141,9 @@ bool Identities::resembles(RowSource& people, SourceRow& row) {
 void Identities::end_doubt(const std::string& id) {
   state_.run("DELETE FROM doubts WHERE subject = ?", {id});
   state_.person_changed(id);
-  state_.wake(id);
+  const bool copies_all = !state_.setting("identifying").is_null &&
+                          state_.value("SELECT 1 FROM copies WHERE basis IS NOT NULL LIMIT 1").is_null;
+  if (!copies_all) state_.wake(id);
 }
 
 bool Identities::recognise(RowSource& people, SourceRow& row) {

@@ -122,7 +122,17 @@ std::string TableSync::layout() const {
   return out;
 }
 
+/// The hash of the mapping's terms that decide whose a row is, and whether it counts.
+std::int64_t TableSync::rules() const {
+  const CollectionMapping& mapped = source_.mapping();
+  std::string text = fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", mapped.table, mapped.id_prefix, mapped.subject,
+                                 mapped.key, mapped.where, mapped.deleted_when, mapped.anonymised_when);
+  for (const Join& join : mapped.joins) text += join.table + join.on;
+  return state_.hash(text);
+}
+
 void TableSync::note_copied() {
+  state_.set(fmt::format("rules {}", source_.tag()), rules());
   is_copy_due_ = false;
   if (state_.value("SELECT last_basis FROM copies WHERE collection = ?", {source_.tag()}).is_null)
     state_.set("rows known since", now());

@@ -37,9 +37,9 @@ std::vector<std::string> ids_of(const ChangedRows& rows) {
 void TableSync::begin(Cause cause) {
   cause_ = cause;
   using Read = FormerRows::Read;
-  former_.begin(cause == Cause::new_copy ? Read::new_mapping
-                : cause == Cause::copy   ? Read::after_gap
-                                         : Read::continuous);
+  has_new_rules_ =
+      cause == Cause::new_copy && state_.setting("rules " + std::to_string(source_.tag())).number != rules();
+  former_.begin(has_new_rules_ ? Read::new_mapping : cause >= Cause::copy ? Read::after_gap : Read::continuous);
   reads_snapshot_ = Restoration(state_).is_from_snapshot() && !state_.setting("copying").is_null;
   has_retries_ = !state_.value("SELECT 1 FROM retries WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
   has_removals_ = !state_.value("SELECT 1 FROM removals LIMIT 1").is_null;
@@ -66,7 +66,7 @@ void TableSync::read_later(const std::string& id) {
 }
 
 void TableSync::release(const std::string& id, const Stored& stored, Loss loss) {
-  const bool is_people = source_.mapping().is_people, is_new = cause_ == Cause::new_copy;
+  const bool is_people = source_.mapping().is_people, is_new = has_new_rules_;
   // A poll cannot tell a deleted person from one whom a view now hides, unless it has seen the row as not live.
   const bool has_vanished = cause_ == Cause::poll && is_people && loss == Loss::missing &&
                             state_.value("SELECT 1 FROM seen WHERE row = ?", {id + '\t'}).is_null;

@@ -77,6 +77,7 @@ class TableSync {
   Result<void> read(const Selection& selection, const OnSeen& on_seen, Connection* connection = nullptr);
   Result<void> read_polled(Connection& connection, const ScanHooks& hooks, std::int64_t& count);
   std::string layout() const;
+  std::int64_t rules() const;
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row);
@@ -107,6 +108,7 @@ class TableSync {
   FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
   Cause cause_ = Cause::change;
   bool is_copy_due_ = false;
+  bool has_new_rules_ = false;  ///< a copy is reading, and rules() has changed since the last one
   // These spare a lookup for each row in the usual case:
   bool has_retries_ = false, has_removals_ = false, reads_snapshot_ = false;
 };

@@ -4,6 +4,7 @@
 #include "agreement/taxonomy.h"
 #include "trustee/impl.h"
 #include "trustee/rights/rights.h"
+#include "trustee/upkeep/mirror_reports.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -52,6 +53,8 @@ class ObjectionBatch {
     std::vector<std::size_t> places;
     for (std::size_t i = 0; i < ids_.size(); ++i) {
       subjects_.push_back(self_.open_with_records(ids_[i]));
+      if (auto allowed = subjects_[i] ? require_not_doubted(self_, subjects_[i]->pseudonym()) : Result<void>(); !allowed)
+        subjects_[i] = tl::unexpected<Error>(allowed.error());
       results_[i]->has_records = subjects_[i].has_value();
       const bool is_new = !subjects_[i] && vault::is_unknown(subjects_[i].error());
       const auto is_retry = settle_retry(i);

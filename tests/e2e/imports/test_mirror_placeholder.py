@@ -181,3 +181,16 @@ def test_an_object_lock_is_named(shop, tmp_path):
         shop.start().wait()
         shop.erase(2)
         assert "an object lock" in shop.wait(lambda status: status["failed_erasures"])["erasures"][0]["detail"]
+
+
+@pytest.mark.full
+def test_a_rewritten_table_hides_no_hand_over_and_a_reused_id_is_not_withheld(shop):
+    shop.start().wait()
+    shop.kill()
+    shop.sql(leave(2) + "VACUUM FULL orders")
+    assert outcomes(shop.start(), 1) == {"residue-found": 1} and notes(shop, 10) == [] and not shop.pauses()
+    shop.sql("TRUNCATE orders")
+    shop.wait()
+    shop.sql("INSERT INTO orders VALUES (2, 5, now(), 'A new order of user 5')")
+    shop.wait()
+    assert "A new order of user 5" in notes(shop, 5)

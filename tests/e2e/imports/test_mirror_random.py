@@ -190,9 +190,13 @@ def placeholder_faults(postgres, database, schema, mirror, exports):
     yield "rows were deleted because they had been the person's", {row for row in own - blanked if row.marker not in left}
     if after.get("residue-found") == before.get("residue-found"):
         yield "rows keep their content, but no residue was reported", own - blanked
-    for other, rows in read_exports(client, schema).items():
+    present = read_exports(client, schema)
+    # The hand-over can unblock the first erasure, whose cascade then deletes rows in the database.
+    left = postgres.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
+    deleted = {row for row in schema.rows if any(each.marker not in left for each in (row, *(step for step, _ in row.chain())))}
+    for other, rows in present.items():
         unrelated = exports[other] & rows_of(schema, other) - exports[person] - rows_of(schema, person, "recipient", "partner")
-        yield f"the vault lost records of {other} with the hand-over", unrelated - rows
+        yield f"the vault lost records of {other} with the hand-over", unrelated - rows - deleted
 
 
 @pytest.mark.parametrize("seed", SEEDS)
