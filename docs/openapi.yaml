@@ -2408,7 +2408,7 @@ paths:
     get:
       tags: [workloads]
       operationId: workloadRollout
-      summary: Get the status of a rollout on Kubernetes (operators, auditors and the trustee only)
+      summary: Get the status of a release, on Kubernetes or with `release-status` (operators, auditors and the trustee only)
       responses:
         '200':
           description: One fixed word. See docs/move-in/kubernetes.md.
@@ -2419,6 +2419,7 @@ paths:
                 required: [version, status]
                 properties:
                   version: {type: integer, description: 'The version of the release in force, or 0'}
+                  runs_on: {enum: [runc], description: Absent for a cluster}
                   status: {enum: [no-release, no-deployer, pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -2429,7 +2430,9 @@ paths:
     get:
       tags: [gateways]
       operationId: workloadManifests
-      parameters: [{$ref: '#/components/parameters/GatewayProof'}]
+      parameters:
+        - {$ref: '#/components/parameters/GatewayProof'}
+        - {name: proposed, in: query, description: 'With `true`, the release may still wait for signatures', schema: {type: boolean}}
       summary: Get the manifests of a release that is not withdrawn
       responses:
         '200':
@@ -2438,6 +2441,35 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/accesses:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: recordWorkloadAccess
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record a command in a workload, or a load of data, before it begins (trustee only)
+      description: The command `holdfast workload exec` sends this request. The workload's gateway can also record a `load`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [operation, machine, digest]
+              properties:
+                operation: {enum: [exec, load]}
+                machine: {type: string}
+                digest: {type: string, pattern: '^[0-9a-f]{64}$', description: A salted commitment to the details. The caller keeps the salt}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{workload}/checks:
     parameters: [{$ref: '#/components/parameters/workload'}]
@@ -2515,6 +2547,9 @@ paths:
         - {name: seen, in: query, description: 'The `tag` of the last response. If it is still current, the server waits up to a second for a change', schema: {type: string}}
         - {name: containers, in: query, description: 'At most 16 of `NAME:STATE:RESTARTS`, separated by commas. The workload''s activity shows them', schema: {type: string}}
         - {name: rollout, in: query, description: The status word of a cluster's deployer, schema: {enum: [pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}}
+        - {name: prepared, in: query, description: 'At most 9 of `HASH:IMAGES:SECRETS`, separated by commas, with the words of an instance''s `prepared`', schema: {type: string}}
+        - {name: outcome, in: query, description: 'Under runc, the first result of the instance''s release', schema: {enum: [ready, failed]}}
+        - {name: unstartable, in: query, description: The hash of a newer release whose containers cannot be created, schema: {type: string}}
         - name: serving
           in: query
           description: |
@@ -2541,6 +2576,7 @@ paths:
                   superseded: {type: boolean, description: Present and true if a newer release is in force}
                   snapshot: {enum: ['off', none, due, test, final, frozen], description: 'With `final` and `frozen`, a handover needs the writers stopped'}
                   runs_on: {enum: [runc, kubernetes]}
+                  dns: {enum: [agreed-only, answer-all]}
                   reads: {type: array, description: Reads that wait for this gateway. Each is sent once, items: {$ref: '#/components/schemas/OutputRequest'}}
                   destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
                   ports: {type: array, items: {$ref: '#/components/schemas/PublishedPort'}}
@@ -4305,6 +4341,16 @@ components:
               properties:
                 hosts: {type: array, items: {type: string}}
                 report_only: {type: boolean}
+                isolated: {type: boolean}
+                app_redirects: {type: array, items: {type: string}, description: 'Schemes such as `app.shop://`, and `loopback`'}
+                state:
+                  type: object
+                  description: |
+                    The port's state in a gateway's policy, if it is isolated or has redirect targets. `open` beside it is then false,
+                    so that a gateway that does not know these terms keeps the port closed.
+                  properties:
+                    open: {type: boolean}
+                    closed: {type: string}
                 open: {type: boolean, description: Only in a gateway's policy}
                 closed: {type: string}
                 origins:
@@ -4325,6 +4371,12 @@ components:
         workload: {type: string}
         party: {type: string, description: The party that it runs as}
         runs_on: {enum: [runc, kubernetes]}
+        dns: {enum: [agreed-only, answer-all]}
+        release_status: {type: boolean, description: True if its releases have a status word}
+        proposals:
+          type: array
+          description: The newest eight releases that wait for signatures
+          items: {type: object, required: [version, hash, statement], properties: {version: {type: integer}, hash: {type: string}, statement: {type: string}}}
         release:
           type: object
           description: Present while a release is in force
@@ -4347,6 +4399,14 @@ components:
               machine: {type: string}
               version: {type: integer}
               started: {type: string, format: date-time}
+              prepared:
+                type: object
+                description: What the machine has, by a release's hash. A recipient gets it only if it must sign or see releases
+                additionalProperties:
+                  type: object
+                  properties:
+                    images: {enum: [present, importing, missing, unknown]}
+                    secrets: {enum: [present, missing, unknown]}
               state: {enum: [running, no contact, stopped], description: '`no contact` means that its gateway has received no policy for five seconds. `running` describes the gateway; the workload''s activity has the states of the containers'}
     EndpointUsage:
       type: object
@@ -4391,7 +4451,7 @@ components:
                   required: [name, state, restarts]
                   properties:
                     name: {type: string}
-                    state: {enum: [running, restarting, finished]}
+                    state: {enum: [running, restarting, finished, waiting, starting, unhealthy, failed]}
                     restarts: {type: integer, format: int64}
         destinations: {type: array, items: {$ref: '#/components/schemas/EndpointUsage'}}
         ports: {type: array, items: {$ref: '#/components/schemas/EndpointUsage'}}

@@ -109,7 +109,8 @@ def last_byte_seconds(confined: Confined, port: HttpsPort) -> float:
     return max(ends) - signed
 
 
-def compare(bench: Any, name: str, work: str, unit: str, sample: Callable[[Any], float], sides: list[Any], **target: Any) -> None:
+def compare(bench: Any, name: str, work: str, unit: str, sample: Callable[[Any], float], sides: list[Any],
+            peer: str = "the same nginx without the gateway", **target: Any) -> None:
     """Samples the port and the baseline in turn, and adds a row with each round's medians."""
     rounds = []
     for side in sides:
@@ -120,7 +121,7 @@ def compare(bench: Any, name: str, work: str, unit: str, sample: Callable[[Any],
             pairs.append([sample(side) for side in sides])
         rounds.append([statistics.median(samples) for samples in zip(*pairs)])
     ours, baseline = zip(*rounds)
-    bench.table.row(name, work, unit, ours, "the same nginx without the gateway", baseline, **target)
+    bench.table.row(name, work, unit, ours, peer, baseline, **target)
 
 
 def measure(bench: Any) -> None:

@@ -91,6 +91,7 @@ collections:
 workloads:
   gitea:
     runs-as: gitea-us
+    dns: answer-all
     collects: [user]
     snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
     ports:
@@ -98,7 +99,7 @@ workloads:
         port: 3000
         to: subjects
         limit: 1GiB per address and hour
-        https: {hosts: [gitea.localhost]}                         # no `origins`, so its pages may contact no other site
+        https: {hosts: [gitea.localhost], isolated: true}         # no `origins`, so its pages may contact no other site
 
 flows:
   support:

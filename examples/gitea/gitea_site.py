@@ -95,10 +95,10 @@ class Site:
                                              "--publish", f"web=127.0.0.1:{self.port.number}")
         self.cleanup.callback(stop_process, self.process)
 
-    def start(self) -> None:
+    def start(self, *options: str) -> None:
         self.release(None)
         images = [word for name in ("app", "storage", "database", "mirror") for word in ("--image", f"images/{name}")]
-        self.run(*images, "--secrets", "secrets")
+        self.run(*images, "--secrets", "secrets", *options)
         self.wait_for_release()
         token = self.administrator.call("POST", f"/users/{self.administrator.name}/tokens", {"name": "mirror", "scopes": ["write:admin"]})
         (self.folder / "secrets/gitea-token").write_text(token["sha1"])

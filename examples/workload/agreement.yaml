@@ -29,6 +29,7 @@ collections:
 workloads:
   site:
     runs-as: site-us
+    dns: answer-all
     collects: [user.name, user.contact.email, user.account.username, user.authorization.password]
     destinations:
       mail: {host: mail.example, port: 2525, protocol: smtp, party: mailer, use: essential.service.notifications.email, limit: 10MiB per day}

@@ -72,7 +72,7 @@ class Demo(SiteDemo):
         self.log_in(browser)
 
         heading("7. Nothing arrives, and the overseer sees the attempts")
-        attempts = {f"dns {mocks.TELEMETRY_HOST}", f"tcp {self.telemetry_endpoint}"}
+        attempts = {f"tcp {mocks.TELEMETRY_HOST}:{self.telemetry.port}", f"tcp {self.telemetry_endpoint}"}
         wait_for(lambda: attempts <= self.deployment.blocked("site"), "the blocked attempts")
         self.deployment.holdfast("workload", "list", "--as", OVERSEER)
         self.deployment.holdfast("workload", "logs", "site", "--state", "state", "--lines", "2", "--as", TRUSTEE)

@@ -108,7 +108,7 @@ class Demo(SiteDemo):
         print(f"Both replicas were replaced, and {outcomes.count(False)} of {len(outcomes)} requests failed.")
         expect(outcomes and all(outcomes), "no failed request")
         self.log_in(browser)
-        for attempt in (f"dns {mocks.TELEMETRY_HOST}", f"tcp {self.telemetry_endpoint}"):
+        for attempt in (f"tcp {mocks.TELEMETRY_HOST}:{self.telemetry.port}", f"tcp {self.telemetry_endpoint}"):
             wait_for(lambda: any(each.startswith(attempt) for each in self.deployment.blocked("site")), f"the attempt '{attempt}'")
         self.deployment.holdfast("workload", "list", "--as", OVERSEER)
         expect(self.telemetry.connections == 0, "no connection at the telemetry server")

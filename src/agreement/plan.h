@@ -434,6 +434,8 @@ struct HttpsTerms {
   std::vector<std::string> hosts;  ///< DNS names in lower case
   std::vector<BrowserOrigin> origins;
   bool is_report_only = false;  ///< Browsers show violations in their console, and block nothing.
+  bool is_isolated = false;     ///< Browsers keep the port's responses and cookies from unlisted sites.
+  std::vector<std::string> app_redirects;  ///< sorted; each is a scheme such as "app.shop://", or "loopback"
   std::uint32_t line = 0;
 };
 
@@ -475,6 +477,8 @@ struct Workload {
   std::vector<Destination> destinations;
   std::vector<PublishedPort> ports;
   bool is_kubernetes = false;  ///< It is a dedicated cluster, and not containers under runc.
+  bool answers_all_names = false;  ///< `dns: answer-all`: a name that is not agreed gets a made-up address.
+  bool has_release_status = false;  ///< The operator learns whether each release succeeds. A cluster always has it.
   std::optional<LogAccess> logs;
   std::optional<SnapshotTerms> snapshots;
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
@@ -570,7 +574,7 @@ struct Channel {
     references,       ///< a flow's entries and counts show whom records reference, although it does not give the field
     mirror,           ///< the app's own database holds the data too, and its mirror compares the two
     workload_logs,    ///< a party reads a workload's output under a ticket
-    workload_status,  ///< the operator learns a fixed word about a cluster's rollout, which the workload influences
+    workload_status,  ///< the operator learns a fixed word about each release, which the workload influences
     escrow,           ///< a keyholder has an encrypted backup, which enough keyholders can open together
     missing_parent,   ///< the result of a child's write shows whether a record of `collection` exists
     parent_status,    ///< a flow's child records show that their parents in `collection` still exist

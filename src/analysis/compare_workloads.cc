@@ -108,6 +108,17 @@ void compare_endpoint(const Plan& before, const Destination& was, const Destinat
   changes.compare_limits(was.limit, now.limit);
 }
 
+void compare_app_redirects(const HttpsTerms& was, const HttpsTerms& now, Kind gain, const WorkloadChanges& changes) {
+  for (const std::string& target : now.app_redirects) {
+    if (std::ranges::count(was.app_redirects, target) == 0)
+      changes.add(gain, fmt::format("may redirect to {}, where an app can pass data on", target));
+  }
+  for (const std::string& target : was.app_redirects) {
+    if (std::ranges::count(now.app_redirects, target) == 0)
+      changes.add(now.is_report_only ? Kind::alters : Kind::narrows, "loses the redirect target " + target);
+  }
+}
+
 void compare_https(const PublishedPort& was, const PublishedPort& now, const WorkloadChanges& changes) {
   if (!now.https) {
     if (was.https)
@@ -115,6 +126,7 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
     return;
   }
   if (!was.https) {
+    compare_app_redirects({}, *now.https, Kind::alters, changes);
     return changes.add(
         now.https->is_report_only ? Kind::alters : Kind::narrows,
         fmt::format("gains 'https' for {} (check who controls each name): {}", fmt::join(now.https->hosts, ", "),
@@ -126,6 +138,11 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
     changes.add(Kind::widens, "becomes report-only: its pages can contact any site");
   if (old.is_report_only && !https.is_report_only)
     changes.add(Kind::narrows, "stops being report-only: browsers block unlisted sites");
+  if (old.is_isolated && !https.is_isolated)
+    changes.add(Kind::widens, "stops being isolated: it can let unlisted sites read a signed-in person's data");
+  if (https.is_isolated && !old.is_isolated)
+    changes.add(https.is_report_only ? Kind::alters : Kind::narrows, "gains 'isolated'");
+  compare_app_redirects(old, https, Kind::widens, changes);
   for (const std::string& host : https.hosts) {
     if (std::ranges::count(old.hosts, host) == 0)
       changes.add(Kind::widens,
@@ -264,6 +281,13 @@ void compare_workload_terms(const Plan& before, const Workload& was, const Workl
                             const WorkloadChanges& changes) {
   const Plan& after = changes.plan;
   changes.add_if_other(Kind::opens, "runs as", audience_text(after, now.party), audience_text(before, was.party));
+  if (now.answers_all_names && !was.answers_all_names) {
+    changes.add(Kind::loosens,
+                "gets a made-up address for every name: its lookups are no longer logged. No query leaves, and "
+                "connections stay blocked and logged");
+  } else if (was.answers_all_names && !now.answers_all_names) {
+    changes.add(Kind::tightens, "gets addresses only for agreed names, and its other lookups are logged");
+  }
   if (!collects_within(after, now, before, was)) {
     changes.add_if_other(Kind::widens, "collects", collected_text(after, now), collected_text(before, was));
   } else if (!collects_within(before, was, after, now)) {
@@ -294,6 +318,11 @@ void compare_workloads(const Plan& before, const Plan& after, std::vector<Change
                   "status words of rollouts");
     }
     if (was_kubernetes && !now.is_kubernetes) changes.add(Kind::tightens, "runs under runc; before: on Kubernetes");
+    const bool had_status = was != nullptr && was->has_release_status;
+    if (!now.is_kubernetes && now.has_release_status && !had_status)
+      changes.add(Kind::loosens, "lets the operator see whether each release is ready or has failed");
+    if (!was_kubernetes && had_status && !now.has_release_status)
+      changes.add(Kind::tightens, "no longer lets the operator see whether a release is ready or has failed");
     compare_all_endpoints(before, was != nullptr ? *was : none, after, now, out);
   }
   for (const Workload& was : before.workloads) {

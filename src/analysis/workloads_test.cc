@@ -180,6 +180,8 @@ TEST(Workloads, DiffReportsEveryTermInBothDirections) {
        "closes port 'web' of workload 'site' is removed", "opens port 'web' of workload 'site' is new"},
       {"    collects: [user.name]\n", "", "widens workload 'site' collects user; before: user.name", "narrows"},
       {"[user.name]", "nothing", "narrows workload 'site' collects, on the operator's word, nothing", "widens"},
+      {"runs-as: backend", "runs-as: backend\n    dns: answer-all", "loosens workload 'site' gets a made-up address",
+       "tightens workload 'site' gets addresses only"},
       {"runs-as: backend", "runs-as: mailer", "loosens 'backend' is no longer confined", "runs as 'backend'"},
   };
   const std::string plain = workload_document();

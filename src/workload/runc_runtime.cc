@@ -1,33 +1,44 @@
 #include "workload/runtime.h"
 #include "workload/sandbox/cgroups.h"
+#include "workload/sandbox/container_names.h"
+#include "workload/sandbox/new_volumes.h"
 #include "workload/sandbox/output_log.h"
+#include "workload/snapshots/local_disk.h"
 
 namespace holdfast::workload {
 namespace {
 
 class RuncRuntime final : public Runtime {
  public:
-  RuncRuntime(const Launch& launch, const SandboxNetwork& network) : launch_(launch), network_(network) {}
+  RuncRuntime(const Launch& launch, const SandboxNetwork& network, Bridge::OnAdded on_network)
+      : launch_(launch), network_(network), bridge_(network, std::move(on_network)) {}
 
   Result<void> open(PodEvents events) {
     HF_TRY(runc_, find_program("runc", "runc"));
     HF_TRY(runtime_files_, PrivateTmpfs::create(launch_.pod.runtime_folder, "mode=700"));
-    pod_ = std::make_unique<Pod>(runc_, network_, std::move(events), launch_.stop_grace);
+    pod_ = std::make_unique<Pod>(runc_, network_, std::move(events), launch_.stop_grace, history_);
     return {};
   }
 
   /// A container keeps its bundle, and so its processes, if its settings, image and secrets are the same.
   Result<void> stage(const sealed::WorkloadSpec& spec) override {
+    HF_CHECK(stage_storage(spec));
     PodSetup setup = launch_.pod;
-    setup.local_names = {setup.name};
-    for (const sealed::ContainerSpec& each : spec.containers) setup.local_names.push_back(each.name);
+    if (roots_) setup.roots_folder = roots_->path();
+    const Hash release = spec.hash(setup.name);
     Bundles next;
     for (const sealed::ContainerSpec& each : spec.containers) {
-      HF_TRY(next.emplace_back(), stage_container(each, setup));
+      HF_TRY(next.emplace_back(), stage_container(each, release, setup));
     }
-    for (const auto& bundle : next) HF_CHECK(write_hosts(*bundle, setup.local_names));
+    HF_CHECK(stage_names(spec, next));
     staged_ = std::move(next);
+    staged_release_ = release;
     return {};
+  }
+
+  bool replaces_running() const override {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(allowed(), [this](const auto& each) { return std::ranges::count(staged_, each) == 0; });
   }
 
   void stop_replaced() override {
@@ -38,15 +49,18 @@ class RuncRuntime final : public Runtime {
 
   void start_staged() override {
     const std::lock_guard lock(mutex_);
+    switch_names();
     started_ = staged_;
-    pod_->start(allowed());
+    started_release_ = staged_release_;
+    start_allowed();
   }
 
   Result<void> limit(const RunLimits& limits, const std::stop_token& /*stop*/) override {
     const std::lock_guard lock(mutex_);
     limits_ = limits;
     pod_->stop_except(allowed());
-    pod_->start(allowed());
+    if (limits.is_restoring) HF_CHECK(history_.replace(limits.finished_jobs));
+    start_allowed();
     return {};
   }
 
@@ -80,25 +94,113 @@ class RuncRuntime final : public Runtime {
     return OutputLog(launch_.output_folder).read(request.lines, request.container);
   }
 
-  std::vector<IpAddress> addresses_of(const std::string& /*port*/) const override {
-    return {IpAddress::from_v4(INADDR_LOOPBACK), IpAddress{asio::ip::address_v6::loopback().to_bytes()}};
+  std::vector<IpAddress> addresses_of(const std::string& port) const override {
+    const std::lock_guard lock(names_mutex_);
+    return names_.addresses_of(port);
+  }
+
+  std::optional<IpAddress> find_container(const std::string& name) const override {
+    const std::lock_guard lock(names_mutex_);
+    return names_.find(name);
   }
 
  private:
+  /// The release that serves keeps its names and ports until the next one starts.
+  Result<void> stage_names(const sealed::WorkloadSpec& spec, const Bundles& bundles) {
+    std::map<std::string, IpAddress> addresses;
+    for (const auto& each : bundles) addresses[each->spec.name] = (each->network ? *each->network : network_).address();
+    ContainerNames names(launch_.pod.name, spec, std::move(addresses));
+    for (const auto& each : bundles) {
+      if (std::ranges::count(staged_, each) == 0) HF_CHECK(write_hosts(*each, names.hosts_file(each->spec)));
+    }
+    const std::lock_guard lock(names_mutex_);
+    if (staged_.empty()) names_ = names;
+    staged_names_ = std::move(names);
+    return {};
+  }
+
+  void switch_names() {
+    const std::lock_guard lock(names_mutex_);
+    names_ = staged_names_;
+    for (const auto& each : staged_) {
+      const Result<void> written = write_hosts(*each, names_.hosts_file(each->spec));
+      if (!written) launch_.gateway.notify(written.error().text());
+    }
+  }
+
+  Result<void> stage_storage(const sealed::WorkloadSpec& spec) {
+    const std::string& folder = launch_.pod.volumes_folder;
+    std::set<std::string> added;
+    for (const sealed::ContainerSpec& each : spec.containers) {
+      const auto is_same = [&each](const auto& old) {
+        return old->spec.name == each.name && old->spec.volumes == each.volumes;
+      };
+      if (!staged_.empty() && std::ranges::none_of(staged_, is_same)) added.insert(each.name);
+    }
+    HF_TRY(std::set<std::string> created, create_volumes(spec, ImageStore(launch_.images_folder), folder, added));
+    for (const sealed::VolumeSpec& each : spec.volumes) {
+      if (each.method == sealed::VolumeSpec::Method::none) created.erase(each.name);
+    }
+    // If this release has run here, the trustee has deleted the data that its tasks migrated.
+    const Hash release = spec.hash(launch_.pod.name);
+    const auto has_run = [&](const auto& each) { return history_.has(TaskHistory::mark(release, each.name)); };
+    if (!created.empty() && std::ranges::any_of(spec.containers, has_run)) HF_CHECK(history_.replace({}));
+    if (!roots_ && std::ranges::any_of(spec.containers, &sealed::ContainerSpec::has_writable_root)) {
+      HF_TRY(roots_, DisposableFolder::create(folder));
+    }
+    return {};
+  }
+
+  void start_allowed() {
+    if (started_release_ && !limits_.is_held) {
+      if (const Result<void> kept = history_.keep_only(*started_release_); !kept)
+        launch_.gateway.notify(kept.error().text());
+    }
+    std::set<std::string> held;
+    for (const auto& each : started_) {
+      if (is_held(each->spec)) held.insert(each->spec.name);
+    }
+    pod_->start(allowed(), std::move(held));
+  }
+
+  bool is_held(const sealed::ContainerSpec& container) const {
+    if (!limits_.is_held || limits_.running.contains(container.name)) return false;
+    // A database that loads a dump may need the task that prepares its folder.
+    const auto awaits_it = [&](const auto& other) {
+      const auto& awaited = other->spec.depends_on;
+      return limits_.running.contains(other->spec.name) && awaited.contains(container.name) &&
+             awaited.at(container.name) == sealed::StartCondition::completed;
+    };
+    return !limits_.is_restoring || container.runs_once || !container.depends_on.empty() ||
+           std::ranges::none_of(started_, awaits_it);
+  }
+
   Bundles allowed() const {
     Bundles out = started_;
-    std::erase_if(out,
-                  [this](const auto& each) { return limits_.is_held && !limits_.running.contains(each->spec.name); });
+    std::erase_if(out, [this](const auto& each) { return is_held(each->spec); });
     return out;
   }
 
-  Result<std::shared_ptr<const Bundle>> stage_container(const sealed::ContainerSpec& container, const PodSetup& setup) {
+  Result<std::shared_ptr<const Bundle>> stage_container(const sealed::ContainerSpec& container, const Hash& release,
+                                                        const PodSetup& setup) {
     const auto found =
         std::ranges::find_if(staged_, [&](const auto& each) { return each->spec.name == container.name; });
     std::shared_ptr<const Bundle> old = found == staged_.end() ? nullptr : *found;
     HF_TRY(const UnpackedImage image, ImageStore(launch_.images_folder).get(container.image));
-    HF_TRY(Bundle bundle, write_bundle(container, image, setup, network_, old ? 1 - old->slot : 0));
-    if (old && old->spec == container && old->secrets_digest == bundle.secrets_digest) return old;
+    std::shared_ptr<const SandboxNetwork> own;
+    if (container.network.is_bridged) {
+      HF_TRY(own, bridge_.namespace_for(container.name));
+    }
+    HF_TRY(Bundle bundle, write_bundle(container, image, setup, own ? *own : network_, old ? 1 - old->slot : 0));
+    bundle.network = std::move(own);
+    if (container.runs_once) bundle.task_mark = TaskHistory::mark(release, container.name);
+    // The release may correct the cause of a failure in another container.
+    const bool has_failed = std::ranges::any_of(pod_->states(), [&container](const ContainerState& each) {
+      return each.name == container.name && each.state == "failed";
+    });
+    if (old && !has_failed && old->spec == container && old->task_mark == bundle.task_mark &&
+        old->secrets_digest == bundle.secrets_digest)
+      return old;
     if (!old) thaw_cgroups(bundle.cgroups);
     HF_CHECK(check_container_starts(runc_, network_, bundle));
     if (!bundle.no_user_namespace.empty()) {
@@ -111,11 +213,19 @@ class RuncRuntime final : public Runtime {
 
   const Launch& launch_;
   const SandboxNetwork& network_;
+  Bridge bridge_;
+  /// Guards the next two. The gateway's loop cannot wait for mutex_, which is held while containers stop.
+  mutable std::mutex names_mutex_;
+  ContainerNames names_, staged_names_;
   std::optional<PrivateTmpfs> runtime_files_;
   std::string runc_;
+  TaskHistory history_{launch_.pod.volumes_folder};
+  std::unique_ptr<DisposableFolder> roots_;
+  Hash staged_release_{};
   Bundles staged_;
-  mutable std::mutex mutex_;  ///< guards started_ and limits_
+  mutable std::mutex mutex_;  ///< guards started_, started_release_ and limits_
   Bundles started_;
+  std::optional<Hash> started_release_;
   RunLimits limits_;
   std::unique_ptr<Pod> pod_;
 };
@@ -123,8 +233,8 @@ class RuncRuntime final : public Runtime {
 }  // namespace
 
 Result<std::unique_ptr<Runtime>> open_runc_runtime(const Launch& launch, const SandboxNetwork& network,
-                                                   PodEvents events) {
-  auto out = std::make_unique<RuncRuntime>(launch, network);
+                                                   PodEvents events, Bridge::OnAdded on_network) {
+  auto out = std::make_unique<RuncRuntime>(launch, network, std::move(on_network));
   HF_CHECK(out->open(std::move(events)));
   return out;
 }

@@ -8,6 +8,7 @@
 #include "workload/gateway/control.h"
 #include "workload/gateway/options.h"
 #include "workload/sandbox/pod.h"
+#include "workload/sandbox/trial_progress.h"
 
 namespace holdfast::workload {
 
@@ -17,13 +18,14 @@ struct SnapshotSetup;
 struct Launch {
   sealed::WorkloadSpec spec;
   std::string images_folder;  ///< an ImageStore that has all images of `spec`
-  PodSetup pod;               ///< `local_names` is filled in from `spec`
+  PodSetup pod;
   GatewayOptions gateway;
   PodEvents events;
   std::chrono::seconds stop_grace{10};
   std::string output_folder;                 ///< of the OutputLog
   const ClusterSetup* cluster = nullptr;     ///< set: the containers run there, and keep running when the instance ends
   const SnapshotSetup* snapshots = nullptr;  ///< null for a trial, and for a cluster's second gateway
+  std::string machine;                       ///< its name in the log
   std::string metrics_file;                  ///< empty for a trial
   UnixMillis certificate_expiry = 0;         ///< of the certificate that the gateway shows to the server
 };
@@ -32,15 +34,15 @@ struct Launch {
 /// its own while the old release serves.
 using NextRelease = std::function<Result<sealed::WorkloadSpec>()>;
 
-/// Runs `launch.spec` and each later release. Returns when a signal or the trustee has stopped it, or a release cannot
-/// run, and its containers are gone. While the server is unreachable, the containers keep running and nothing passes.
-/// prepare_host must have been called.
+/// Runs `launch.spec` and each later release. Returns when a signal or the trustee has stopped it, or a release still
+/// cannot run when the grace of the one before it ends, and its containers are gone. While the server is unreachable,
+/// the containers keep running and nothing passes. prepare_host must have been called.
 Result<void> run_instance(const Launch& launch, const SandboxNetwork& network, Control& control,
                           const NextRelease& next_release);
 
-/// Runs without a server or destinations, until a signal, until `duration` has passed or until every container has
-/// exited. `ports` are published. Returns the blocked attempts.
+/// Runs without a server or destinations, until a signal, until `duration` has passed or until `progress` says that
+/// it is over. `ports` are published. Returns the blocked attempts.
 Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& ports,
-                         std::optional<std::chrono::seconds> duration);
+                         std::optional<std::chrono::seconds> duration, TrialProgress& progress);
 
 }  // namespace holdfast::workload

@@ -5,6 +5,7 @@
 #include "workload/host/http_route.h"
 #include "workload/host/run_limits.h"
 #include "workload/runner.h"
+#include "workload/sandbox/bridge.h"
 
 namespace holdfast::workload {
 
@@ -32,6 +33,8 @@ class Runtime {
   virtual Result<void> stage(const sealed::WorkloadSpec& spec) = 0;
   /// Stops the containers that must end before the staged release's start is logged. It blocks like stage().
   virtual void stop_replaced() = 0;
+  /// True if stop_replaced() would stop a container that may be serving. It blocks like stage().
+  virtual bool replaces_running() const { return false; }
   virtual void start_staged() = 0;
   /// Stops what runs on this machine, and blocks until it has ended.
   virtual void stop() = 0;
@@ -62,13 +65,15 @@ class Runtime {
   virtual Result<std::string> read(const OutputRequest& request) const = 0;
   /// Where a published port leads on the inside, in the order in which to try.
   virtual std::vector<IpAddress> addresses_of(const std::string& port) const = 0;
+  /// The address of the container with this name, in lower case. A cluster has its own DNS.
+  virtual std::optional<IpAddress> find_container(const std::string& /*name*/) const { return std::nullopt; }
   /// The routes of the release's Ingresses. Without any, an HTTPS port leads to addresses_of().
   virtual std::vector<HttpRoute> routes() const { return {}; }
 };
 
 /// Both borrow their arguments.
 Result<std::unique_ptr<Runtime>> open_runc_runtime(const Launch& launch, const SandboxNetwork& network,
-                                                   PodEvents events);
+                                                   PodEvents events, Bridge::OnAdded on_network = {});
 Result<std::unique_ptr<Runtime>> open_cluster_runtime(const ClusterSetup& setup);
 
 }  // namespace holdfast::workload

@@ -13,6 +13,8 @@ Sandbox::Sandbox(const Launch& launch, const SandboxNetwork& network, Control* c
 }
 
 Sandbox::~Sandbox() {
+  if (background_.joinable()) runtime_->stop();  // Containers may look each other up while they stop.
+  background_ = {};
   gateway_.shut_down();
   if (runtime_) runtime_->stop();
   pools_.finish();
@@ -20,11 +22,22 @@ Sandbox::~Sandbox() {
 }
 
 Result<void> Sandbox::prepare(PodEvents events) {
-  HF_TRY(runtime_, launch_.cluster ? open_cluster_runtime(*launch_.cluster)
-                                   : open_runc_runtime(launch_, network_, std::move(events)));
+  HF_TRY(runtime_, launch_.cluster
+                       ? open_cluster_runtime(*launch_.cluster)
+                       : open_runc_runtime(launch_, network_, std::move(events),
+                                           [this](const SandboxNetwork& added) { return gateway_.listen_in(added); }));
   HF_CHECK(runtime_->stage(launch_.spec));
   return gateway_.listen([this](const std::string& port) { return runtime_->addresses_of(port); },
-                         [this] { return runtime_->routes(); });
+                         [this] { return runtime_->routes(); },
+                         [this](const std::string& name) { return runtime_->find_container(name); });
+}
+
+void Sandbox::serve_in_background() {
+  signals_.clear();
+  background_ = std::jthread([this](const std::stop_token& stop) {
+    const std::stop_callback on_stop(stop, [this] { loop_.stop(); });
+    loop_.run();
+  });
 }
 
 void Sandbox::finish() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/signal_set.hpp>
+#include <thread>
 
 #include "workload/gateway/gateway.h"
 #include "workload/runtime.h"
@@ -18,6 +19,9 @@ class Sandbox {
   /// Does everything that can fail because of the first release or the machine, and starts nothing.
   Result<void> prepare(PodEvents events);
   Runtime& runtime() { return *runtime_; }
+
+  /// Runs the loop on a thread of its own, which ignores signals. The caller may then use only the runtime.
+  void serve_in_background();
 
   /// Closes all ports and destinations, and stops the containers. The loop serves the vault meanwhile.
   void finish();
@@ -42,6 +46,7 @@ class Sandbox {
   BlockingPools pools_;
   Gateway gateway_;
   std::unique_ptr<Runtime> runtime_;
+  std::jthread background_;
 };
 
 }  // namespace holdfast::workload

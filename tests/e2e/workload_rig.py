@@ -22,6 +22,7 @@ import pytest
 from holdfast import BINARY, HANG_SECONDS, Holdfast, run
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="confined workloads need root")
+both_networks = pytest.mark.parametrize("network", ["shared", "bridge"])
 AGREED, NOT_AGREED = "127.0.0.2", "127.0.0.3"
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 IDLE = ["sh", "-c", "trap exit TERM; echo up; httpd -p 8000 -h /www; sleep 3600 & wait"]
@@ -94,10 +95,15 @@ def wait_until(condition, what="the condition"):
     return value
 
 
-def try_script(file, script):
+def try_script(file, script, network="shared"):
     """The result of `workload try --json`, and the lines that the container printed."""
     # The two streams are separate pipes, so their lines would arrive in any order.
-    done = run("workload", "try", file, "--json", "--", "sh", "-c", "exec 2>&1\n" + script, check=False)
+    command = ["sh", "-c", "exec 2>&1\n" + script]
+    words = [file, "--", *command]
+    if network != "shared":
+        app, words = {"image": str(file), "command": command}, [file.with_suffix(".yaml")]
+        words[0].write_text(json.dumps({"workload": "trial", "version": 1, "network": network, "containers": {"app": app}}) + "\n")
+    done = run("workload", "try", "--json", *words, check=False)
     assert done.stdout, done.stderr
     output = [line.removeprefix("app: ") for line in done.stderr.splitlines() if line.startswith("app: ")]
     return json.loads(done.stdout), output
@@ -232,6 +238,7 @@ class Instance:
 
 class Site(Holdfast):
     """A server whose agreement confines app-us to the workload `site`."""
+    preamble = ""  # further top-level lines of the workload file
 
     def __init__(self, folder, destinations, port="{port: 8000, to: subjects, limit: 10MiB per address and hour}", terms=""):
         super().__init__(folder)
@@ -254,7 +261,7 @@ class Site(Holdfast):
 
     def submit(self, image_file, version=1, settings="", **options):
         file = self.folder / "workload.yaml"
-        file.write_text(f"workload: site\nversion: {version}\ncontainers:\n  web:\n    image: {image_file}\n{settings}")
+        file.write_text(f"workload: site\nversion: {version}\n{self.preamble}containers:\n  web:\n    image: {image_file}\n{settings}")
         return self.cli("workload", "submit", file, "--sign-with", self.folder / "bytedance.key", "-o",
                         self.folder / "site.statement", profile="bytedance", **options)
 

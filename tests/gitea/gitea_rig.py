@@ -45,12 +45,12 @@ class GiteaTrustee(Incumbent):
 class Service:
     """Gitea with its mirror and three people. `trustee` and `site` follow a succession."""
 
-    def __init__(self, trustee, cleanup):
+    def __init__(self, trustee, cleanup, options=()):
         binary = pathlib.Path(BINARY).resolve()
         build_images(binary)
         self.trustee, self.site = trustee, Site(binary, trustee.folder, cleanup)
         self.site.deployment.keys = "."
-        self.site.start()
+        self.site.start(*options)
         self.people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
         for person in self.people:
             person.move_in()

@@ -1,5 +1,6 @@
 """Gitea changes trustee twice: by a recovery from escrow after a rehearsal, and by a planned handover."""
 import contextlib
+import http.server
 import pathlib
 import tempfile
 
@@ -10,13 +11,40 @@ from gitea_people import Person
 from gitea_rig import GiteaTrustee, Service, print_logs
 from gitea_search import search
 from holdfast import disclose, run
+from workload_rig import AGREED, Mock
+
+
+class Webhook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.server.received += self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(204)
+        self.end_headers()
 
 
 @pytest.fixture
-def service():
+def hooks():
+    return Mock(serve=lambda mock, connection: Webhook(connection, (AGREED, 0), mock))
+
+
+@pytest.fixture
+def service(hooks):
+    def with_hooks(text):
+        terms = f"host: hooks.example, port: {hooks.port}, protocol: tcp, party: mailer, use: essential.service, limit: 1MiB per day"
+        return text.replace("    runs-as: gitea-us\n", f"    runs-as: gitea-us\n    destinations: {{hooks: {{{terms}}}}}\n")
     with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, contextlib.ExitStack() as cleanup:
         cleanup.callback(print_logs, pathlib.Path(folder))
-        yield Service(cleanup.enter_context(GiteaTrustee(pathlib.Path(folder))).start(), cleanup)
+        trustee = cleanup.enter_context(GiteaTrustee(pathlib.Path(folder), edit=with_hooks)).start()
+        yield Service(trustee, cleanup, ("--resolve", f"hooks.example={AGREED}", "--allow-address", AGREED))
+
+
+def call_webhook(service, hooks):
+    """The example leaves ALLOWED_HOST_LIST at its default, with which Gitea calls only public addresses."""
+    noah = service.people[1]
+    path, config = f"/repos{noah.repository}/hooks", {"url": f"http://hooks.example:{hooks.port}/", "content_type": "json"}
+    hook = noah.call("POST", path, {"type": "gitea", "active": True, "events": ["issues"], "config": config})
+    noah.call("POST", f"/repos{noah.repository}/issues", {"title": "for-the-webhook"})
+    service.site.wait(lambda: b"for-the-webhook" in hooks.received, "the webhook's delivery")
+    noah.call("DELETE", f"{path}/{hook['id']}")
 
 
 def support(service, person):
@@ -84,7 +112,8 @@ def hand_over(service):
     assert not list(former.volumes.glob("[a-z]*"))
 
 
-def test_a_successor_gets_the_whole_service(service):
+def test_a_successor_gets_the_whole_service(service, hooks):
+    call_webhook(service, hooks)
     state = service.trustee.folder / "verify.state"
     service.trustee.cli("workload", "snapshot", "gitea", profile="oracle")
     for step in (rehearse, recover_from_escrow, hand_over):

@@ -38,7 +38,7 @@ def test_the_site_runs_in_a_cluster_that_leaves_nothing_behind(tmp_path_factory)
             rest = demo.communicate(timeout=HANG_SECONDS)[0]
     assert demo.returncode == 0, rest
     for expected in (r"mail\.example received 'Password reset", r"(?s)Changes since version 1:.*TELEMETRY_URLS", r"and 0 of \d+ requests failed",
-                     r"blocked +dns telemetry\.example", r"blocked +tcp 203\.0\.113\.7:4318 from 10\.88\.", r"nothing reached 203\.0\.113\.7:4444",
+                     r"blocked +tcp telemetry\.example", r"blocked +tcp 203\.0\.113\.7:4318 from 10\.88\.", r"nothing reached 203\.0\.113\.7:4444",
                      r"telemetry to \S+ failed", r"An open connection was cut", r"\bGOOD\b"):
         assert re.search(expected, shown)
     assert host_state() == before and not folder.exists()

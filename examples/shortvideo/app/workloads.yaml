@@ -4,5 +4,6 @@
 workloads:
   backend:
     runs-as: app-us
+    dns: answer-all
     ports:
       web: {port: 3000, to: subjects, limit: 1GiB per address and hour}

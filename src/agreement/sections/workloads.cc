@@ -252,8 +252,10 @@ void read_workload(const Node::Member& member, Draft& draft) {
   if (std::ranges::any_of(draft.plan.flows, [&](const Flow& flow) { return flow.runs(out.name); })) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
   }
-  const Terms terms(member.value, "a workload",
-                    {"runs-as", "runs-on", "collects", "destinations", "ports", "logs", "snapshots"}, draft.findings);
+  const Terms terms(
+      member.value, "a workload",
+      {"runs-as", "runs-on", "dns", "collects", "destinations", "ports", "logs", "snapshots", "release-status"},
+      draft.findings);
   if (const Node* node = terms.required("runs-as", "the party whose flows the workload reads")) {
     read_runs_as(*node, out, draft);
   }
@@ -263,6 +265,16 @@ void read_workload(const Node::Member& member, Draft& draft) {
       add_expected("agreement.workload.runtime", *node, "runc or kubernetes", draft.findings);
     }
   }
+  if (const Node* node = terms.optional("dns")) {
+    out.answers_all_names = node->text == "answer-all";
+    if (!out.answers_all_names && node->text != "agreed-only") {
+      add_expected("agreement.workload.dns", *node, "answer-all or agreed-only", draft.findings);
+    }
+  }
+  const Node* const status = terms.optional("release-status");
+  if (status && status->text != "operator")
+    add_expected("agreement.workload.status", *status, "operator", draft.findings);
+  out.has_release_status = out.is_kubernetes || status != nullptr;
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
   if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);

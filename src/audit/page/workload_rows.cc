@@ -38,11 +38,14 @@ std::vector<EndpointRow> endpoint_rows(const agreement::Plan& plan, const agreem
 }
 
 std::string workload_summary(const agreement::Plan& plan, const agreement::Workload& workload) {
-  return fmt::format("runs as {}{}; collects {}", plan.parties[workload.party].name,
-                     workload.is_kubernetes ? " on Kubernetes" : "",
+  return fmt::format("runs as {}{}; collects {}{}", plan.parties[workload.party].name,
+                     workload.is_kubernetes        ? " on Kubernetes"
+                     : workload.has_release_status ? "; the operator sees each release's status"
+                                                   : "",
                      analysis::narrows_collection(plan, workload)
                          ? analysis::collected_text(plan, workload) + ", on the operator's word"
-                         : "any user data");
+                         : "any user data",
+                     workload.answers_all_names ? "; DNS answers every name, and forwards none" : "");
 }
 
 }  // namespace holdfast::page

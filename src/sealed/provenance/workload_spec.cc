@@ -7,6 +7,8 @@
 
 #include "base/json_strict.h"
 #include "base/plain.h"
+#include "sealed/provenance/container_options.h"
+#include "sealed/provenance/secret_template.h"
 
 namespace holdfast::sealed {
 namespace {
@@ -53,9 +55,10 @@ Result<void> check_mounts(const ContainerSpec& container) {
       return bad_spec(container.name, "volumes", "the path in the container comes first, as in {/data: uploads}");
     }
     if (!is_mount_point(path)) return bad_spec(container.name, "volumes", kPath);
-    if (!is_release_name(volume)) {
-      return bad_spec(container.name, "volumes",
-                      "expected a volume's name (a-z, 0-9 and '-'); a folder of the host cannot be mounted");
+    if (!is_volume_name(volume)) {
+      return bad_spec(
+          container.name, "volumes",
+          "expected a volume's name (letters, digits, '-' and '_'); a folder of the host cannot be mounted");
     }
   }
   for (const std::string& path : container.tmpfs) {
@@ -63,17 +66,113 @@ Result<void> check_mounts(const ContainerSpec& container) {
     if (container.volumes.contains(path)) return bad_spec(container.name, "tmpfs", path + " is also a volume");
   }
   for (const std::string& secret : container.secrets) {
-    if (!is_word(secret, "-_.") || secret.starts_with('.')) {
+    if (!is_secret_name(secret)) {
       return bad_spec(container.name, "secrets", "expected file names with letters, digits, '-', '_' and '.'");
     }
   }
   return {};
 }
 
+Result<void> check_files(const ContainerSpec& container) {
+  constexpr std::string_view kSecretsFolder = "/run/secrets/";
+  const auto refuse = [&](const std::string& path, const char* what) {
+    return bad_spec(container.name, "files", to_plain(path.substr(0, 200)) + what);
+  };
+  for (const auto& [path, file] : container.files) {
+    const bool is_folder = file.kind == FileSpec::Kind::folder;
+    const bool is_among_secrets =
+        !is_folder && path.starts_with(kSecretsFolder) && is_secret_name(path.substr(kSecretsFolder.size()));
+    if (!is_mount_point(path) && !is_among_secrets)
+      return refuse(path,
+                    " must be an absolute path without a trailing slash, outside /proc, /sys, /dev and /run/holdfast");
+    if (container.volumes.contains(path) || std::ranges::count(container.tmpfs, path) > 0)
+      return refuse(path, " is also a volume or a tmpfs");
+    if (file.mode > (is_folder ? 0U : 0777U)) return refuse(path, " cannot have this mode");
+    if (file.kind == FileSpec::Kind::secret && !is_secret_name(file.data))
+      return refuse(path, " needs a secret's name, with letters, digits, '-', '_' and '.'");
+    const auto below = container.files.lower_bound(path + "/");
+    if (!is_folder && below != container.files.end() && below->first.starts_with(path + "/"))
+      return refuse(path, " is a file, so nothing can be below it");
+  }
+  if (std::ranges::all_of(container.read_only, [&](const auto& path) { return container.volumes.contains(path); }))
+    return {};
+  return bad_spec(container.name, "read_only", "expected paths of volumes");
+}
+
+/// The templates' texts by their places. A program's name cannot be one, because runc quotes it in errors.
+std::map<std::string, std::string> template_texts(const ContainerSpec& container) {
+  std::map<std::string, std::string> out;
+  const auto add = [&](const std::string& place, const std::string& text) {
+    if (container.templates.contains(place)) out[place] = text;
+  };
+  for (std::size_t i = 1; i < container.command.size(); ++i) add("command." + std::to_string(i), container.command[i]);
+  for (std::size_t i = 1; i < container.health.command.size(); ++i)
+    add("healthcheck." + std::to_string(i), container.health.command[i]);
+  for (const auto& [name, value] : container.environment) add("environment." + name, value);
+  return out;
+}
+
+Result<void> check_options(const ContainerSpec& container) {
+  constexpr std::uint64_t kSecondsMax = 86400, kMillicpusMin = 10, kMillicpusMax = 4'096'000;
+  const std::string& name = container.name;
+  const auto texts = template_texts(container);
+  if (texts.size() != container.templates.size())
+    return bad_spec(name, "", "only a variable or an argument can refer to a secret, and not a program's name");
+  for (const auto& [place, text] : texts) {
+    if (!parse_secret_template(text))
+      return bad_spec(name, place, "expected ${NAME} or ${NAME:url} with a secret's name; write $$ for a dollar sign");
+  }
+  const HealthCheck& health = container.health;
+  if (health.command.size() > kSettingsMax || !std::ranges::all_of(health.command, is_readable))
+    return bad_spec(name, "healthcheck",
+                    "expected at most 256 words without control characters, of at most 8192 bytes");
+  const auto [least, most] =
+      std::minmax({health.interval_s, health.timeout_s, health.start_interval_s, health.retries});
+  if (least == 0 || std::max(most, health.start_period_s) > kSecondsMax)
+    return bad_spec(name, "healthcheck", "expected times from 1s to 24h, and 1 to 86400 retries");
+  if (container.runs_once && container.restart == Restart::always)
+    return bad_spec(name, "once", "a container that runs once cannot have 'restart: always'");
+  if (!container.hostname.empty() && !is_container_name(container.hostname))
+    return bad_spec(name, "hostname", "expected at most 64 letters, digits, '-', '_' and '.'");
+  if (!container.stop_signal.empty() && !is_word(container.stop_signal, "+-"))
+    return bad_spec(name, "stop-signal", "expected a signal such as SIGINT");
+  if (container.stop_grace_s > kSecondsMax) return bad_spec(name, "stop-grace-period", "expected at most 24h");
+  if (container.millicpus != 0 && (container.millicpus < kMillicpusMin || container.millicpus > kMillicpusMax))
+    return bad_spec(name, "cpus", "expected 0.01 to 4096");
+  if (container.shm_bytes > kMemoryBytesMax) return bad_spec(name, "shm-size", "expected at most 16TiB");
+  return check_files(container);
+}
+
+Result<void> check_start_order(const std::vector<ContainerSpec>& containers) {
+  std::set<std::string> can_start;
+  for (const ContainerSpec& each : containers) {
+    for (const auto& [name, condition] : each.depends_on) {
+      const auto other = std::ranges::find(containers, name, &ContainerSpec::name);
+      if (other == containers.end())
+        return bad_spec(each.name, "depends-on", "there is no container '" + to_plain(name.substr(0, 64)) + "'");
+      if (condition == StartCondition::healthy && (other->health.command.empty() || other->runs_once))
+        return bad_spec(each.name, "depends-on", "'" + name + "' needs a 'healthcheck', and must keep running");
+      if (condition == StartCondition::completed && other->restart == Restart::always)
+        return bad_spec(each.name, "depends-on",
+                        "'" + name + "' never completes; give it 'once: true' or 'restart: on-failure'");
+    }
+  }
+  const auto is_met = [&can_start](const auto& dependency) { return can_start.contains(dependency.first); };
+  for (std::size_t round = 0; round < containers.size(); ++round) {
+    for (const ContainerSpec& each : containers) {
+      if (std::ranges::all_of(each.depends_on, is_met)) can_start.insert(each.name);
+    }
+  }
+  for (const ContainerSpec& each : containers) {
+    if (!can_start.contains(each.name)) return bad_spec(each.name, "depends-on", "the dependencies form a cycle");
+  }
+  return {};
+}
+
 Result<void> check_container(const ContainerSpec& container) {
   const std::string& name = container.name;
-  if (!is_release_name(name))
-    return bad_spec(name, "", "a name must begin with a letter and contain only a-z, 0-9 and '-'");
+  if (!is_container_name(name))
+    return bad_spec(name, "", "a name must begin with a letter or digit, and can also contain '-', '_' and '.'");
   if (std::max({container.command.size(), container.environment.size(), container.volumes.size(),
                 container.tmpfs.size(), container.secrets.size()}) > kSettingsMax) {
     return bad_spec(name, "", "a list or mapping has more than 256 items");
@@ -98,12 +197,17 @@ Result<void> check_container(const ContainerSpec& container) {
   if (container.processes == 0 || container.processes > kProcessesMax) {
     return bad_spec(name, "processes", "expected 1 to 1048576");
   }
+  HF_CHECK(check_options(container));
   return check_mounts(container);
 }
 
 constexpr std::size_t kVolumesMax = 256;
 constexpr std::uint64_t kCommandSecondsMax = 86400;
 constexpr std::array<std::string_view, 3> kVolumeMethods{"none", "files", "command"};
+
+std::string restart_of(const ContainerSpec& container) {
+  return std::string(kRestartNames.at(static_cast<std::size_t>(container.restart)));
+}
 
 std::string method_of(const VolumeSpec& volume) {
   return std::string(kVolumeMethods.at(static_cast<std::size_t>(volume.method)));
@@ -142,7 +246,7 @@ Result<void> check_volume_commands(const WorkloadSpec& spec, const VolumeSpec& v
   const auto keeps_running = [&spec](const std::string& name) {
     if (spec.cluster) return is_word(name, "-./");
     const auto found = std::ranges::find(spec.containers, name, &ContainerSpec::name);
-    return found != spec.containers.end() && found->restart == Restart::always;
+    return found != spec.containers.end() && !found->is_task();
   };
   if (keeps_running(volume.container) && std::ranges::all_of(volume.needs, keeps_running)) return {};
   return bad_volume(volume, "'container' and 'needs' must name containers of this release that keep running");
@@ -182,11 +286,48 @@ bool read_map(const boost::json::value* object, std::map<std::string, std::strin
   return true;
 }
 
+/// A statement omits the defaults, so that earlier verifiers accept it.
+void write_network(const NetworkSpec& network, boost::json::object& out) {
+  if (network.is_bridged) out["network"] = "bridge";
+  if (!network.aliases.empty()) out["aliases"] = boost::json::value_from(network.aliases);
+  if (!network.ports.empty()) out["ports"] = boost::json::value_from(network.ports);
+}
+
+bool read_network(StrictMembers& members, NetworkSpec& out) {
+  const auto read_names = [&members](std::string_view name, std::vector<std::string>& names) {
+    return !members.has(name) || (read_list(members.list(name), names) && !names.empty());
+  };
+  out.is_bridged = members.has("network");
+  return (!out.is_bridged || members.text("network") == "bridge") && read_names("aliases", out.aliases) &&
+         read_names("ports", out.ports);
+}
+
 }  // namespace
 
 bool is_release_name(std::string_view name) {
   return !name.empty() && name.size() <= 64 && name.front() >= 'a' && name.front() <= 'z' &&
          std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
+}
+
+bool is_container_name(std::string_view name) {
+  return name.size() <= 64 && is_word(name, "-_.") && is_word(name.substr(0, 1), "");
+}
+
+bool is_volume_name(std::string_view name) { return is_container_name(name) && is_word(name, "-_"); }
+
+bool is_secret_name(std::string_view name) { return is_word(name, "-_.") && !name.starts_with('.'); }
+
+std::set<std::string> ContainerSpec::all_secrets() const {
+  std::set<std::string> out(secrets.begin(), secrets.end());
+  for (const auto& [path, file] : files) {
+    if (file.kind == FileSpec::Kind::secret) out.insert(file.data);
+  }
+  for (const auto& [place, text] : template_texts(*this)) {
+    for (const TemplatePart& part : parse_secret_template(text).value_or(std::vector<TemplatePart>())) {
+      if (!part.secret.empty()) out.insert(part.secret);
+    }
+  }
+  return out;
 }
 
 std::string image_digest_text(const Hash& image) { return std::string(kDigestPrefix) + to_hex(image.view()); }
@@ -241,7 +382,11 @@ Hash WorkloadSpec::hash(std::string_view workload) const {
     put_varint(encoded, each.processes);
     // The default adds nothing, so a statement without this setting keeps its hash. A container begins with a list of
     // four, so this list cannot be mistaken for one.
-    if (each.restart == Restart::on_failure) put_list({"restart", "on-failure"});
+    if (each.restart != Restart::always) put_list({"restart", restart_of(each)});
+    if (const Bytes options = encode_options(each); !options.empty()) put_list({"options", options});
+    if (each.network.is_bridged) put_list({"network", "bridge"});
+    for (const std::string& alias : each.network.aliases) put_list({"alias", alias});
+    for (const std::string& port : each.network.ports) put_list({"port", port});
   }
   if (volumes.empty()) return sha256(encoded);
   const Hash without_volumes = sha256(encoded);
@@ -262,14 +407,15 @@ Result<void> check_spec(const WorkloadSpec& spec) {
     return bad_spec("", "", "a release can have at most 256 images");
   }
   if (spec.containers.empty() || spec.containers.size() > kContainersMax) {
-    return bad_spec("", "", "a workload must have 1 to 16 containers");
+    return bad_spec("", "", "a workload must have 1 to 64 containers");
   }
   std::set<std::string_view> names;
   for (const ContainerSpec& container : spec.containers) {
     HF_CHECK(check_container(container));
     if (!names.insert(container.name).second) return bad_spec(container.name, "", "two containers have this name");
   }
-  return {};
+  HF_CHECK(check_start_order(spec.containers));
+  return check_network(spec);
 }
 
 boost::json::array spec_to_json(const WorkloadSpec& spec) {
@@ -286,7 +432,9 @@ boost::json::array spec_to_json(const WorkloadSpec& spec) {
                                       {"secrets", boost::json::value_from(each.secrets)},
                                       {"memory_bytes", each.memory_bytes},
                                       {"processes", each.processes}});
-    if (each.restart == Restart::on_failure) out.back().as_object()["restart"] = "on-failure";
+    if (each.restart != Restart::always) out.back().as_object()["restart"] = restart_of(each);
+    for (const auto& option : options_to_json(each)) out.back().as_object()[option.key()] = option.value();
+    write_network(each.network, out.back().as_object());
   }
   return out;
 }
@@ -303,17 +451,19 @@ Result<WorkloadSpec> spec_from_json(const boost::json::array& containers) {
     container.memory_bytes = members.number("memory_bytes");
     container.processes = members.number("processes");
     if (members.has("restart")) {
-      if (members.text("restart") != "on-failure") {
-        return bad_spec(container.name, "restart", "expected 'on-failure'; a statement omits the default");
+      const std::string restart = members.text("restart");
+      if (restart != "on-failure" && restart != "no") {
+        return bad_spec(container.name, "restart", "expected 'on-failure' or 'no'; a statement omits the default");
       }
-      container.restart = Restart::on_failure;
+      container.restart = restart == "no" ? Restart::no : Restart::on_failure;
     }
     const bool has_lists = read_list(members.list("command"), container.command) &&
                            read_list(members.list("tmpfs"), container.tmpfs) &&
                            read_list(members.list("secrets"), container.secrets) &&
                            read_map(members.at("environment"), container.environment) &&
                            read_map(members.at("volumes"), container.volumes);
-    if (!image || !has_lists || !members.done()) {
+    if (!image || !has_lists || !options_from_json(each, members, container) ||
+        !read_network(members, container.network) || !members.done()) {
       return bad_spec(container.name, "", "a member is missing, unknown or of the wrong type");
     }
     container.image = *image;

@@ -5,21 +5,46 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "sealed/provenance/network_spec.h"
 
 namespace holdfast::sealed {
 
-inline constexpr std::size_t kContainersMax = 16, kClusterImagesMax = 256;
+inline constexpr std::size_t kContainersMax = 64, kClusterImagesMax = 256;
 
 enum class Restart : std::uint8_t {
   always,
   on_failure,  ///< A container that exits with 0 is not started again.
+  no,
 };
+
+/// A read-only file or folder in a container.
+struct FileSpec {
+  enum class Kind : std::uint8_t {
+    content,  ///< `data` is the file.
+    secret,   ///< `data` is the name of a secret.
+    folder,   ///< It hides the image's folder, and has the files whose paths are below it.
+  };
+  Kind kind = Kind::content;
+  Bytes data{};
+  std::uint64_t mode = 0;  ///< 0: 0644, for a folder 0755, and for a secret the mode that /run/secrets gives it
+  bool operator==(const FileSpec&) const = default;
+};
+
+/// The members have the meanings and defaults of Docker's HEALTHCHECK.
+struct HealthCheck {
+  std::vector<std::string> command{};  ///< empty: there is no check
+  std::uint64_t interval_s = 30, timeout_s = 30, start_period_s = 0, start_interval_s = 5, retries = 3;
+  bool operator==(const HealthCheck&) const = default;
+};
+
+enum class StartCondition : std::uint8_t { started, healthy, completed };
 
 struct ContainerSpec {
   std::string name;
@@ -36,7 +61,29 @@ struct ContainerSpec {
   std::uint64_t memory_bytes = std::uint64_t{1} << 30;
   std::uint64_t processes = 512;
   Restart restart = Restart::always;
+  NetworkSpec network{};
+  /// The values that refer to secrets (secret_template.h), by their places: "command.2", "environment.NAME",
+  /// "healthcheck.2". All other values are literal.
+  std::set<std::string> templates{};
+  std::map<std::string, FileSpec> files{};  ///< by path
+  std::set<std::string> read_only{};        ///< paths among `volumes`
+  HealthCheck health{};
+  std::map<std::string, StartCondition> depends_on{};
+  bool runs_once = false;  ///< After a success, it does not run again until the next release.
+  bool has_writable_root = false, has_init = false;
+  std::string hostname{};                      ///< empty: the workload's name
+  std::string stop_signal{};                   ///< empty: the image's
+  std::uint64_t millicpus = 0, shm_bytes = 0;  ///< 0: no limit of its own
+  std::uint64_t stop_grace_s = 0;              ///< 0: the machine's
   bool operator==(const ContainerSpec&) const = default;
+
+  /// Those of `secrets`, `files` and `templates`.
+  std::set<std::string> all_secrets() const;
+  /// True if it is meant to end.
+  bool is_task() const { return runs_once || (restart == Restart::on_failure && health.command.empty()); }
+  bool restarts_after(int exit_code) const {
+    return restart == Restart::always || (restart == Restart::on_failure && exit_code != 0);
+  }
 };
 
 /// A release for a Kubernetes cluster.
@@ -77,7 +124,7 @@ struct WorkloadSpec {
 /// invalid "workload.spec.malformed", with the container and the setting in `where`.
 Result<void> check_spec(const WorkloadSpec& spec);
 boost::json::array spec_to_json(const WorkloadSpec& spec);
-/// Errors: as check_spec. Every member except `restart` is required, and unknown ones are refused.
+/// Errors: as check_spec. Unknown members are refused, and so are optional ones that have their default.
 Result<WorkloadSpec> spec_from_json(const boost::json::array& containers);
 boost::json::array volumes_to_json(const std::vector<VolumeSpec>& volumes);
 /// Errors: invalid "workload.spec.malformed". check_spec checks the values.
@@ -86,7 +133,12 @@ Result<std::vector<VolumeSpec>> volumes_from_json(const boost::json::array& volu
 /// "sha256:" and 64 hex digits.
 std::string image_digest_text(const Hash& image);
 std::optional<Hash> parse_image_digest(std::string_view text);
-/// True for a name of a module, workload, container or volume: a letter, then a-z, 0-9 and '-'; at most 64.
+/// True for a name of a module or workload: a letter, then a-z, 0-9 and '-'; at most 64.
 bool is_release_name(std::string_view name);
+/// A letter or digit, then also '-', '_' and '.'; at most 64.
+bool is_container_name(std::string_view name);
+/// The same without '.', which marks the other entries in the folder of volumes.
+bool is_volume_name(std::string_view name);
+bool is_secret_name(std::string_view name);
 
 }  // namespace holdfast::sealed

@@ -221,6 +221,9 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
         Code::refused, "workload.undeclared", statement.name,
         "the agreement in force declares no such workload under 'workloads'" + did_you_mean(statement.name, known));
   }
+  for (const agreement::PublishedPort& port : active->plan->find_workload(statement.name)->ports) {
+    if (statement.workload) HF_CHECK(sealed::check_port_is_served(*statement.workload, port.name));
+  }
   const std::lock_guard together(module_documents);
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},

@@ -1,9 +1,12 @@
 // What parties see of workloads and do to them.
 #include "trustee/workloads/workloads.h"
 
+#include <set>
+
 #include "base/json_strict.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
+#include "trustee/workloads/releases.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/snapshots.h"
 
@@ -69,13 +72,35 @@ json::object describe_https(const ledger::Ledger& ledger, const agreement::Workl
         json::object{{"origin", each.origin}, {"to", ledger.plan()->parties[each.party].name}, {"use", each.use}});
     add_endpoint_state(origins.back().as_object(), ledger.may_send(workload, each.party, now));
   }
-  return {
-      {"hosts", json::value_from(https.hosts)}, {"origins", std::move(origins)}, {"report_only", https.is_report_only}};
+  return {{"hosts", json::value_from(https.hosts)},
+          {"origins", std::move(origins)},
+          {"report_only", https.is_report_only},
+          {"isolated", https.is_isolated},
+          {"app_redirects", json::value_from(https.app_redirects)}};
+}
+
+json::array describe_proposals(const ledger::Ledger& ledger, const std::string& workload) {
+  const auto last = ledger.module_releases().find(workload);
+  const std::uint32_t used = last == ledger.module_releases().end() ? 0 : last->second.used;
+  std::multimap<UnixMillis, const ledger::Ledger::SubmittedModule*, std::greater<>> newest_first;
+  for (const auto& [hash, each] : ledger.submitted_modules()) {
+    if (each.module == workload && each.version > used) newest_first.emplace(each.at, &each);
+  }
+  json::array out;
+  for (const auto& [at, each] : newest_first) {
+    if (out.size() == kProposalsPreparedMax) break;
+    out.push_back(json::object{{"version", each->version},
+                               {"hash", to_hex(each->hash.view())},
+                               {"statement", to_hex(each->statement.view())}});
+  }
+  return out;
 }
 
 json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
   json::object out = describe_endpoints(ledger, workload, now);
   out["workload"] = workload.name;
+  out["release_status"] = workload.has_release_status;
+  out["proposals"] = describe_proposals(ledger, workload.name);
   out["party"] = ledger.plan()->parties[workload.party].name;
   if (const auto* release = ledger.released_module(workload.name)) {
     out["release"] = json::object{{"version", release->version},
@@ -135,6 +160,7 @@ json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::W
     add_endpoint_state(ports.back().as_object(), ledger.may_send(workload, each.party, now));
   }
   return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
+          {"dns", workload.answers_all_names ? "answer-all" : "agreed-only"},
           {"destinations", std::move(destinations)},
           {"ports", std::move(ports)}};
 }
@@ -191,12 +217,17 @@ Result<std::string> Workloads::list(const Caller& caller) const {
       json::array instances;
       for (const auto& [index, instance] : ledger.workloads().instances()) {
         if (instance.workload != workload.name) continue;
-        const char* state = last_contact(index) ? "running" : "no contact";
+        const std::optional<Contact> contact = last_contact(index);
+        const char* state = contact ? "running" : "no contact";
         instances.push_back(json::object{{"instance", index},
                                          {"machine", instance.machine},
                                          {"version", instance.version},
                                          {"started", to_rfc3339(instance.started_at)},
                                          {"state", instance.stopped_by.empty() ? state : "stopped"}});
+        const bool is_second_gateway = workload.is_kubernetes && contact && contact->rollout.empty();
+        if (instance.stopped_by.empty() && !is_second_gateway && may_receive &&
+            reads_manifests(*active->plan, party, workload.name))
+          instances.back().as_object()["prepared"] = contact ? contact->prepared : json::object();
       }
       all.push_back(describe_workload(ledger, workload, now));
       all.back().as_object()["instances"] = std::move(instances);
@@ -235,31 +266,78 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
   }));
 }
 
-Result<std::string> Workloads::rollout(const Caller& caller, const std::string& workload) const {
-  HF_TRY(const auto active, impl_->active());
-  HF_TRY(const auto party, impl_->party(*active, caller));
+std::pair<std::uint32_t, std::string> Workloads::reported_status(const agreement::Workload& workload) const {
+  return impl_->state->ledger([&](const ledger::Ledger& ledger) -> std::pair<std::uint32_t, std::string> {
+    const auto* const release = ledger.released_module(workload.name);
+    if (!release) return {0, "no-release"};
+    std::string of_deployer = "no-deployer";
+    std::set<std::string> outcomes;
+    for (const auto& [index, instance] : ledger.workloads().instances()) {
+      if (instance.workload != workload.name) continue;
+      // A machine that is between the stop and the start of an upgrade still counts.
+      const std::optional<Contact> contact = last_contact(index);
+      if (!contact) continue;
+      const bool is_current = instance.version == release->version;
+      if (instance.stopped_by.empty() && !contact->rollout.empty())
+        of_deployer = is_current ? contact->rollout : "pending";
+      outcomes.insert(is_current ? contact->outcome : "");
+      if (contact->unstartable == to_hex(release->hash.view())) outcomes.insert("failed");
+    }
+    if (workload.is_kubernetes) return {release->version, of_deployer};
+    if (outcomes.contains("failed")) return {release->version, "failed"};
+    return {release->version, outcomes.contains("ready") && outcomes.size() == 1 ? "ready" : "pending"};
+  });
+}
+
+/// A word that could change would let the workload spell data, for example across restarts of its gateway.
+Result<std::string> Workloads::fixed_status(const std::string& workload, std::uint32_t version, std::string reported) {
+  const storage::Blob blob{"workload-status/" + workload + "/" + std::to_string(version), std::move(reported)};
+  const std::lock_guard lock(status_mutex_);
+  HF_TRY(const auto stored, impl_->store.get_blob(blob.name));
+  if (stored) return *stored;
+  const bool is_final = blob.bytes == "ready" || blob.bytes == "failed";
+  if (is_final && !impl_->store.put_blobs({&blob, 1})) return "pending";
+  return blob.bytes;
+}
+
+/// This writes once for each release. It does not wait for a job thread, which could outlast the gateway's lease.
+void Workloads::keep_failure(const agreement::Workload& workload) {
+  if (!workload.has_release_status || workload.is_kubernetes) return;
+  const auto [version, word] = reported_status(workload);
+  if (word == "failed") static_cast<void>(fixed_status(workload.name, version, word).has_value());
+}
+
+Task<std::string> Workloads::rollout(Caller caller, std::string workload) {
+  HF_CO_TRY(const auto active, impl_->active());
+  HF_CO_TRY(const auto party, impl_->party(*active, caller));
   const agreement::Workload* declared = active->plan->find_workload(workload);
-  if (!declared || !declared->is_kubernetes) {
-    return fail(Code::not_found, "workload.undeclared", "",
-                "the agreement in force declares no such workload on Kubernetes");
+  if (!declared || !declared->has_release_status) {
+    co_return fail(Code::not_found, "workload.undeclared", "",
+                   "the agreement in force declares no such workload on Kubernetes, or with 'release-status'");
   }
   if (!sees_rollout(*active->plan, party)) {
     Error error{Code::refused, "caller.role", caller.name,
                 "only the operator, auditors and the trustee see a rollout's status"};
     impl_->refuse(caller, "workload", {}, error);
-    return tl::unexpected<Error>(std::move(error));
+    co_return tl::unexpected<Error>(std::move(error));
   }
-  return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
-    const auto* const release = ledger.released_module(workload);
-    json::object out{{"version", release ? release->version : 0}, {"status", release ? "no-deployer" : "no-release"}};
-    for (const auto& [index, instance] : ledger.workloads().instances()) {
-      const auto contact =
-          release && instance.workload == workload && instance.stopped_by.empty() ? last_contact(index) : std::nullopt;
-      if (contact && !contact->rollout.empty())
-        out["status"] = instance.version == release->version ? contact->rollout : "pending";
-    }
-    return out;
-  }));
+  const auto reported = reported_status(*declared);
+  json::object out{{"version", reported.first}, {"status", reported.second}};
+  if (!declared->is_kubernetes) {
+    const auto fix = [&] { return fixed_status(workload, reported.first, reported.second); };
+    HF_CO_TRY(const std::string word, co_await await_job(impl_->jobs, fix));
+    out["status"] = word;
+    out["runs_on"] = "runc";
+  }
+  co_return json::serialize(out);
+}
+
+Task<std::uint64_t> Workloads::record_access(Caller caller, std::string workload, std::string request) {
+  StrictMembers members(request);
+  evidence::Event event = evidence::WorkloadAccessed{std::move(workload), members.text("machine"),
+                                                     members.text("operation"), members.hash("digest")};
+  if (!members.done()) co_return malformed_workload_request("{operation, machine, digest}");
+  co_return co_await append_for_workload(*impl_, std::move(caller), std::move(event));
 }
 
 Task<std::uint64_t> Workloads::stop(Caller caller, InstanceId id) {
@@ -281,11 +359,11 @@ void Workloads::record_refusal(const Caller& caller, const Error& error) {
   impl_->refuse(caller, "workload", {}, error);
 }
 
-void Workloads::note_contact(std::uint64_t instance, json::array containers, std::string rollout) {
+void Workloads::note_contact(std::uint64_t instance, Contact contact) {
   const auto now = std::chrono::steady_clock::now();
+  contact.at = now;
   const std::lock_guard lock(contact_mutex_);
-  const bool is_new =
-      last_contact_.insert_or_assign(instance, Contact{now, std::move(containers), std::move(rollout)}).second;
+  const bool is_new = last_contact_.insert_or_assign(instance, std::move(contact)).second;
   if (is_new) std::erase_if(last_contact_, [now](const auto& each) { return each.second.at + kContactLasts < now; });
 }
 

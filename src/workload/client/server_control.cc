@@ -36,7 +36,8 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   const boost::json::value& https = json_member(endpoint, "https");
   rule.is_https = https.is_object();
   if (rule.is_https) out.browser = parse_browser_policy(https);
-  const boost::json::value& state = rule.is_https ? https : endpoint;
+  const boost::json::value& inner = json_member(https, "state");
+  const boost::json::value& state = inner.is_object() ? inner : rule.is_https ? https : endpoint;
   if (json_member(state, "open") != true) out.closed = json_text(state, "closed") + ".";
   return out;
 }
@@ -73,6 +74,10 @@ agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
   for (const boost::json::value& each : json_items(https, "origins")) {
     if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
   }
+  for (const boost::json::value& target : json_items(https, "app_redirects")) {
+    if (target.is_string()) out.app_redirects.emplace_back(target.get_string());
+  }
+  out.is_isolated = json_member(https, "isolated") == true;
   out.is_report_only = json_member(https, "report_only") == true;
   return out;
 }
@@ -136,7 +141,7 @@ std::string ServerControl::instance_path() const {
 }
 
 Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::value& listed) {
-  HF_TRY(const auto all, send("GET", "/v1/workloads"));
+  HF_TRY(const auto all, list_workloads());
   HF_TRY(listed, find_listed_workload(all, settings_.workload));
   HF_CHECK(check_runs_on(listed));
   const boost::json::value& release = json_member(listed, "release");
@@ -146,6 +151,10 @@ Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::valu
                 "workload submit', then 'show', 'sign' and 'release'; 'holdfast workload list' shows whether a release "
                 "is waiting for signatures");
   }
+  return fetch_statement_of(release);
+}
+
+Result<sealed::ModuleStatement> ServerControl::fetch_statement_of(const boost::json::value& release) {
   HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
   HF_TRY(sealed::ModuleStatement out, sealed::parse_statement(envelope.payload));
@@ -178,6 +187,38 @@ Result<void> ServerControl::log_start(const sealed::ModuleStatement& release) {
   return {};
 }
 
+Result<void> ServerControl::check_command_logged(std::uint64_t entry, const Hash& digest) {
+  const auto logged = send("GET", fmt::format("/v1/entries/{}", entry));
+  if (logged && json_text(*logged, "kind") == "workload.accessed" && json_text(*logged, "operation") == "exec" &&
+      json_text(*logged, "workload") == settings_.workload && json_text(*logged, "machine") == settings_.machine &&
+      json_text(*logged, "digest") == to_base64url(digest.view())) {
+    return {};
+  }
+  return fail(Code::conflict, "workload.exec", "",
+              "the gateway does not find the command in its server's log, so it was not run: " +
+                  (logged ? "check --dir or --server" : logged.error().text()));
+}
+
+void ServerControl::set_prepared(std::string prepared) {
+  const std::lock_guard lock(mutex_);
+  prepared_ = std::move(prepared);
+}
+
+bool ServerControl::is_serving(const std::string& hash) {
+  const std::lock_guard lock(mutex_);
+  return !serving_.empty() && serving_ == hash;
+}
+
+std::string ServerControl::release_parameters(const workload::InstanceState& state) {
+  const std::string serving = to_hex(state.serving.view());
+  std::string out = "&serving=" + serving;
+  if (!state.outcome.empty()) out.append("&outcome=").append(state.outcome);
+  if (state.unstartable) out += "&unstartable=" + to_hex(state.unstartable->view());
+  const std::lock_guard lock(mutex_);
+  serving_ = serving;
+  return prepared_.empty() ? out : out + "&prepared=" + prepared_;
+}
+
 Result<workload::Policy> ServerControl::policy(const std::string& seen, const workload::InstanceState& state) {
   const std::string path = instance_path() + "?machine=" + settings_.machine + (seen.empty() ? "" : "&seen=" + seen);
   std::vector<std::string> states;
@@ -186,7 +227,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
     states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
   const std::string with_state = fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
                                              state.rollout.empty() ? "" : "&rollout=", state.rollout);
-  auto sent = send("GET", with_state + "&serving=" + to_hex(state.serving.view()));
+  auto sent = send("GET", with_state + release_parameters(state));
   knows_serving_ = sent.has_value();
   // A server of an earlier release refuses the parameters that it does not know.
   for (const std::string& shorter : {with_state, path}) {
@@ -195,6 +236,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   HF_TRY(const auto response, std::move(sent));
   HF_CHECK(check_runs_on(response));
   workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
+  out.answers_all_names = json_text(response, "dns") == "answer-all";
   out.is_superseded = json_member(response, "superseded") == true;
   out.snapshot = parse_snapshot_demand(json_text(response, "snapshot"));
   for (const boost::json::value& each : json_items(response, "reads")) out.reads.push_back(parse_read(each));

@@ -9,6 +9,7 @@
 #include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "base/of_file.h"
+#include "workload/client/container_terms.h"
 #include "workload/client/postgres_volume.h"
 
 namespace holdfast::cli {
@@ -28,7 +29,8 @@ class WorkloadFileReader {
             ? agreement::Terms(root, "a workload file with manifests",
                                {"workload", "version", "manifests", "images", "services", "secrets", "omit", "volumes"},
                                findings_)
-            : agreement::Terms(root, "a workload file", {"workload", "version", "containers", "manifests", "volumes"},
+            : agreement::Terms(root, "a workload file",
+                               {"workload", "version", "containers", "manifests", "volumes", "network", "ports"},
                                findings_);
     if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
       out_.name = text(*node, "a name");
@@ -40,8 +42,12 @@ class WorkloadFileReader {
     if (has_manifests) {
       read_cluster(terms);
     } else if (const Node* node = terms.required("containers", "the containers, by name")) {
-      agreement::each_named(*node, "container", sealed::kContainersMax, findings_,
-                            [this](const Node::Member& member) { read_container(member); });
+      if (node->members.empty() || node->members.size() > sealed::kContainersMax) {
+        findings_.add("workload.file", node->at, "expected a mapping of 1 to 64 containers by name");
+      } else {
+        for (const Node::Member& member : node->members) read_container(member);
+      }
+      read_network(terms);
     }
     if (const Node* node = terms.optional("volumes")) {
       if (node->kind != Node::Kind::map) expected(*node, "a mapping such as {uploads: files}");
@@ -97,6 +103,27 @@ class WorkloadFileReader {
     }
   }
 
+  void read_network(const agreement::Terms& terms) {
+    std::vector<sealed::ContainerSpec>& containers = out_.spec.containers;
+    if (const Node* node = terms.optional("network")) {
+      if (node->text != "bridge" && node->text != "shared") expected(*node, "'bridge' or 'shared'");
+      for (sealed::ContainerSpec& each : containers) each.network.is_bridged = node->text == "bridge";
+    }
+    const Node* const ports = terms.optional("ports");
+    if (!ports) return;
+    if (ports->kind != Node::Kind::map)
+      expected(*ports, "the container for each port of the agreement, such as {web: app}");
+    for (const Node::Member& port : ports->members) {
+      const auto found = std::ranges::find(containers, port.value.text, &sealed::ContainerSpec::name);
+      if (found == containers.end()) {
+        expected(port.value, "the name of a container in this file");
+      } else {
+        found->network.ports.push_back(port.key);
+        std::ranges::sort(found->network.ports);
+      }
+    }
+  }
+
   void read_cluster(const agreement::Terms& terms) {
     out_.spec.cluster.emplace();
     if (const Node* node = terms.required("manifests", "files or folders with rendered manifests")) {
@@ -131,7 +158,7 @@ class WorkloadFileReader {
     for (const sealed::ContainerSpec& each : out_.spec.containers) {
       const bool mounts =
           std::ranges::any_of(each.volumes, [&](const auto& mount) { return mount.second == volume.key; });
-      if (mounts && each.restart == sealed::Restart::always) names.push_back(each.name);
+      if (mounts && !each.is_task()) names.push_back(each.name);
     }
     if (names.size() == 1) return names.front();
     findings_.add(
@@ -193,7 +220,7 @@ class WorkloadFileReader {
     static constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
         {"ports", "ports are published in the agreement, under the workload's 'ports'"},
         {"entrypoint", "'command' replaces both the image's entry point and its command"},
-        {"depends_on", "containers start together, and one that exits is restarted until its dependencies are ready"}};
+        {"depends_on", "write depends-on: {db: healthy}; the other conditions are 'started' and 'completed'"}};
     for (const auto& [term, advice] : kAdvice) {
       if (const Node::Member* found = container.find(term))
         findings_.add("workload.file", found->at, std::string(advice));
@@ -201,39 +228,43 @@ class WorkloadFileReader {
     const Node::Member* environment = container.find("environment");
     if (!environment) return;
     for (const Node::Member& variable : environment->value.members) {
+      if (const Node::Member* form = variable.value.find("template")) {
+        const std::string& url = form->value.text;
+        if (url.find("://") != std::string::npos && url.find("}@") != std::string::npos &&
+            url.find(":url}@") == std::string::npos)
+          warn_(fmt::format("line {}: a password with '/' or '@' would break this URL; ${{NAME:url}} encodes it",
+                            variable.at.line));
+      }
       if (variable.value.text.find("${") == std::string::npos) continue;
       warn_(
           fmt::format("line {}: the value of {} is used as written, without substitution, and is public once "
-                      "submitted; use 'secrets' for passwords",
+                      "submitted; write {{secret: NAME}} or {{template: TEXT}} to use a secret",
                       variable.at.line, agreement::quoted(variable.key)));
     }
   }
 
   void read_container(const Node::Member& member) {
     const agreement::Terms terms(member.value, "a container",
-                                 {"image", "digest", "command", "environment", "user", "workdir", "volumes", "tmpfs",
-                                  "secrets", "memory", "processes", "restart"},
+                                 {"image",         "digest",      "command",           "environment",
+                                  "user",          "workdir",     "volumes",           "tmpfs",
+                                  "secrets",       "memory",      "processes",         "restart",
+                                  "once",          "depends-on",  "healthcheck",       "files",
+                                  "writable-root", "init",        "hostname",          "cpus",
+                                  "shm-size",      "stop-signal", "stop-grace-period", "aliases"},
                                  findings_);
     read_image(terms, out_.images.emplace_back());
     explain_compose_terms(member.value);
     sealed::ContainerSpec& container = out_.spec.containers.emplace_back();
     container.name = member.key;
-    container.command = list(terms.optional("command"), "a list of words, such as [gunicorn, app.wsgi]");
-    container.environment = mapping(terms.optional("environment"), "a mapping of NAME: value");
     container.volumes =
         mapping(terms.optional("volumes"), "a mapping of paths to volume names, such as {/data: uploads}");
+    container.network.aliases = list(terms.optional("aliases"), "a list of host names");
     container.tmpfs = list(terms.optional("tmpfs"), "a list of paths");
     container.secrets = list(terms.optional("secrets"), "a list of file names");
     if (const Node* node = terms.optional("user")) container.user = text(*node, "USER or USER:GROUP");
     if (const Node* node = terms.optional("workdir")) container.workdir = text(*node, "a path");
     if (const Node* node = terms.optional("processes")) container.processes = number(*node);
-    if (const Node* node = terms.optional("restart")) {
-      if (node->text == "on-failure") {
-        container.restart = sealed::Restart::on_failure;
-      } else if (node->text != "always") {
-        expected(*node, "'always' or 'on-failure'");
-      }
-    }
+    read_container_terms(terms, folder_, findings_, container);
     if (const Node* node = terms.optional("memory")) {
       container.memory_bytes = agreement::parse_bytes(node->text).value_or(0);
       if (container.memory_bytes == 0) expected(*node, "a size such as 512MiB or 2GiB");
@@ -245,6 +276,19 @@ class WorkloadFileReader {
   std::function<void(std::string_view)> warn_;
   WorkloadFile out_;
 };
+
+void warn_about_unsaved_results(const sealed::WorkloadSpec& spec, const std::function<void(std::string_view)>& warn) {
+  const std::vector<std::string> unsaved = spec.unsaved_volumes();
+  for (const sealed::ContainerSpec& each : spec.containers) {
+    for (const auto& [path, volume] : each.volumes) {
+      if (!each.runs_once || each.read_only.contains(path) || std::ranges::count(unsaved, volume) == 0) continue;
+      warn(
+          fmt::format("container '{}' does not run again after a restore, and volume '{}' is not saved. Save it, or "
+                      "fill it by a task without 'once'",
+                      each.name, volume));
+    }
+  }
+}
 
 }  // namespace
 
@@ -265,6 +309,7 @@ Result<WorkloadFile> parse_workload_file(const std::string& path, const std::fun
                 message);
   }
   HF_CHECK(of_file(sealed::check_spec(out.spec), path));
+  warn_about_unsaved_results(out.spec, warn);
   return out;
 }
 

@@ -7,6 +7,7 @@ constexpr std::size_t kDnsHeaderBytes = 12, kDnsNameBytesMax = 253, kLabelBytesM
 constexpr std::uint16_t kResponseAndOpcodeBits = 0xf800, kRecursionDesired = 0x0100;
 constexpr std::uint16_t kResponseFlags = 0x8480;  // response, authoritative, recursion available
 constexpr std::uint16_t kNameError = 3, kTypeA = 1, kClassInternet = 1, kPointerToQuestion = 0xc00c;
+constexpr std::uint16_t kTypeMx = 15, kMailPreference = 10;
 constexpr std::uint32_t kTtlSeconds = 60;
 
 char host_character(char c) {
@@ -34,8 +35,9 @@ std::optional<DnsQuery> parse_dns_query(ByteView packet) {
   return out;
 }
 
-Bytes dns_response(const DnsQuery& query, const std::optional<IpAddress>& address) {
-  const bool has_record = address && query.type == kTypeA;
+Bytes dns_response(const DnsQuery& query, const std::optional<IpAddress>& address, DnsRecords records) {
+  const bool is_mail = query.type == kTypeMx && records == DnsRecords::address_and_mail;
+  const bool has_record = address && (query.type == kTypeA || is_mail);
   ByteReader header(query.header_and_question);
   Bytes out;
   put_u16(out, header.u16());
@@ -45,11 +47,16 @@ Bytes dns_response(const DnsQuery& query, const std::optional<IpAddress>& addres
   put_u16(out, has_record ? 1 : 0);
   put_u32(out, 0);
   out += query.header_and_question.substr(kDnsHeaderBytes);
-  if (!has_record) return out;
-  for (const std::uint16_t field : {kPointerToQuestion, kTypeA, kClassInternet}) put_u16(out, field);
+  if (!address || !has_record) return out;
+  for (const std::uint16_t field : {kPointerToQuestion, query.type, kClassInternet}) put_u16(out, field);
   put_u32(out, kTtlSeconds);
   put_u16(out, 4);
-  out.append(address->bytes.end() - 4, address->bytes.end());
+  if (is_mail) {
+    put_u16(out, kMailPreference);
+    put_u16(out, kPointerToQuestion);
+  } else {
+    out.append(address->bytes.end() - 4, address->bytes.end());
+  }
   return out;
 }
 

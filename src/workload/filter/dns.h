@@ -16,9 +16,15 @@ struct DnsQuery {
   ByteView header_and_question;  ///< borrowed from the packet
 };
 
+enum class DnsRecords : std::uint8_t {
+  address,
+  address_and_mail,  ///< The name is also its own mail server (MX).
+};
+
 /// Nothing unless `packet` is a standard query with one question.
 std::optional<DnsQuery> parse_dns_query(ByteView packet);
-/// Without an address, the name does not exist. With an IPv4 address, types other than A have no records.
-Bytes dns_response(const DnsQuery& query, const std::optional<IpAddress>& address);
+/// Without an address, the name does not exist. With an IPv4 address, it has only `records`.
+Bytes dns_response(const DnsQuery& query, const std::optional<IpAddress>& address,
+                   DnsRecords records = DnsRecords::address);
 
 }  // namespace holdfast::workload

@@ -80,6 +80,14 @@ TEST(Dns, only_known_names_get_an_address) {
   EXPECT_FALSE(parse_dns_query(header + "\4mail"));
 }
 
+TEST(Dns, a_name_can_be_its_own_mail_server) {
+  const Bytes question = "\5inbox\7example\0\0\x0f\0\1"s, packet = "\x12\x34\1\0\0\1\0\0\0\0\0\0"s + question;
+  const DnsQuery query = parse_dns_query(packet).value_or(DnsQuery{});
+  EXPECT_EQ(dns_response(query, ip("192.0.2.1")), "\x12\x34\x85\x80\0\1\0\0\0\0\0\0"s + question);
+  EXPECT_EQ(dns_response(query, ip("192.0.2.1"), DnsRecords::address_and_mail),
+            "\x12\x34\x85\x80\0\1\0\1\0\0\0\0"s + question + "\xc0\x0c\0\x0f\0\1\0\0\0\x3c\0\4\0\x0a\xc0\x0c"s);
+}
+
 // The guard is a pure function: this test opens no connection.
 TEST(AddressGuard, internal_addresses_are_refused_in_every_spelling) {
   AddressGuard guard{{}, {range("198.51.100.0/24")}};

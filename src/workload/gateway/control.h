@@ -48,12 +48,15 @@ struct Policy {
   bool is_superseded = false;
   std::vector<OutputRequest> reads{};  ///< Each comes only once.
   SnapshotDemand snapshot = SnapshotDemand::off;
+  bool answers_all_names = false;
 };
 
 struct InstanceState {
   std::vector<ContainerState> containers;
-  std::string_view rollout{};  ///< of a cluster's deployer
-  Hash serving{};              ///< the release whose containers run
+  std::string_view rollout{};         ///< of a cluster's deployer
+  Hash serving{};                     ///< the release whose containers run
+  std::string_view outcome{};         ///< under runc: "ready" or "failed", once that is decided for the started release
+  std::optional<Hash> unstartable{};  ///< a newer release whose containers cannot be created
 };
 
 struct Totals {
@@ -89,6 +92,8 @@ class Control {
   virtual Result<void> deliver(const std::string& read, const Result<std::string>& output) = 0;
   /// Returns once the entry is on disk. A new connection waits for it, so it runs on the gateway's loop.
   virtual Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) = 0;
+  /// Succeeds only if this entry records a command on this machine with this commitment.
+  virtual Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) = 0;
   virtual Result<void> report(const Report& report) = 0;
   virtual Result<void> stop() = 0;
   virtual SnapshotStore& snapshots() = 0;

@@ -6,18 +6,13 @@
 
 #include <set>
 
-#include "base/hash.h"
 #include "ledger/modules/workloads.h"
-#include "workload/filter/dns.h"
 #include "workload/gateway/vault_proxy.h"
 
 namespace holdfast::workload {
 namespace {
 
-constexpr std::size_t kRelayBufferBytes = 256U << 10, kHostsMax = 60'000;
-constexpr std::uint32_t kFirstHostAddress = 0x7f4d0001;  // 127.77.0.1
-/// 198.18.0.0/15, which is not routed on the Internet (RFC 6890, 2.2.2).
-constexpr std::uint32_t kFirstRoutableAddress = 0xc6120000, kRoutableAddresses = 1U << 17;
+constexpr std::size_t kRelayBufferBytes = 256U << 10, kTrialAttemptsMax = 60'000;
 /// Connections leave this many descriptors to the calls to the server and to the containers.
 constexpr int kDescriptorsKept = 256;
 /// SO_ORIGINAL_DST and IP6T_SO_ORIGINAL_DST. Their kernel headers conflict with the C library's.
@@ -71,21 +66,26 @@ Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetw
 
 Gateway::~Gateway() = default;
 
-Result<void> Gateway::listen(PortTargets targets, HttpRoutes routes) {
+Result<void> Gateway::listen(PortTargets targets, HttpRoutes routes, FindContainer find_container) {
+  find_container_ = std::move(find_container);
   routes_ = std::move(routes);
   targets_ = std::move(targets);
   if (options_.vault) {
     HF_TRY(server_, ServerLink::create(*options_.vault, loop_, pools_.server));
     HF_TRY(vault_, VaultProxy::create(*options_.vault, *server_));
-    address_for(kVaultHost);
   }
-  std::vector<asio::ip::address> addresses{asio::ip::make_address(network_.is_attached() ? "0.0.0.0" : "127.0.0.1")};
-  if (network_.has_ipv6()) addresses.push_back(asio::ip::make_address(network_.is_attached() ? "::" : "::1"));
+  assign_addresses();
+  return listen_in(network_);
+}
+
+Result<void> Gateway::listen_in(const SandboxNetwork& network) {
+  std::vector<asio::ip::address> addresses{asio::ip::make_address(network.is_attached() ? "0.0.0.0" : "127.0.0.1")};
+  if (network.has_ipv6()) addresses.push_back(asio::ip::make_address(network.is_attached() ? "::" : "::1"));
   for (const asio::ip::address& address : addresses) {
-    HF_TRY(auto catch_all, bind_inside<Tcp::acceptor>(loop_, network_, {address, kCatchAllPort}));
+    HF_TRY(auto catch_all, bind_inside<Tcp::acceptor>(loop_, network, {address, kCatchAllPort}));
     start_task(loop_, accept_inside(std::move(catch_all)));
     for (const std::uint16_t port : {kResolverPort, kUdpSinkPort}) {
-      HF_TRY(auto socket, bind_inside<Udp::socket>(loop_, network_, {address, port}));
+      HF_TRY(auto socket, bind_inside<Udp::socket>(loop_, network, {address, port}));
       start_task(loop_, serve_udp(std::move(socket), port == kResolverPort));
     }
   }
@@ -124,13 +124,16 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   for (const auto& [rule, closed, browser] : policy.endpoints) {
     std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
-    const std::string failure = rule.is_https ? apply_https(endpoint, browser) : "";
+    std::string failure = rule.is_https ? apply_https(endpoint, browser) : "";
+    if (!endpoint->is_destination() && !network_.is_attached() && targets_(rule.name).empty())
+      failure = "no container serves it; the next release must name one under 'ports'";
     const std::string& reason = closed.empty() ? failure : closed;
     if (!reason.empty() || steady_now() < lease_end) set_closed(*endpoint, reason);
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
     if (Result<void> published = publish(endpoint); !published) out = std::move(published);
   }
-  if (network_.is_attached()) assign_routable_addresses();
+  answers_all_names_ = policy.answers_all_names;
+  assign_addresses();
   return out;
 }
 
@@ -180,7 +183,7 @@ void Gateway::drop_credit(bool to_return) {
 void Gateway::keep_blocked(const std::string& attempt, std::uint64_t count) {
   std::map<std::string, std::uint64_t>& blocked = unreported_.blocked;
   const std::string text = attempt.substr(0, ledger::kAttemptBytesMax);
-  const std::size_t distinct_max = options_.resolves_all_names ? kHostsMax : ledger::kAttemptsPerEntryMax - 1;
+  const std::size_t distinct_max = options_.resolves_all_names ? kTrialAttemptsMax : ledger::kAttemptsPerEntryMax - 1;
   blocked[blocked.size() < distinct_max || blocked.contains(text) ? text : "other attempts"] += count;
 }
 
@@ -205,6 +208,7 @@ Result<void> Gateway::publish(const std::shared_ptr<Endpoint>& endpoint) {
         fmt::format("port '{}' cannot be published here ({}); choose another address with --publish {}=ADDRESS:PORT",
                     rule.name, error.code().message(), rule.name));
   }
+  network_.reserve_port(rule.port);
   options_.notify(fmt::format("port '{}' is published at {}", rule.name,
                               where.address.text(endpoint->listener.local_endpoint().port())));
   start_task(loop_, accept_outside(endpoint));
@@ -226,8 +230,8 @@ void Gateway::dispatch(Tcp::socket socket) {
   reset_on_close(socket);
   const auto target = original_destination(socket);
   if (!target) return count_blocked("tcp to an unknown address");
-  const auto named = host_of_address_.find(target->address);
-  const std::string host = named == host_of_address_.end() ? target->address.text() : named->second;
+  const auto named = hosts_.name_of(target->address);
+  const std::string host = named.value_or(target->address.text());
   if (!has_room(false)) return count_blocked("too many connections");
   if (vault_ && host == kVaultHost && target->port == kVaultPort) {
     if (!vault_->has_room()) return count_blocked("too many connections");
@@ -240,8 +244,8 @@ void Gateway::dispatch(Tcp::socket socket) {
     connection->inside = std::move(socket);
     return start_task(loop_, serve_outbound(std::move(connection)));
   }
-  std::string attempt = "tcp " + (named == host_of_address_.end() ? target->address.text(target->port)
-                                                                  : fmt::format("{}:{}", host, target->port));
+  std::string attempt =
+      "tcp " + (!named ? target->address.text(target->port) : fmt::format("{}:{}", host, target->port));
   boost::system::error_code unknown;
   if (network_.is_attached()) attempt += " from " + socket.remote_endpoint(unknown).address().to_string();
   count_blocked(attempt);
@@ -258,44 +262,37 @@ Async<void> Gateway::serve_udp(Udp::socket socket, bool is_resolver) {
       count_blocked("udp");
       continue;
     }
-    const Bytes response = dns_response(*query, resolve_inside(query->name));
+    const Bytes response = answer(*query);
     sendto(socket.native_handle(), response.data(), response.size(), MSG_DONTWAIT, sender.data(),
            static_cast<socklen_t>(sender.size()));
   }
 }
 
-std::optional<IpAddress> Gateway::resolve_inside(const std::string& name) {
-  if (name == "localhost") return IpAddress::from_v4(INADDR_LOOPBACK);
-  const auto is_its_host = [&](const auto& each) { return each.second->rule.host == name; };
-  const bool is_agreed =
-      !name.empty() && ((vault_ && name == kVaultHost) || std::ranges::any_of(endpoints_, is_its_host));
-  if (!is_agreed) count_blocked("dns " + name);
-  return is_agreed || options_.resolves_all_names ? address_for(name) : std::nullopt;
+Bytes Gateway::answer(const DnsQuery& query) {
+  const std::string& name = query.name;
+  if (name == "localhost") return dns_response(query, IpAddress::from_v4(INADDR_LOOPBACK));
+  if (const auto container = find_container_(name)) return dns_response(query, container);
+  // Servers such as MariaDB look up their clients, which is no attempt to leave.
+  if (!network_.is_attached() && is_reverse_name_inside(name)) return dns_response(query, std::nullopt);
+  const bool answers_all = answers_all_names_ || options_.resolves_all_names;
+  const DnsRecords records = answers_all ? DnsRecords::address_and_mail : DnsRecords::address;
+  if (hosts_.is_agreed(name)) return dns_response(query, hosts_.address_for(name), records);
+  if (answers_all_names_) {
+    ++other_lookups_;
+  } else {
+    count_blocked("dns " + name);
+  }
+  if (!answers_all || (network_.is_attached() && hosts_.is_cluster_search(name)))
+    return dns_response(query, std::nullopt);
+  return dns_response(query, hosts_.address_for(name), records);
 }
 
-/// They depend only on the policy, because a pod may use an address that another gateway, or an earlier one, gave it.
-void Gateway::assign_routable_addresses() {
-  std::set<std::string> hosts{kVaultHost};
+void Gateway::assign_addresses() {
+  std::set<std::string> hosts;
+  if (vault_) hosts.insert(kVaultHost);
   for (const auto& each : endpoints_) hosts.insert(each.second->rule.host);
   hosts.erase("");
-  address_of_host_.clear();
-  host_of_address_.clear();
-  for (const std::string& host : hosts) {
-    const Hash digest = sha256(host);
-    for (std::uint32_t offset = ByteReader(digest.view()).u32(); !address_of_host_.contains(host); ++offset) {
-      const IpAddress address = IpAddress::from_v4(kFirstRoutableAddress + offset % kRoutableAddresses);
-      if (host_of_address_.emplace(address, host).second) address_of_host_.emplace(host, address);
-    }
-  }
-}
-
-std::optional<IpAddress> Gateway::address_for(const std::string& host) {
-  if (const auto known = address_of_host_.find(host); known != address_of_host_.end()) return known->second;
-  if (address_of_host_.size() == kHostsMax) return std::nullopt;
-  const IpAddress address = IpAddress::from_v4(kFirstHostAddress + static_cast<std::uint32_t>(address_of_host_.size()));
-  address_of_host_.emplace(host, address);
-  host_of_address_.emplace(address, host);
-  return address;
+  hosts_.set_agreed(hosts);
 }
 
 }  // namespace holdfast::workload

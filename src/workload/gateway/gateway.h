@@ -6,6 +6,8 @@
 #include <string>
 
 #include "base/exposition.h"
+#include "workload/filter/dns.h"
+#include "workload/filter/host_addresses.h"
 #include "workload/gateway/endpoint.h"
 #include "workload/gateway/options.h"
 #include "workload/host/http_route.h"
@@ -31,8 +33,11 @@ class Gateway {
   /// The inside addresses that a published port leads to.
   using PortTargets = std::function<std::vector<IpAddress>(const std::string& port)>;
   using HttpRoutes = std::function<std::vector<HttpRoute>()>;
+  using FindContainer = std::function<std::optional<IpAddress>(const std::string& name)>;
   /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of ServerLink and VaultProxy.
-  Result<void> listen(PortTargets targets, HttpRoutes routes);
+  Result<void> listen(PortTargets targets, HttpRoutes routes, FindContainer find_container);
+  /// Opens them in a container's own namespace too. Any thread may call it. Errors: unavailable "workload.system".
+  Result<void> listen_in(const SandboxNetwork& network);
   /// Closes the connections that `policy` no longer allows. Errors: unavailable "workload.publish"; the rest of the
   /// policy then applies.
   Result<void> apply(const Policy& policy, Moment lease_end);
@@ -45,6 +50,11 @@ class Gateway {
   bool is_shut_down() const { return is_shut_down_; }
   /// Until `end`, a client of a published port waits for a container to listen, instead of being reset.
   void hold_clients_until(Moment end) { hold_end_ = end; }
+  /// Makes new clients wait, and returns when the requests and mails in progress seem complete, or after five seconds.
+  Async<void> drain_requests();
+  /// Ends that wait. It also ends by itself if a container is slow to stop or start.
+  void admit_requests();
+  bool is_draining() const { return steady_now() < drain_end_; }
   /// Drops the reserved bytes. With `to_return`, the next report gives them back.
   void drop_credit(bool to_return);
 
@@ -70,9 +80,8 @@ class Gateway {
   Async<void> accept_inside(Tcp::acceptor listener);
   void dispatch(Tcp::socket socket);
   Async<void> serve_udp(Udp::socket socket, bool is_resolver);
-  std::optional<IpAddress> resolve_inside(const std::string& name);
-  std::optional<IpAddress> address_for(const std::string& host);
-  void assign_routable_addresses();
+  Bytes answer(const DnsQuery& query);
+  void assign_addresses();
 
   // ---- outbound.cc
   Async<void> serve_outbound(ConnectionPtr connection);
@@ -91,6 +100,9 @@ class Gateway {
   Async<bool> await_inside(Connection& connection, InsidePeer peer);
   Async<bool> connect_inside(Connection& connection);
   static Async<bool> send_proxy_header(Connection& connection);
+
+  // ---- drain.cc
+  bool has_open_requests(Moment drain_start) const;
 
   // ---- https_inbound.cc
   Result<void> start_https(const std::shared_ptr<Endpoint>& endpoint);
@@ -116,16 +128,17 @@ class Gateway {
   std::unique_ptr<VaultProxy> vault_;
 
   std::uint64_t agreement_ = 0;
-  Moment lease_end_, hold_end_;
+  Moment lease_end_, hold_end_, drain_end_;
   asio::steady_timer lease_timer_;  ///< ends the lease, and then the pause
   asio::steady_timer resumed_;      ///< cancelled to wake the connections that a pause holds
   PortTargets targets_;
   HttpRoutes routes_;
   std::optional<PrivateTmpfs> nginx_files_;
   std::map<std::string, std::shared_ptr<Endpoint>> endpoints_;
-  /// Inside the sandbox, each host has an address of its own. It keeps it, because clients cache addresses.
-  std::map<std::string, IpAddress> address_of_host_;
-  std::map<IpAddress, std::string> host_of_address_;
+  FindContainer find_container_;
+  HostAddresses hosts_{network_.is_attached() ? kFirstClusterAddress : kFirstSandboxAddress};
+  bool answers_all_names_ = false;
+  std::uint64_t other_lookups_ = 0;
   Report unreported_;
   std::map<std::string_view, std::uint64_t> blocked_by_reason_;
   /// All connections read into this one buffer, so an idle connection has none.

@@ -20,6 +20,16 @@ std::string proxy_header(const Connection& connection) {
                      connection.outside.remote_endpoint(ignored).port(), local.port());
 }
 
+/// Servers trust clients on loopback, and often those on their own network.
+bool bind_as_outside_client(int socket, const IpAddress& target) {
+  const Tcp::endpoint source(asio::ip::make_address(target.is_v4() ? kOutsideClient : kOutsideClientV6), 0);
+  const int enabled = 1;
+  // With the second option, connect() chooses the port, and can share it between targets.
+  for (const int option : {IP_FREEBIND, IP_BIND_ADDRESS_NO_PORT})
+    setsockopt(socket, SOL_IP, option, &enabled, sizeof enabled);
+  return bind(socket, source.data(), static_cast<socklen_t>(source.size())) == 0;
+}
+
 }  // namespace
 
 Async<void> Gateway::accept_outside(std::shared_ptr<Endpoint> endpoint) {
@@ -61,6 +71,7 @@ Async<void> Gateway::serve_inbound(ConnectionPtr connection) {
 }
 
 Async<bool> Gateway::await_inside(Connection& connection, InsidePeer peer) {
+  while (peer == InsidePeer::app && is_draining() && !connection.is_aborted) co_await pause_for(kClientRetryEvery);
   const Moment give_up = steady_now() + kClientWaitMax;
   while (true) {
     const bool may_pass = co_await await_open(connection);
@@ -85,11 +96,14 @@ Async<bool> Gateway::send_proxy_header(Connection& connection) {
 Async<bool> Gateway::connect_inside(Connection& connection) {
   const EndpointRule& rule = connection.endpoint->rule;
   const std::vector<IpAddress> addresses = targets_(rule.name);
+  // An app trusts the forwarded client address only from its proxy's address.
+  const bool keeps_source = rule.is_https || rule.proxy_protocol || network_.is_attached();
   for (const IpAddress& address : addresses) {
     const Tcp::endpoint target = to_endpoint(address, rule.port);
     // The socket belongs to the sandbox's namespace, so these addresses are the sandbox's and not the host's.
     Descriptor inside = network_.open_socket(target.protocol().family(), SOCK_STREAM);
     if (!inside || connection.is_aborted) break;
+    if (!keeps_source && !bind_as_outside_client(inside.get(), address)) continue;
     connection.inside = Tcp::socket(loop_, target.protocol(), inside.release());
     const Deadline deadline(connection.inside, kConnectInsideWithin);
     const auto [error] = co_await connection.inside.async_connect(target, kTuple);

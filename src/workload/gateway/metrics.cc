@@ -10,8 +10,8 @@ namespace {
 
 /// An attempt begins with one of these. The workload can choose the rest of its text.
 constexpr auto kBlockedReasons =
-    std::to_array<std::string_view>({"dns", "tcp", "udp", "server-name", "not-tls", "limit", "closed", "range",
-                                     "address", "unresolved", "unreachable", "too many connections", "other"});
+    std::to_array<std::string_view>({"dns", "tcp", "udp", "server-name", "not-tls", "redirect", "limit", "closed",
+                                     "range", "address", "unresolved", "unreachable", "too many connections", "other"});
 
 void add_https_metrics(Exposition& out, const std::map<std::string, std::shared_ptr<Endpoint>>& endpoints) {
   const auto by_port = [&](std::string_view suffix, std::string_view help,
@@ -71,6 +71,7 @@ void Gateway::add_metrics(Exposition& out) const {
               [](const Endpoint& each) { return each.rule.limit_bytes; });
   by_endpoint("limit_refusals_total", "Connections that the limit refused or cut.", &Endpoint::limit_refusals);
   add_https_metrics(out, endpoints_);
+  out.single("other_lookups_total", "Lookups of names that are not agreed, under dns: answer-all.", other_lookups_);
   out.family("blocked_total", "Blocked attempts.");
   for (const std::string_view reason : kBlockedReasons) {
     const auto found = blocked_by_reason_.find(reason);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <boost/json.hpp>
@@ -12,6 +13,7 @@
 #include "base/hash.h"
 #include "base/secret.h"
 #include "workload/image/stop_signal.h"
+#include "workload/sandbox/container_names.h"
 #include "workload/sandbox/rootfs.h"
 #include "workload/sandbox/seccomp.h"
 
@@ -22,6 +24,8 @@ namespace json = boost::json;
 
 constexpr std::size_t kSecretBytesMax = 1U << 20;
 constexpr rlim_t kOpenFilesMax = 65536;
+constexpr std::uint64_t kCpuPeriodUs = 100'000;
+constexpr const char* kInitPath = "/dev/init";
 
 json::array string_array(const std::vector<std::string>& texts) { return json::array(texts.begin(), texts.end()); }
 
@@ -62,25 +66,33 @@ class BundleWriter {
         pod_(pod),
         user_(std::move(user)),
         folder_(bundle.folder.path()) {}
+  ~BundleWriter() {
+    for (auto& each : secrets_) wipe(each.second);
+  }
 
   Result<void> write(const SandboxNetwork& network) {
-    HF_CHECK(make_folder(pod_.volumes_folder));
     if (Result<Descriptor> mapping = id_mapping_for(container_, image_, pod_)) {
       mapping_ = *std::move(mapping);
     } else {
       bundle_.no_user_namespace = mapping.error().what;
     }
-    HF_CHECK(bind_folder(image_.rootfs, folder_ + "/rootfs", mapping_.get()));
+    // Without an overlay, runc would create the files' mount points in the image, which other containers share.
+    if (!container_.files.empty()) bundle_.overlay_scratch = folder_;
+    if (container_.has_writable_root) bundle_.overlay_scratch = pod_.roots_folder;
+    HF_CHECK(
+        bind_folder(image_.rootfs, folder_ + (bundle_.overlay_scratch.empty() ? "/rootfs" : "/image"), mapping_.get()));
     HF_CHECK(network.mount_sysfs(folder_ + "/sys"));
     add_system_mounts();
     HF_CHECK(add_name_files());
     HF_CHECK(add_secrets());
     for (const auto& [path, volume] : container_.volumes) HF_CHECK(add_volume(path, volume));
+    HF_CHECK(add_files());
+    if (container_.has_init) HF_CHECK(add_init());
     json::array mounts;
     for (auto& [path, mount] : mounts_) mounts.push_back(std::move(mount));
     const json::object config{{"ociVersion", "1.0.2"},
-                              {"hostname", pod_.name.substr(0, 63)},
-                              {"root", json::object{{"path", "rootfs"}, {"readonly", true}}},
+                              {"hostname", host_name_of(container_, pod_.name)},
+                              {"root", json::object{{"path", "rootfs"}, {"readonly", !container_.has_writable_root}}},
                               {"process", process()},
                               {"mounts", std::move(mounts)},
                               {"linux", isolation()}};
@@ -103,12 +115,14 @@ class BundleWriter {
     add_mount("/proc", "proc", "proc", {"nosuid", "noexec", "nodev"});
     add_mount("/dev", "tmpfs", "tmpfs", {"nosuid", "mode=755", "size=65536k"});
     add_mount("/dev/pts", "devpts", "devpts", {"nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620"});
-    add_mount("/dev/shm", "tmpfs", "shm", {"nosuid", "noexec", "nodev", "mode=1777"});
+    std::vector<std::string> shm{"nosuid", "noexec", "nodev", "mode=1777"};
+    if (container_.shm_bytes != 0) shm.push_back(fmt::format("size={}", container_.shm_bytes));
+    add_mount("/dev/shm", "tmpfs", "shm", shm);
     bind_read_only("/sys", "sys");
     // Java and Node size their heaps by the limit that they read here.
     add_mount("/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", "ro"});
     std::vector<std::string>& writable = bundle_.tmpfs;
-    writable = empty_cache_folders(image_.rootfs);
+    if (!container_.has_writable_root) writable = empty_cache_folders(image_.rootfs);
     // A folder of the cache stays in a volume that covers it.
     for (const auto& volume : container_.volumes) {
       std::erase_if(writable, [&volume](const std::string& path) { return path.starts_with(volume.first + "/"); });
@@ -127,21 +141,25 @@ class BundleWriter {
   Result<void> add_name_files() {
     bind_read_only("/etc/hosts", "hosts");
     bind_read_only("/etc/resolv.conf", "resolver");
-    HF_CHECK(write_hosts(bundle_, pod_.local_names));
-    return write_file(folder_ + "/resolver", "nameserver 127.0.0.53\n");
+    HF_CHECK(write_hosts(bundle_, ""));
+    // Without this option, a resolver first appends the host name's domain, and that name could get an answer too.
+    return write_file(folder_ + "/resolver", "nameserver 127.0.0.53\noptions ndots:0\n");
   }
 
-  /// `first_id` is the ID that the container's root has on the path's file system.
-  Result<void> give_to_user(const std::string& path, std::uint32_t first_id) const {
-    if (chown(path.c_str(), first_id + user_.uid, first_id + user_.gid) == 0) return {};
+  Result<void> write_own_file(const std::string& path, std::string_view content, std::uint64_t mode) const {
+    HF_CHECK(write_file(path, content, 0600));
+    const std::uint32_t first_id = mapping_ ? kFirstHostId : 0;
+    if (chown(path.c_str(), first_id + user_.uid, first_id + user_.gid) == 0 &&
+        chmod(path.c_str(), static_cast<mode_t>(mode)) == 0)
+      return {};
     return system_failure("change the owner of " + path);
   }
 
   /// The user to which an entry point changes is not known, so every user of that container can read its secrets.
+  unsigned secret_mode() const { return can_change_user() ? 0444 : 0400; }
+
   Result<void> write_secret(const std::string& folder, const std::string& name, std::string_view content) const {
-    const std::string path = fmt::format("{}/{}/{}", folder_, folder, name);
-    HF_CHECK(write_file(path, content, can_change_user() ? 0444 : 0400));
-    return give_to_user(path, mapping_ ? kFirstHostId : 0);
+    return write_own_file(fmt::format("{}/{}/{}", folder_, folder, name), content, secret_mode());
   }
 
   Result<void> add_secrets() {
@@ -150,7 +168,7 @@ class BundleWriter {
       bind_read_only("/run/" + folder, folder);
     }
     for (const auto& [name, content] : pod_.credentials) HF_CHECK(write_secret("holdfast", name, content));
-    for (const std::string& name : container_.secrets) {
+    for (const std::string& name : container_.all_secrets()) {
       const std::string path = pod_.secrets_folder + "/" + name;
       Result<std::string> content = read_file(path, kSecretBytesMax);
       if (!content && content.error().code == Code::not_found) {
@@ -159,46 +177,68 @@ class BundleWriter {
                         "' needs this secret; create the file, or name its folder with --secrets");
       }
       HF_CHECK(content);
-      const Result<void> written = write_secret("secrets", name, *content);
       bundle_.secrets_digest = sha256({bundle_.secrets_digest.view(), *content});
-      wipe(*content);
-      HF_CHECK(written);
+      secrets_[name] = *std::move(content);
     }
+    for (const std::string& name : container_.secrets) HF_CHECK(write_secret("secrets", name, secrets_.at(name)));
+    HF_TRY(bundle_.substituted, substitute_secrets(container_, secrets_));
     return {};
   }
 
   Result<void> add_volume(const std::string& path, const std::string& name) {
     const std::string volume = pod_.volumes_folder + "/" + name, source = fmt::format("volume-{}", mounts_.size());
-    HF_CHECK(create_volume(volume, path));
-    add_mount(path, "bind", source, {"bind"});
+    std::vector<std::string> options{"bind"};
+    if (container_.read_only.contains(path)) options.insert(options.end(), {"ro", "nosuid", "nodev"});
+    add_mount(path, "bind", source, options);
     return bind_folder(volume, folder_ + "/" + source, mapping_.get());
   }
 
-  /// A new volume starts with what the image has at its path, as in Docker.
-  Result<void> create_volume(const std::string& volume, const std::string& path) const {
-    const std::string staged = volume + ".new";
-    std::error_code ignored;
-    if (std::filesystem::exists(volume, ignored)) return {};
-    std::filesystem::remove_all(staged, ignored);
-    HF_CHECK(make_folder(staged, 0755));
-    if (const auto initial = find_folder(image_.rootfs, path)) {
-      HF_TRY(const std::string copy, find_program("cp", "coreutils"));
-      HF_CHECK(run_command({{copy, "--archive", "--no-target-directory", *initial, staged}}));
+  Result<void> add_files() {
+    if (container_.files.empty()) return {};
+    const std::string tree = folder_ + "/files";
+    // runc cannot create a mount point in a read-only folder.
+    for (const auto& volume : container_.volumes) HF_CHECK(make_folder(tree + volume.first, 0755));
+    for (const std::string& path : container_.tmpfs) HF_CHECK(make_folder(tree + path, 0755));
+    for (const auto& [path, file] : container_.files) {
+      const std::string parent = path.substr(0, path.rfind('/'));
+      const bool is_folder = file.kind == sealed::FileSpec::Kind::folder, is_among_secrets = parent == "/run/secrets";
+      HF_CHECK(make_folder(tree + (is_folder ? path : parent), 0755));
+      if (!is_among_secrets && !container_.files.contains(parent))
+        add_mount(path, "bind", "files" + path, {"bind", "ro", "nosuid", "nodev"});
+      if (is_folder) continue;
+      const bool is_secret = file.kind == sealed::FileSpec::Kind::secret;
+      const unsigned usual_mode = is_secret ? secret_mode() : 0644;
+      HF_CHECK(write_own_file(is_among_secrets ? folder_ + "/secrets" + path.substr(parent.size()) : tree + path,
+                              is_secret ? secrets_.at(file.data) : file.data, file.mode != 0 ? file.mode : usual_mode));
     }
-    // The image's owner may be the user to which the entry point changes.
-    if (!can_change_user()) HF_CHECK(give_to_user(staged, 0));
-    if (rename(staged.c_str(), volume.c_str()) != 0) return system_failure("create the volume " + volume);
     return {};
+  }
+
+  /// The container gets a copy, so that it holds no file of the host.
+  Result<void> add_init() {
+    HF_TRY(const std::string path, find_program("tini-static", "tini"));
+    HF_TRY(const std::string program, read_file(path));
+    add_mount(kInitPath, "bind", "init", {"bind", "ro", "nosuid", "nodev"});
+    return write_own_file(folder_ + "/init", program, 0555);
+  }
+
+  json::array arguments() const {
+    std::vector<std::string> words = container_.command.empty() ? image_.config.command : bundle_.substituted.command;
+    if (container_.has_init) words.insert(words.begin(), {kInitPath, "--"});
+    return string_array(words);
   }
 
   json::array environment() const {
     std::map<std::string, std::string> variables{
         {"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}};
+    // Docker always sets this. Earlier releases lack it, and some servers would begin to listen only at that name.
+    if (container_.network.is_bridged || !container_.hostname.empty())
+      variables["HOSTNAME"] = host_name_of(container_, pod_.name);
     for (const std::string& each : image_.config.environment) {
       const std::size_t equals = each.find('=');
       if (equals != std::string::npos && equals > 0) variables[each.substr(0, equals)] = each.substr(equals + 1);
     }
-    for (const auto* overrides : {&container_.environment, &pod_.environment}) {
+    for (const auto* overrides : {&std::as_const(bundle_.substituted.environment), &pod_.environment}) {
       for (const auto& [name, value] : *overrides) variables[name] = value;
     }
     json::array out;
@@ -227,7 +267,7 @@ class BundleWriter {
     const std::string& workdir = container_.workdir.empty() ? image_.config.workdir : container_.workdir;
     return {{"terminal", false},
             {"user", std::move(user)},
-            {"args", string_array(container_.command.empty() ? image_.config.command : container_.command)},
+            {"args", arguments()},
             {"env", environment()},
             {"cwd", workdir.starts_with('/') ? workdir : "/" + workdir},
             {"capabilities", std::move(capabilities)},
@@ -251,6 +291,8 @@ class BundleWriter {
         {"devices", std::move(devices)},
         {"memory", json::object{{"limit", container_.memory_bytes}, {"swap", container_.memory_bytes}}}};
     resources["pids"].emplace_object()["limit"] = container_.processes;
+    if (container_.millicpus != 0)
+      resources["cpu"] = json::object{{"quota", container_.millicpus * kCpuPeriodUs / 1000}, {"period", kCpuPeriodUs}};
     return {
         {"namespaces", std::move(namespaces)},
         {"uidMappings", ids},
@@ -270,6 +312,7 @@ class BundleWriter {
   const PodSetup& pod_;
   ContainerUser user_;
   std::string folder_;
+  std::map<std::string, std::string> secrets_;
   Descriptor mapping_;                          ///< invalid without a user namespace
   std::map<std::string, json::object> mounts_;  ///< by path, so that a folder is mounted before what is below it
 };
@@ -284,7 +327,9 @@ Result<Bundle> write_bundle(const sealed::ContainerSpec& container, const Unpack
   }
   HF_TRY(const ContainerUser user,
          resolve_user(image.rootfs, container.user.empty() ? image.config.user : container.user));
-  HF_TRY(const int stop_signal, parse_stop_signal(image.config.stop_signal, container.name));
+  HF_TRY(const int stop_signal,
+         parse_stop_signal(container.stop_signal.empty() ? image.config.stop_signal : container.stop_signal,
+                           container.name));
   HF_TRY(PrivateTmpfs folder,
          PrivateTmpfs::create(fmt::format("{}/{}.{}", pod.runtime_folder, container.name, slot), "mode=711"));
   Bundle out{container, std::move(folder), slot, cgroup_names(pod, container.name), stop_signal};
@@ -292,13 +337,21 @@ Result<Bundle> write_bundle(const sealed::ContainerSpec& container, const Unpack
   return out;
 }
 
-Result<void> write_hosts(const Bundle& bundle, const std::vector<std::string>& local_names) {
+Result<void> write_hosts(const Bundle& bundle, std::string_view text) {
   // The container has this very file mounted, so it is not replaced by another one.
   const std::string path = bundle.folder.path() + "/hosts";
-  const std::string text = fmt::format("127.0.0.1 localhost {}\n::1 ip6-localhost\n", fmt::join(local_names, " "));
   const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
   if (file && write_all(file.get(), text) && ftruncate(file.get(), std::ssize(text)) == 0) return {};
   return system_failure("write " + path);
+}
+
+Result<std::unique_ptr<Overlay>> mount_root(const Bundle& bundle) {
+  if (bundle.overlay_scratch.empty()) return nullptr;
+  const std::string& folder = bundle.folder.path();
+  auto out = Overlay::create(folder + "/image", bundle.overlay_scratch, folder + "/rootfs");
+  if (out) return out;
+  // Some file systems, such as NFS or another overlay, cannot hold the changes. They then stay in memory.
+  return Overlay::create(folder + "/image", folder, folder + "/rootfs");
 }
 
 }  // namespace holdfast::workload

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "workload/image/store.h"
 #include "workload/sandbox/mounts.h"
 #include "workload/sandbox/network.h"
+#include "workload/sandbox/substitution.h"
 
 namespace holdfast::workload {
 
@@ -17,9 +19,9 @@ struct PodSetup {
   std::string runtime_folder;  ///< in memory, for bundles and secrets
   std::string volumes_folder;
   std::string secrets_folder;
-  std::vector<std::string> local_names;            ///< resolve to 127.0.0.1
   std::map<std::string, std::string> credentials;  ///< the files of /run/holdfast, by name
   std::map<std::string, std::string> environment;  ///< overrides the container's
+  std::string roots_folder{};                      ///< for the changes to writable roots
 };
 
 /// A container that runc can start.
@@ -35,14 +37,21 @@ struct Bundle {
   std::vector<std::string> tmpfs{};  ///< all its writable paths in memory
   /// Why the container has no user namespace, and therefore no capabilities; empty if it has one.
   std::string no_user_namespace{};
+  Substituted substituted{};
+  std::string overlay_scratch{};  ///< Unless it is empty, each start gets a new Overlay of the image as its root.
+  std::string task_mark{};        ///< in the TaskHistory, if the container runs once
+  std::shared_ptr<const SandboxNetwork> network{};  ///< its namespace on the bridge; null in a shared network
 };
 
-/// Writes the container's configuration and files, and creates its volumes. Errors: invalid "workload.command",
+/// Writes the container's configuration and files. Its volumes must exist. Errors: invalid "workload.command",
 /// "workload.user", "workload.image.signal"; not_found "workload.secret.missing"; unavailable "workload.system".
 Result<Bundle> write_bundle(const sealed::ContainerSpec& container, const UnpackedImage& image, const PodSetup& pod,
                             const SandboxNetwork& network, int slot);
 
-/// Sets the names in the container's /etc/hosts, also while it runs. Errors: unavailable "workload.system".
-Result<void> write_hosts(const Bundle& bundle, const std::vector<std::string>& local_names);
+/// Writes the container's /etc/hosts, also while it runs. Errors: unavailable "workload.system".
+Result<void> write_hosts(const Bundle& bundle, std::string_view text);
+
+/// Provides the root for one start. Null if that is the image itself. Errors: those of Overlay.
+Result<std::unique_ptr<Overlay>> mount_root(const Bundle& bundle);
 
 }  // namespace holdfast::workload

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "base/address.h"
 #include "base/process.h"
 
 namespace holdfast::workload {
@@ -9,8 +10,18 @@ namespace holdfast::workload {
 /// Where the sandbox's traffic arrives, on its own 127.0.0.1 and ::1. The ports are above the ephemeral range.
 inline constexpr std::uint16_t kCatchAllPort = 65001, kResolverPort = 65002, kUdpSinkPort = 65003;
 
-/// A network namespace whose only interface is loopback, so no packet can leave it. All TCP and UDP for other addresses
-/// than 127.0.0.1 and ::1 is redirected to the ports above. The namespace has no name and ends with its last user.
+/// Where the clients of a plain port seem to come from. Both are reserved for documentation (RFC 5737 and 3849).
+inline constexpr const char* kOutsideClient = "192.0.2.1";
+inline constexpr const char* kOutsideClientV6 = "2001:db8::1";
+/// The last byte of a container's address on the bridge.
+inline constexpr unsigned kFirstBridgeHost = 2, kLastBridgeHost = 254;
+
+/// True for the name of a reverse lookup of those addresses.
+bool is_reverse_name_inside(std::string_view name);
+
+/// A network namespace without an interface that leads out of the sandbox, so no packet can leave it. All TCP and UDP
+/// for other addresses than 127.0.0.1, ::1 and those of containers is redirected to the ports above. The namespace has
+/// no name and ends with its last user.
 class SandboxNetwork {
  public:
   /// Errors: unavailable "workload.system", "workload.tool.missing", "workload.tool.failed".
@@ -19,6 +30,15 @@ class SandboxNetwork {
   /// can be forwarded from there, whether or not a gateway runs. Errors: as create(); invalid "workload.network".
   static Result<SandboxNetwork> attach(const std::string& name);
   bool is_attached() const { return is_attached_; }
+
+  /// Errors of both: as create().
+  Result<void> add_bridge() const;
+  /// A new namespace whose interface is on this one's bridge.
+  Result<SandboxNetwork> create_on_bridge(unsigned host) const;
+  /// Where the sandbox reaches the containers of this namespace.
+  IpAddress address() const { return address_; }
+  /// Keeps outgoing connections from taking a port while its server restarts.
+  void reserve_port(std::uint16_t port) const;
 
   int descriptor() const { return inside_.get(); }
   bool has_ipv6() const { return has_ipv6_; }
@@ -30,11 +50,13 @@ class SandboxNetwork {
 
  private:
   SandboxNetwork() = default;
-  Result<void> configure();
+  static Result<SandboxNetwork> create_empty();
+  Result<void> run_ip(const std::string& script, const char* family = "-4") const;
   Result<void> install_rules(std::string rules) const;
   void leave() const;
 
   Descriptor outside_, inside_;
+  IpAddress address_ = IpAddress::from_v4(0x7f000001);
   bool has_ipv6_ = false, is_attached_ = false;
 };
 

@@ -13,6 +13,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/rootfs.h"
@@ -29,6 +30,13 @@ constexpr std::size_t kOutputLineBytesMax = 16U << 10;
 constexpr std::uint64_t kTaskRestartsMax = 6;
 constexpr std::chrono::hours kTaskRunsMax{6};
 constexpr int kStartFailed = 125;
+/// These take over half a minute, which an app may spend waiting for its database.
+constexpr std::uint64_t kCrashLoopExits = 8;
+constexpr std::chrono::milliseconds kOrderCheckEvery{50};
+
+int namespace_of(const Bundle& bundle, const SandboxNetwork& shared) {
+  return (bundle.network ? *bundle.network : shared).descriptor();
+}
 
 Command runc_command(const std::string& runc, const Bundle& bundle, int network, std::vector<std::string> words) {
   words.insert(words.begin(), {runc, "--root", std::string(kExposedFolder) + "/state"});
@@ -83,8 +91,9 @@ Result<void> prepare_host(bool runs_containers) {
 }
 
 Result<void> check_container_starts(const std::string& runc, const SandboxNetwork& network, const Bundle& bundle) {
+  HF_TRY(const auto root, mount_root(bundle));
   const Result<void> created =
-      run_command(runc_command(runc, bundle, network.descriptor(), {"create", "--bundle", kExposedFolder}));
+      run_command(runc_command(runc, bundle, namespace_of(bundle, network), {"create", "--bundle", kExposedFolder}));
   if (created) {
     HF_CHECK(run_command(runc_command(runc, bundle, -1, {"delete", "--force"})));
     return open_tmpfs_mount_points(bundle);  // runc has now created the missing ones.
@@ -94,7 +103,7 @@ Result<void> check_container_starts(const std::string& runc, const SandboxNetwor
                   "). Check its command, and that control groups are writable");
 }
 
-void Pod::start(const Bundles& bundles) {
+void Pod::start(const Bundles& bundles, std::set<std::string> held) {
   const std::lock_guard changing(change_mutex_);
   Bundles added;
   std::vector<std::string> cgroups;
@@ -105,8 +114,10 @@ void Pod::start(const Bundles& bundles) {
   }
   remove_cgroups(cgroups);
   const std::lock_guard lock(mutex_);
+  held_ = std::move(held);
   for (const auto& bundle : added) {
     Container& container = containers_.emplace_back(Container{bundle});
+    mask_.add(bundle->substituted.values);
     container.thread = std::thread([this, &container] { supervise(container); });
   }
 }
@@ -119,15 +130,9 @@ void Pod::stop_except(const Bundles& kept) {
     if (std::ranges::count(kept, each.bundle) > 0) continue;
     each.is_stopping = true;
     stopping.push_back(&each);
-    if (each.runtime != 0) send_stop_signal(*each.bundle, each.runtime);
   }
   changed_.notify_all();
-  changed_.wait_for(lock, grace_, [&stopping] {
-    return std::ranges::all_of(stopping, [](const Container* each) { return each->runtime == 0; });
-  });
-  for (const Container* each : stopping) {
-    if (each->runtime != 0) kill(each->runtime, SIGKILL);
-  }
+  stop_in_order(stopping, lock);
   lock.unlock();
   std::vector<std::string> cgroups;
   for (Container* each : stopping) {
@@ -139,33 +144,109 @@ void Pod::stop_except(const Bundles& kept) {
   containers_.remove_if([](const Container& each) { return each.is_stopping; });
 }
 
+void Pod::stop_in_order(const std::vector<Container*>& stopping, std::unique_lock<std::mutex>& lock) {
+  std::map<const Container*, Time> deadlines;
+  while (std::ranges::any_of(stopping, [](const Container* each) { return each->runtime != 0; })) {
+    const Time now = std::chrono::steady_clock::now();
+    // A dependency also counts through a task that has finished.
+    std::set<std::string> needed;
+    for (bool has_grown = true; std::exchange(has_grown, false);) {
+      for (const Container* each : stopping) {
+        if (each->runtime == 0 && !needed.contains(each->bundle->spec.name)) continue;
+        for (const auto& other : each->bundle->spec.depends_on)
+          has_grown = needed.insert(other.first).second || has_grown;
+      }
+    }
+    for (const Container* each : stopping) {
+      const sealed::ContainerSpec& spec = each->bundle->spec;
+      if (each->runtime == 0 || needed.contains(spec.name)) continue;
+      const auto grace = spec.stop_grace_s == 0 ? grace_ : std::chrono::seconds(spec.stop_grace_s);
+      if (deadlines.try_emplace(each, now + grace).second) send_stop_signal(*each->bundle, each->runtime);
+      if (now >= deadlines[each]) kill(each->runtime, SIGKILL);
+    }
+    changed_.wait_for(lock, kOrderCheckEvery);
+  }
+}
+
+bool Pod::is_met(const std::string& name, sealed::StartCondition condition) const {
+  const auto other =
+      std::ranges::find_if(containers_, [&](const auto& each) { return each.bundle->spec.name == name; });
+  if (other == containers_.end()) return held_.contains(name);
+  if (other->is_stopping) return false;
+  switch (condition) {
+    case sealed::StartCondition::started:
+      return other->exit_code ||
+             (other->runtime != 0 && access((other->bundle->folder.path() + "/state/first.pid").c_str(), F_OK) == 0);
+    case sealed::StartCondition::healthy:
+      return other->runtime != 0 && other->health == Health::healthy;
+    case sealed::StartCondition::completed:
+      return other->has_finished && other->exit_code == 0;
+  }
+  return false;
+}
+
+bool Pod::is_waiting(const Container& container) const {
+  return !container.has_begun && !std::ranges::all_of(container.bundle->spec.depends_on, [this](const auto& each) {
+    return is_met(each.first, each.second);
+  });
+}
+
+bool Pod::is_task(const Container& container) const {
+  const sealed::ContainerSpec& spec = container.bundle->spec;
+  return spec.is_task() || std::ranges::any_of(containers_, [&spec](const Container& other) {
+           const auto& awaited = other.bundle->spec.depends_on;
+           return awaited.contains(spec.name) && awaited.at(spec.name) == sealed::StartCondition::completed;
+         });
+}
+
+bool Pod::is_up(const Container& container, std::chrono::seconds for_at_least) const {
+  if (container.has_finished) return container.exit_code == 0;
+  if (container.runtime == 0 || is_task(container)) return false;
+  if (!container.bundle->spec.health.command.empty()) return container.health == Health::healthy;
+  return container.started_at + for_at_least < std::chrono::steady_clock::now();
+}
+
+ContainerState Pod::state_of(const Container& container) const {
+  const sealed::ContainerSpec& spec = container.bundle->spec;
+  ContainerState out{spec.name,          "running",           container.restarts,
+                     Readiness::pending, container.is_in_run, container.exit_code};
+  if (container.has_finished) {
+    out.state = container.exit_code == 0 ? "finished" : "failed";
+  } else if (is_waiting(container)) {
+    out.state = "waiting";
+  } else if (std::chrono::steady_clock::now() < container.stable_at) {
+    out.state = "restarting";
+    if (container.exits_in_a_row >= kCrashLoopExits) out.readiness = Readiness::failed;
+    return out;
+  } else if (!spec.health.command.empty() && container.health != Health::healthy) {
+    out.state = container.health == Health::starting ? "starting" : "unhealthy";
+  }
+  if (is_up(container, kStableAfter)) out.readiness = Readiness::ready;
+  if (out.state == "failed" || out.state == "unhealthy") out.readiness = Readiness::failed;
+  return out;
+}
+
 std::vector<ContainerState> Pod::states() const {
   const std::lock_guard lock(mutex_);
-  const Time now = std::chrono::steady_clock::now();
   std::vector<ContainerState> out;
   out.reserve(containers_.size());
-  for (const Container& each : containers_) {
-    const char* state = now < each.stable_at ? "restarting" : "running";
-    out.push_back({each.bundle->spec.name, each.has_finished ? "finished" : state, each.restarts});
-  }
+  for (const Container& each : containers_) out.push_back(state_of(each));
   std::ranges::sort(out, {}, &ContainerState::name);
   return out;
 }
 
 bool Pod::is_up() const {
   const std::lock_guard lock(mutex_);
-  const Time before = std::chrono::steady_clock::now() - std::chrono::seconds(1);
-  return std::ranges::all_of(containers_, [before](const Container& each) {
-    if (each.bundle->spec.restart == sealed::Restart::on_failure) return each.has_finished;
-    return each.runtime != 0 && each.started_at < before;
-  });
+  return std::ranges::all_of(containers_,
+                             [this](const Container& each) { return is_up(each, std::chrono::seconds(1)); });
 }
 
 bool Pod::has_running_task() const {
+  const bool is_stuck = readiness_of(states()) == Readiness::failed;
   const std::lock_guard lock(mutex_);
   const Time before = std::chrono::steady_clock::now() - kStableAfter;
-  return std::ranges::any_of(containers_, [before](const Container& each) {
-    return each.bundle->spec.restart == sealed::Restart::on_failure && !each.has_finished &&
+  return std::ranges::any_of(containers_, [&](const Container& each) {
+    return is_task(each) && !each.has_finished && !(is_stuck && is_waiting(each)) &&
            (each.runtime == 0 || before - each.started_at < kTaskRunsMax) &&
            (each.restarts < kTaskRestartsMax || (each.runtime != 0 && each.started_at < before));
   });
@@ -181,16 +262,21 @@ Result<bool> Pod::while_paused(std::chrono::milliseconds longest, const std::fun
       cgroups.push_back(each.bundle->cgroups.at(static_cast<std::size_t>(each.bundle->slot)));
   }
   lock.unlock();
-  return while_frozen(cgroups, longest, work);
+  ++pauses_begun_;
+  Result<bool> out = while_frozen(cgroups, longest, work);
+  ++pauses_ended_;
+  return out;
 }
 
 Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::string>& words,
                                 const Streams& streams) const {
   HF_TRY(const std::string nsenter, find_program("nsenter", "util-linux"));
+  int network = network_.descriptor();
   const auto find_runtime = [&]() -> pid_t {
     const std::lock_guard lock(mutex_);
     const auto found =
         std::ranges::find_if(containers_, [&](const auto& each) { return each.bundle->spec.name == name; });
+    if (found != containers_.end()) network = namespace_of(*found->bundle, network_);
     return found == containers_.end() ? 0 : found->runtime;
   };
   const pid_t runtime = find_runtime();
@@ -198,9 +284,10 @@ Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::
   // runc's state is valid only in its own namespaces. The command gets the network in which runc is started.
   const auto beside_runc = [&](std::vector<std::string> own) {
     own.insert(own.begin(), {nsenter, "--target", std::to_string(runtime), "--mount", "--pid", "--root", "--wd", "--"});
-    return Command{std::move(own), network_.descriptor()};
+    return Command{std::move(own), network};
   };
-  const std::string state = std::string(kExposedFolder) + "/state", pid_file = state + "/command.pid";
+  const std::string state = std::string(kExposedFolder) + "/state";
+  const std::string pid_file = state + "/command-" + std::to_string(++commands_) + ".pid";
   Command command = beside_runc({runc_, "--root", state, "exec", "--pid-file", pid_file, name});
   command.words.insert(command.words.end(), words.begin(), words.end());
   // runc gives the command a process group of its own.
@@ -208,23 +295,73 @@ Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::
     if (find_runtime() != runtime) return;
     static_cast<void>(run_command(beside_runc({"sh", "-ec", "id=$(cat \"$0\"); kill -s KILL -- \"-$id\"", pid_file})));
   };
-  unlink(("/proc/" + std::to_string(runtime) + "/root" + pid_file).c_str());
-  return stream_command(command, streams, kill_group);
+  Result<CommandEnd> end = stream_command(command, streams, kill_group);
+  if (find_runtime() == runtime) unlink(("/proc/" + std::to_string(runtime) + "/root" + pid_file).c_str());
+  if (end) end->messages = mask_.apply(std::move(end->messages));
+  return end;
+}
+
+void Pod::check_health(Container& container, const std::stop_token& stop) {
+  const sealed::ContainerSpec& spec = container.bundle->spec;
+  const Time started = std::chrono::steady_clock::now();
+  HealthTracker tracker(spec.health);
+  while (sleep_unless_stopped(stop, tracker.pause(std::chrono::steady_clock::now() - started))) {
+    const auto age = std::chrono::steady_clock::now() - started;
+    const std::uint64_t pauses = pauses_ended_;
+    const Result<CommandEnd> end = execute(spec.name, container.bundle->substituted.health_command,
+                                           {{}, {}, stop, std::chrono::seconds(spec.health.timeout_s)});
+    const bool has_passed = end && end->exit_code == 0;
+    if (!has_passed && pauses != pauses_begun_) continue;  // A snapshot has paused the containers.
+    const Health health = tracker.record(has_passed, age);
+    std::unique_lock lock(mutex_);
+    if (container.is_stopping || container.runtime == 0) return;
+    if (std::exchange(container.health, health) == health) continue;
+    lock.unlock();
+    events_.on_output(spec.name, has_passed ? "[healthy]" : "[unhealthy]");
+    if (has_passed) continue;
+    std::istringstream lines(end ? end->messages : "the check did not finish within its timeout");
+    for (std::string line; std::getline(lines, line);) events_.on_output(spec.name, "[healthcheck] " + line);
+  }
+}
+
+void Pod::await_dependencies(Container& container, std::unique_lock<std::mutex>& lock) {
+  while (!container.is_stopping && is_waiting(container)) changed_.wait_for(lock, kOrderCheckEvery);
+  container.has_begun = true;
 }
 
 void Pod::supervise(Container& container) {
   const sealed::ContainerSpec& spec = container.bundle->spec;
+  std::unique_lock lock(mutex_);
+  // A task that has run before still waits, because those that depend on it rely on its dependencies too.
+  await_dependencies(container, lock);
+  if (history_.has(container.bundle->task_mark)) {
+    container.has_finished = true;
+    container.exit_code = 0;
+    return;
+  }
   std::chrono::milliseconds delay = kRestartDelayMin;
   while (true) {
+    container.is_in_run = true;
+    lock.unlock();
     const Time started = std::chrono::steady_clock::now();
     const Result<int> exit_code = run_once(container);
     if (!exit_code) events_.on_output(spec.name, exit_code.error().text());
     const Time ended = std::chrono::steady_clock::now();
     if (ended - started > kStableAfter) delay = kRestartDelayMin;
-    std::unique_lock lock(mutex_);
+    lock.lock();
+    // A task that was told to stop may exit with 0 before its work is done.
     if (container.is_stopping) return;
+    if (spec.runs_once && exit_code == 0) {
+      lock.unlock();
+      if (const Result<void> added = history_.add(container.bundle->task_mark); !added)
+        events_.on_output(spec.name, added.error().text());
+      lock.lock();
+    }
+    container.is_in_run = false;
+    container.exit_code = exit_code.value_or(kStartFailed);
     container.has_finished = !events_.on_exit(spec, exit_code.value_or(kStartFailed));
     if (container.has_finished) return;
+    container.exits_in_a_row = ended - started < kShortRunMax ? container.exits_in_a_row + 1 : 1;
     container.stable_at = ended + delay;
     // One exit, as when its database was not up yet, is no crash loop.
     if (++container.restarts > 1) {
@@ -241,12 +378,14 @@ Result<int> Pod::run_once(Container& container) {
   const std::string state = container.bundle->folder.path() + "/state";
   std::error_code ignored;
   std::filesystem::remove_all(state, ignored);
+  HF_TRY(const auto root, mount_root(*container.bundle));
+  if (root) HF_CHECK(open_tmpfs_mount_points(*container.bundle));
   const Descriptor nothing(open("/dev/null", O_RDONLY | O_CLOEXEC));
   std::array<int, 2> ends{};
   if (!nothing || pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("open a pipe");
   Descriptor output(ends[0]), their_output(ends[1]);
   const std::string pid_file = std::string(kExposedFolder) + "/state/first.pid";
-  const Command command = runc_command(runc_, *container.bundle, network_.descriptor(),
+  const Command command = runc_command(runc_, *container.bundle, namespace_of(*container.bundle, network_),
                                        {"run", "--bundle", kExposedFolder, "--pid-file", pid_file});
   std::unique_lock lock(mutex_);
   if (container.is_stopping) return 0;
@@ -255,10 +394,14 @@ Result<int> Pod::run_once(Container& container) {
   container.started_at = std::chrono::steady_clock::now();
   lock.unlock();
   close(their_output.release());
+  std::jthread checker;
+  if (!container.bundle->spec.health.command.empty())
+    checker = std::jthread([this, &container](const std::stop_token& stop) { check_health(container, stop); });
   relay_output(container.bundle->spec.name, output.get());
   // runc holds the pipe until it exits. Its id is forgotten before it is reaped, so no other process gets a signal.
   lock.lock();
   container.runtime = 0;
+  container.health = Health::starting;
   changed_.notify_all();
   lock.unlock();
   return wait_for_exit(runtime);
@@ -274,13 +417,17 @@ void Pod::relay_output(const std::string& name, int output) const {
     pending.append(chunk.data(), static_cast<std::size_t>(size));
     std::string_view rest = pending;
     for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
-      events_.on_output(name, rest.substr(0, end));
+      events_.on_output(name, mask_.apply(std::string(rest.substr(0, end))));
       rest.remove_prefix(end + 1);
     }
-    if (rest.size() >= kOutputLineBytesMax) events_.on_output(name, std::exchange(rest, {}));
     pending.erase(0, pending.size() - rest.size());
+    if (pending.size() < kOutputLineBytesMax) continue;
+    pending = mask_.apply(std::move(pending));
+    const std::size_t decided = pending.size() - mask_.undecided_bytes(pending);
+    events_.on_output(name, std::string_view(pending).substr(0, decided));
+    pending.erase(0, decided);
   }
-  if (!pending.empty()) events_.on_output(name, pending);
+  if (!pending.empty()) events_.on_output(name, mask_.apply(pending));
 }
 
 }  // namespace holdfast::workload

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/size_text.h"
+#include "workload/sandbox.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/volume_copier.h"
@@ -32,9 +33,9 @@ Result<void> require_room(const std::string& folder, std::uint64_t bytes) {
                           size_text(unknown ? 0 : space.available)));
 }
 
-bool accepts_connection(const SandboxNetwork& network, std::uint16_t port) {
-  for (const Tcp::endpoint& to :
-       {Tcp::endpoint(asio::ip::address_v4::loopback(), port), Tcp::endpoint(asio::ip::address_v6::loopback(), port)}) {
+bool accepts_connection(const Runtime& runtime, const SandboxNetwork& network, const EndpointRule& port) {
+  for (const IpAddress& address : runtime.addresses_of(port.name)) {
+    const Tcp::endpoint to = to_endpoint(address, port.port);
     const Descriptor socket = network.open_socket(to.protocol().family(), SOCK_STREAM);
     if (!socket || (::connect(socket.get(), to.data(), static_cast<socklen_t>(to.size())) != 0 && errno != EINPROGRESS))
       continue;
@@ -44,21 +45,39 @@ bool accepts_connection(const SandboxNetwork& network, std::uint16_t port) {
   return false;
 }
 
-Result<void> await_started(const Runtime& runtime, const SandboxNetwork& network,
+bool has_failed_to_start(const std::vector<ContainerState>& containers) {
+  // An app may exit until its database is healthy.
+  const bool is_starting = std::ranges::count(containers, "starting", &ContainerState::state) > 0;
+  return std::ranges::any_of(containers, [is_starting](const ContainerState& each) {
+    return each.state == "failed" ||
+           (!is_starting && (each.state == "unhealthy" ||
+                             (each.restarts > kTestRestartsMax && !each.has_process && each.state == "restarting")));
+  });
+}
+
+std::chrono::seconds time_to_start(const sealed::WorkloadSpec& spec) {
+  std::chrono::seconds out = kTestStartsWithin;
+  for (const sealed::ContainerSpec& each : spec.containers) {
+    if (!each.health.command.empty()) out += std::chrono::seconds(each.health.start_period_s + each.health.interval_s);
+  }
+  return out;
+}
+
+Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, const SandboxNetwork& network,
                            const std::vector<EndpointRule>& endpoints, const std::stop_token& stop) {
   const auto is_served = [&](const EndpointRule& each) {
-    return !each.host.empty() || accepts_connection(network, each.port);
+    return !each.host.empty() || accepts_connection(runtime, network, each);
   };
-  const auto keeps_failing = [](const ContainerState& each) { return each.restarts > kTestRestartsMax; };
   Moment down_at = steady_now();
-  for (const Moment until = down_at + kTestStartsWithin;
-       steady_now() < until && std::ranges::none_of(runtime.state().containers, keeps_failing);) {
+  for (const Moment until = down_at + within;
+       steady_now() < until && !has_failed_to_start(runtime.state().containers);) {
     if (!runtime.is_up() || !std::ranges::all_of(endpoints, is_served)) down_at = steady_now();
     if (steady_now() - down_at > kTestStaysUpFor) return {};
     HF_CHECK(sleep_unless_stopped(stop, kTestCheckEvery));
   }
   return fail(Code::unavailable, "workload.snapshot.unstarted", "",
-              "on the restored data, a container keeps exiting or a port is not served; see the lines with [test] in "
+              "on the restored data, a container keeps exiting or is unhealthy, or a port is not served; see the lines "
+              "with [test] in "
               "the workload's output file");
 }
 
@@ -75,12 +94,13 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
   };
   launch.events.on_exit = [&launch](const sealed::ContainerSpec& container, int exit_code) {
     launch.events.on_output(container.name, fmt::format("[exited with code {}]", exit_code));
-    return exit_code != 0 || container.restart == sealed::Restart::always;
+    return container.restarts_after(exit_code);
   };
   const auto data = open_local_data(launch);
   const SnapshotSetup setup{live.snapshots->store, *data, live.pod.name, live.snapshots->machine,
                             [&live](const std::string& text) { live.snapshots->notify("test: " + text); }};
-  HF_CHECK(
+  HF_TRY(
+      const VolumeState state,
       begin_restore(setup, spec, snapshot, {snapshot.id, false, launch.pod.secrets_folder, copy->path() + "/images"}));
   // This machine has the images, but a restore elsewhere needs those of the snapshot.
   for (const std::string& part : snapshot.parts) {
@@ -88,11 +108,17 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
       HF_CHECK(setup.store.read(snapshot.id, part, [&stop](ByteView) { return sleep_unless_stopped(stop, {}); }));
   }
   HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
-  HF_TRY(const auto runtime, open_runc_runtime(launch, network, launch.events));
+  // This gateway gets no policy and has no vault, so it only answers lookups.
+  launch.spec = spec;
+  launch.gateway.vault.reset();
+  launch.gateway.resolves_all_names = true;
+  Sandbox sandbox(launch, network, nullptr);
+  HF_CHECK(sandbox.prepare(launch.events));
+  sandbox.serve_in_background();
+  Runtime* const runtime = &sandbox.runtime();
   const auto run_only = [&](const std::set<std::string>& containers) {
-    return runtime->limit({true, containers}, stop);
+    return runtime->limit({true, containers, true, state.finished_jobs}, stop);
   };
-  HF_CHECK(runtime->stage(spec));
   HF_CHECK(run_only({}));
   runtime->start_staged();
   VolumeCopier copier(setup, *runtime, launch.events, stop);
@@ -104,7 +130,7 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
     if (is_mirror(each)) containers.erase(each.container);
   }
   HF_CHECK(run_only(containers));
-  HF_CHECK(await_started(*runtime, network, endpoints, stop));
+  HF_CHECK(await_started(*runtime, time_to_start(spec), network, endpoints, stop));
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (containers.contains(each.container)) HF_CHECK(copier.await_ready(each, steady_now() + kTestStartsWithin));
   }

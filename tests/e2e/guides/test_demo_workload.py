@@ -44,7 +44,7 @@ def test_the_site_reaches_only_what_was_agreed(tmp_path_factory):
             rest = demo.communicate(timeout=HANG_SECONDS)[0]
     assert demo.returncode == 0, rest
     for expected in (r"was changed successfully", r"mail\.example received 'Password reset on .*' for mira\.lind@example\.com, after STARTTLS",
-                     r"blocked +dns telemetry\.example: ", r"blocked +tcp 127\.0\.0\.3:\d+: ", r"received 0 connections",
+                     r"blocked +tcp telemetry\.example:\d+: ", r"blocked +tcp 127\.0\.0\.3:\d+: ", r"received 0 connections",
                      r"The connection was cut", r"mirror +following postgres", r"The vault no longer has noah", r"PAUSED \(2\)",
                      r"The vault no longer has omar or priya", r"Django lists only admin", r"\bGOOD\b"):
         assert re.search(expected, shown), shown

@@ -17,7 +17,7 @@ import time
 import pytest
 
 from holdfast import run
-from workload_rig import (AGREED, IDLE, NOT_AGREED, Image, Instance, Mock, Site, descendants, needs_root, program_of,
+from workload_rig import (AGREED, IDLE, NOT_AGREED, Image, Instance, Mock, Site, both_networks, descendants, needs_root, program_of,
                           wait_until)
 
 pytestmark = needs_root
@@ -29,11 +29,17 @@ def image():
 
 
 @pytest.fixture
-def make_site(tmp_path, image):
+def network():
+    return "shared"
+
+
+@pytest.fixture
+def make_site(tmp_path, image, network):
     made = []
 
     def make(destinations, **options):
         made.append(Site(tmp_path, destinations, **options))
+        made[-1].preamble = f"network: {network}\n"
         made[-1].release(image)
         return made[-1]
     yield make
@@ -70,6 +76,7 @@ def fetch(address, path="/", source="127.0.0.1"):
         connection.close()
 
 
+@both_networks
 def test_only_agreed_destinations_are_reached_and_the_rest_is_counted_in_private(make_site):
     def check_log_first(mock, connection):
         mock.logged = [entry for entry in site.entries() if entry["kind"] == "workload.connected"]
@@ -97,6 +104,7 @@ def test_only_agreed_destinations_are_reached_and_the_rest_is_counted_in_private
     site.assert_good()
 
 
+@both_networks
 def test_an_internal_address_is_refused_unless_the_trustee_allows_it(make_site):
     mock = Mock()
     site = make_site({"api": terms(mock)})
@@ -105,6 +113,7 @@ def test_an_internal_address_is_refused_unless_the_trustee_allows_it(make_site):
     assert mock.connections == 0
 
 
+@both_networks
 def test_tls_and_starttls_pass_through_only_with_the_agreed_server_name(make_site, tmp_path):
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=api.example", "-keyout",
                     tmp_path / "mock.key", "-out", tmp_path / "mock.crt"], check=True, capture_output=True)
@@ -197,6 +206,7 @@ def test_a_limit_holds_across_machines_and_a_crash_forfeits_its_block(make_site)
     site.assert_good()
 
 
+@both_networks
 def test_a_suspension_cuts_open_connections_until_it_is_lifted(make_site):
     mock = Mock()
     site = make_site({"api": terms(mock)})
@@ -226,6 +236,7 @@ def test_a_new_agreement_version_closes_only_what_it_changes(make_site):
     site.assert_good()
 
 
+@both_networks
 def test_a_published_port_has_ranges_and_a_limit_for_each_address(make_site):
     site = make_site({}, port="{port: 8000, to: mailer, use: essential.service, from: [127.0.0.8/30], "
                               "limit: 400KiB per address and hour}")
@@ -241,6 +252,7 @@ def test_a_published_port_has_ranges_and_a_limit_for_each_address(make_site):
     assert activity["ports"][0]["sent_bytes"] > 700_000 and "127.0.0" not in json.dumps(activity)
 
 
+@both_networks
 def test_the_workloads_credentials_work_only_at_its_gateway(make_site):
     site = make_site({})
     instance = site.launch()
@@ -331,19 +343,23 @@ def test_a_pause_ends_with_a_reset_after_30_seconds(make_site):
     wait_until(lambda: instance.echoes("api.example", mock.port), instance.printed)
 
 
-def test_the_proxy_protocol_passes_the_clients_address_before_its_bytes(make_site):
+@both_networks
+def test_the_proxy_protocol_passes_the_clients_address_before_its_bytes(make_site, network):
     site = make_site({}, port="{port: 8001, to: subjects, limit: 1MiB per address and hour, proxy-protocol: true}")
     instance, forged = site.launch(), b"PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n"
     with instance.socket() as listener:
-        listener.bind(("127.0.0.1", 8001))
+        listener.bind(("", 8001))
         listener.listen()
         with socket.create_connection(instance.published(), source_address=("127.0.0.9", 0)) as client:
             client.sendall(forged)
             client.shutdown(socket.SHUT_WR)
             header = f"PROXY TCP4 127.0.0.9 127.0.0.1 {client.getsockname()[1]} {instance.published()[1]}\r\n"
-            assert listener.accept()[0].makefile("rb").read() == header.encode() + forged
+            served, (source, _) = listener.accept()
+            assert source == {"shared": "127.0.0.1", "bridge": "172.30.254.1"}[network]
+            assert served.makefile("rb").read() == header.encode() + forged
 
 
+@pytest.mark.parametrize("network", ["shared", pytest.param("bridge", marks=pytest.mark.full)])
 def test_killing_the_runtime_or_the_gateway_leaves_nothing_behind(make_site):
     mock = Mock()
     site = make_site({"api": terms(mock)})

@@ -125,6 +125,16 @@ def test_a_node_reaches_only_destinations_and_the_vault_through_either_gateway(s
     site.assert_good()
 
 
+def test_every_name_gets_an_answer_unless_that_would_hide_a_real_one(site):
+    site.terms += "    dns: answer-all\n"
+    site.adopt(2)
+    gateway = Border(site, 1)
+    assert gateway.resolve("inbox.example").startswith(("198.18.", "198.19.")) and not gateway.echoes("inbox.example", 25)
+    assert not any(gateway.resolve(f"{name}.search.example") for name in ("api.example", "holdfast.internal", "db.site.svc.cluster.local"))
+    site.wait_for_attempts(f"tcp inbox.example:25 from {NODE}")
+    assert len(site.listed()["activity"]["blocked"]) == 1
+
+
 def test_a_new_release_cuts_no_connection_and_a_suspension_cuts_all(site):
     gateway = Border(site, 1)
     with site.node.listen(8000) as service:

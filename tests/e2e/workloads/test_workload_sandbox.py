@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from holdfast import BINARY, run
-from workload_rig import NOT_AGREED, Image, Mock, Site, digest, needs_root, tar_of, try_script
+from workload_rig import NOT_AGREED, Image, Mock, Site, both_networks, digest, needs_root, tar_of, try_script
 
 
 @pytest.fixture(scope="module")
@@ -134,7 +134,8 @@ def test_a_mistake_in_the_workload_file_is_named(site, image, tmp_path):
                             ("    memory: 512M\n", "512MiB"), ("    volumes: {/data: /srv}\n", "folder of the host"),
                             ("    volumes: {data: /data}\n", "comes first"), ("    ports: [80]\n", "in the agreement"),
                             ("    environment:\n      A:\n", "'A' has no value"),
-                            ("    restart: no\n", "'always' or 'on-failure'"),
+                            ("    restart: never\n", "'always', 'on-failure' or 'no'"), ("    files: {/a: absent}\n", "No such file"),
+                            ("    depends-on: [web]\n", "cycle"), ("    stop-grace-period: 5\n", "1m30s"),
                             ("    tmpfs: [/proc/sys]\n", "outside /proc"), ("    secrets: [../key]\n", "file names")):
         done = site.submit(good, settings=settings, check=False)
         assert done.returncode == 2 and cause in done.stderr, done.stderr
@@ -172,17 +173,18 @@ def test_missing_privileges_are_named(image, tmp_path):
 
 
 @needs_root
-def test_a_container_is_confined(image, tmp_path):
+@both_networks
+def test_a_container_is_confined(image, tmp_path, network):
     _, output = try_script(image.save(tmp_path / "a.tar"), """
-        grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' /proc/self/status; ls /sys/class/net; echo pid $$
+        grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' /proc/self/status; ls /sys/class/net | xargs; echo pid $$
         touch /bin/new || echo no write; touch /tmp/new /run/new && echo scratch; unshare -U true || echo no namespace
         mount -t tmpfs a /tmp || echo no mount; echo 1 >/proc/sys/net/ipv4/ip_forward || echo no sysctl
         mknod /tmp/null c 1 3 || echo no device; hostname other || echo no name; xargs </proc/self/uid_map
         ip link set lo down || echo no admin; ls /proc/self/fd | wc -l
-        ulimit -n 99; ulimit -n; grep core /proc/self/limits | xargs; ulimit -c 0 && grep core /proc/self/limits | xargs""")
-    assert output[4:6] == ["lo", "pid 1"], "sysfs shows only the sandbox's interfaces"
+        ulimit -n 99; ulimit -n; grep core /proc/self/limits | xargs; ulimit -c 0 && grep core /proc/self/limits | xargs""", network)
+    assert output[4:6] == [{"shared": "lo", "bridge": "eth0 lo"}[network], "pid 1"], "sysfs shows only the sandbox's interfaces"
     assert output[-3] == "99" and output[-2] == output[-1], "limits can be lowered, except the one on core dumps"
-    assert {"CapEff:\t00000000000001eb", "CapBnd:\t00000000000001eb", "NoNewPrivs:\t1", "Seccomp:\t2", "lo", "pid 1",
+    assert {"CapEff:\t00000000000001eb", "CapBnd:\t00000000000001eb", "NoNewPrivs:\t1", "Seccomp:\t2",
             "0 1879048192 2147483648", "no device", "no name",
             "no write", "scratch", "no namespace", "no mount", "no sysctl", "no admin", "4"} <= set(output), output
 
@@ -197,7 +199,7 @@ def test_try_lists_what_the_image_wanted_to_reach(image, tmp_path):
         "dns telemetry.example", "tcp telemetry.example:8080", f"tcp {mock.address}:{mock.port}", "dns secret.example"}
     assert result["containers"][0]["exit_code"] == 3 and mock.connections == 0
     text = run("workload", "try", tmp_path / "a.tar", "--", "sh", "-c", script, check=False)
-    assert text.returncode == 1 and 'host: "telemetry.example", port: 8080' in text.stdout
+    assert text.returncode == 1 and 'host: "telemetry.example", port: 8080' in text.stdout and "\ndns: answer-all" in text.stdout
 
 
 @needs_root

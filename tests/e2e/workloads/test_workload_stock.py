@@ -1,6 +1,10 @@
 """Debian's PostgreSQL, nginx, Redis and cron, under entry points that take the same steps as those of the stock images."""
+import contextlib
 import io
 import json
+import re
+import socket
+import struct
 import sys
 import tarfile
 import time
@@ -27,8 +31,11 @@ if [ "$(id -u)" = 0 ]; then
   find "$PGDATA" /var/run/postgresql ! -user postgres -exec chown postgres {} +
   exec gosu postgres bash -e "$0"
 fi
-[ -s "$PGDATA/PG_VERSION" ] || initdb --no-sync --auth scram-sha-256 --pwfile <(cat /run/secrets/password)
-exec postgres -c jit=off
+[ -s "$PGDATA/PG_VERSION" ] || {
+  initdb --no-sync --pwfile <(cat /run/secrets/*)
+  echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+}
+exec postgres -c jit=off -c listen_addresses='*'
 """
 REDIS = """
 if [ "$(id -u)" = 0 ]; then
@@ -70,10 +77,38 @@ def add_configuration(layer):
         layer.addfile(folder, io.BytesIO())
 
 
-def test_stock_programs_start_as_root_keep_their_data_and_stop_cleanly(tmp_path):
+@pytest.fixture(autouse=True)
+def image(tmp_path):
     layers = [oci_image.package_layer(PACKAGES, without=["libllvm*", "libz3*", "locales", "libc-l10n"]), oci_image.store_layer(add_configuration)]
     # SIGINT stops all of these programs at once, so one image serves for all.
     oci_image.write_layout(tmp_path / "web.tar", layers, {"User": "", "Cmd": ["nginx", "-g", "daemon off;"], "StopSignal": "SIGINT"})
+
+
+def test_two_postgresqls_on_one_port_enforce_their_passwords(tmp_path):
+    script = """PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+        for host in one two; do
+          until pg_isready -qh $host; do sleep 0.1; done
+          for password in one two ''; do PGPASSWORD=$password psql -wtA -h $host -U postgres -c "select '$host admits [$password]'"; done
+        done; echo tried all; trap exit INT; sleep 3600 & wait"""
+    settings = f"    command: {json.dumps(['bash', '-c', script])}\n"
+    for name in ("one", "two"):
+        (tmp_path / name).write_text(name)
+        database = {"image": "web.tar", "command": ["bash", "-e", "/postgres.sh"], "environment": {"PGDATA": "/var/lib/postgresql/data"},
+                    "volumes": {"/var/lib/postgresql/data": name}, "secrets": [name]}
+        settings += f"  {name}: {json.dumps(database)}\n"
+    with contextlib.closing(Site(tmp_path, {}, port="{port: 5432, to: subjects, limit: 1MiB per address and hour}")) as site:
+        site.preamble = "network: bridge\nports: {web: two}\n"
+        site.submit("web.tar", 1, settings)
+        site.approve()
+        instance = site.launch(options=("--secrets", tmp_path))
+        wait_until(lambda: "web: tried all" in instance.logged(), instance.logged)
+        assert re.findall(r"web: (\w+) admits \[(\w*)\]", instance.logged()) == [("one", "one"), ("two", "two")], instance.logged()
+        with socket.create_connection(instance.published(), HANG_SECONDS) as client:
+            client.sendall(struct.pack(">IHH", 23, 3, 0) + b"user\0postgres\0\0")
+            assert b"SCRAM-SHA-256" in client.recv(100), "an outside client is asked for the password"
+
+
+def test_stock_programs_start_as_root_keep_their_data_and_stop_cleanly(tmp_path):
     containers = {
         "db": {"command": ["bash", "-e", "/postgres.sh"], "environment": {"PGDATA": "/var/lib/postgresql/data"},
                "volumes": {"/var/lib/postgresql/data": "database"}, "secrets": ["password"]},

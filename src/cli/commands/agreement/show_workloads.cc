@@ -18,8 +18,11 @@ json::object agreed_https_json(const agreement::Plan& plan, const agreement::Htt
   json::array origins;
   for (const agreement::BrowserOrigin& each : https.origins)
     origins.push_back(json::object{{"origin", each.origin}, {"to", plan.parties[each.party].name}, {"use", each.use}});
-  return {
-      {"hosts", json::value_from(https.hosts)}, {"origins", std::move(origins)}, {"report_only", https.is_report_only}};
+  return {{"hosts", json::value_from(https.hosts)},
+          {"origins", std::move(origins)},
+          {"report_only", https.is_report_only},
+          {"isolated", https.is_isolated},
+          {"app_redirects", json::value_from(https.app_redirects)}};
 }
 
 json::object agreed_workload_json(const agreement::Plan& plan, const agreement::Workload& workload) {
@@ -51,6 +54,8 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
                    {"destinations", std::move(destinations)},
                    {"ports", std::move(ports)}};
   if (workload.is_kubernetes) out["runs_on"] = "kubernetes";
+  if (workload.answers_all_names) out["dns"] = "answer-all";
+  if (workload.has_release_status && !workload.is_kubernetes) out["release_status"] = "operator";
   if (const auto& terms = workload.snapshots)
     out["snapshots"] = json::object{{"every_s", terms->every.count()}, {"keep_s", terms->keep.count()}};
   if (const auto& logs = workload.logs) {

@@ -4,27 +4,32 @@
 #include <boost/json.hpp>
 #include <filesystem>
 #include <memory>
+#include <sstream>
 
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/cluster_release.h"
+#include "cli/commands/workloads/public_values.h"
 #include "cli/commands/workloads/rollback.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
+#include "sealed/provenance/container_options.h"
 #include "workload/client/postgres_volume.h"
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
 #include "workload/manifests/claims.h"
 #include "workload/manifests/hooks.h"
+#include "workload/manifests/key_order.h"
 
 namespace holdfast::cli {
 namespace {
 
 struct ApprovalOptions {
   std::string file, name, key, out, image_limit;
+  std::vector<std::string> public_values;
   std::uint32_t version = 0;
   bool prints_manifests = false;
   unsigned wait_s = 0;
@@ -87,6 +92,45 @@ Result<void> complete_claims(sealed::WorkloadSpec& spec, const boost::json::arra
   return {};
 }
 
+void print_signed_file(const std::string& path, const sealed::FileSpec& file) {
+  if (file.kind == sealed::FileSpec::Kind::folder) return print_release_row("folder", path);
+  const std::string heading = file.mode == 0 ? path : fmt::format("{} (mode {:04o})", path, file.mode);
+  if (file.kind == sealed::FileSpec::Kind::secret)
+    return print_release_row("file", heading + " is secret " + file.data);
+  print_release_row("file", fmt::format("{}, {}, SHA-256 {}", heading, size_text(file.data.size()),
+                                        to_hex(sha256(file.data).view())));
+  // One odd byte must not hide a script from its signers.
+  std::istringstream lines(file.data);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.ends_with('\r')) line.pop_back();
+    print_release_row("", "| " + to_plain(line, "\t"));
+  }
+}
+
+void print_container_options(const sealed::ContainerSpec& container) {
+  const auto row = print_release_row;
+  if (container.restart != sealed::Restart::always)
+    row("restart", std::string(sealed::kRestartNames.at(static_cast<std::size_t>(container.restart))));
+  if (container.runs_once) row("runs", "once for each release");
+  for (const auto& [name, condition] : container.depends_on)
+    row("depends on", fmt::format("{} ({})", name, sealed::kConditionNames.at(static_cast<std::size_t>(condition))));
+  if (const sealed::HealthCheck& health = container.health; !health.command.empty()) {
+    row("healthcheck", words_in_one_line(health.command));
+    row("", fmt::format("interval {} s, timeout {} s, retries {}, start period {} s, start interval {} s",
+                        health.interval_s, health.timeout_s, health.retries, health.start_period_s,
+                        health.start_interval_s));
+  }
+  row("secrets in", fmt::format("{}", fmt::join(container.templates, ", ")));
+  if (container.has_writable_root) row("root", "writable, and discarded at each start");
+  if (container.has_init) row("init", "tini is the first process");
+  row("hostname", container.hostname);
+  row("stop signal", container.stop_signal);
+  if (container.stop_grace_s != 0) row("stop grace", fmt::format("{} s", container.stop_grace_s));
+  if (container.millicpus != 0) row("cpus", fmt::format("{}", static_cast<double>(container.millicpus) / 1000));
+  if (container.shm_bytes != 0) row("shm size", size_text(container.shm_bytes));
+  for (const auto& [path, file] : container.files) print_signed_file(path, file);
+}
+
 /// Everything that a signer agrees to.
 void print_containers(const sealed::WorkloadSpec& spec) {
   if (spec.cluster) {
@@ -101,11 +145,15 @@ void print_containers(const sealed::WorkloadSpec& spec) {
     row("command", container.command.empty() ? "the image's" : words_in_one_line(container.command));
     row("user", container.user);
     row("workdir", container.workdir);
+    row("network", container.network.is_bridged ? "bridge" : "");
+    row("aliases", words_in_one_line(container.network.aliases));
+    row("ports", words_in_one_line(container.network.ports));
     for (const auto& [name, value] : container.environment) row("environment", name + "=" + words_in_one_line({value}));
-    for (const auto& [path, volume] : container.volumes) row("volume", fmt::format("{} at {}", volume, path));
+    for (const auto& [path, volume] : container.volumes)
+      row("volume", fmt::format("{} at {}{}", volume, path, container.read_only.contains(path) ? " (read-only)" : ""));
     row("tmpfs", fmt::format("{}", fmt::join(container.tmpfs, ", ")));
     row("secrets", fmt::format("{}", fmt::join(container.secrets, ", ")));
-    if (container.restart == sealed::Restart::on_failure) row("restart", "on-failure");
+    print_container_options(container);
     row("limits", fmt::format("{} of memory, {} processes", size_text(container.memory_bytes), container.processes));
   }
   print_saved_volumes(spec);
@@ -138,9 +186,28 @@ Result<void> print_release(const sealed::ModuleStatement& statement, const std::
   return {};
 }
 
-Result<WorkloadSubmission> make_submission(const ApprovalOptions& options) {
+/// Null if the agreement lacks the workload. The request that follows then gets the server's own error.
+Result<boost::json::value> fetch_listed_workload(Client& client, const std::string& name) {
+  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  return find_listed_workload(listed, name).value_or(boost::json::value());
+}
+
+/// A damaged release must not prevent the one that replaces it.
+Result<boost::json::array> fetch_objects_in_force(Client& client, const std::string& name) {
+  HF_TRY(const auto listed, fetch_listed_workload(client, name));
+  const std::string hash = json_text(json_member(listed, "release"), "hash");
+  if (hash.empty()) return boost::json::array();
+  const auto shown = parse_response(client.call("GET", "/v1/modules/" + hash));
+  if (!shown) print_warning("the release in force cannot be read, so pods that have not changed may be replaced");
+  boost::system::error_code absent;
+  const boost::json::value manifests = boost::json::parse(shown ? json_string(*shown, "manifests") : "", absent);
+  return json_items(manifests, "objects");
+}
+
+Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_TRY(WorkloadFile file, read_workload_file(options.file));
+  HF_CHECK(check_public_values(client, file, options.public_values));
   std::error_code ignored;
   const std::string scratch = std::filesystem::temp_directory_path(ignored);
   for (std::size_t i = 0; i < file.images.size(); ++i) {
@@ -153,7 +220,9 @@ Result<WorkloadSubmission> make_submission(const ApprovalOptions& options) {
   }
   std::string manifests;
   if (file.spec.cluster) {
-    HF_TRY(const auto release, build_cluster_release(file, scratch, bytes_max));
+    HF_TRY(auto release, build_cluster_release(file, scratch, bytes_max));
+    HF_TRY(const auto in_force, fetch_objects_in_force(client, file.name));
+    workload::settle_key_order(release.objects, in_force);
     manifests = release.encode();
     file.spec.cluster = release.spec(manifests);
     HF_CHECK(complete_claims(file.spec, release.objects));
@@ -188,7 +257,7 @@ Result<boost::json::array> fetch_release_jobs(Client& client, const WorkloadSubm
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
-  HF_TRY(const WorkloadSubmission submission, make_submission(options));
+  HF_TRY(const WorkloadSubmission submission, make_submission(client, options));
   const auto& [statement, manifests] = submission;
   const std::string out =
       options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
@@ -197,6 +266,11 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(envelope.payload, sealed::to_json(statement));
   envelope.sign(key);
   std::string body = envelope.encode();
+  constexpr std::size_t kSignaturesBytes = 32U << 10;
+  if (body.size() + kSignaturesBytes > sealed::kEnvelopeBytesMax) {
+    return fail(Code::invalid, "workload.file", options.file,
+                "the statement would exceed 1 MiB; put large files into an image");
+  }
   if (!manifests.empty())
     body =
         boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
@@ -263,8 +337,12 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
   if (!options.out.empty()) HF_CHECK(save_shown_statement(options.out, envelope));
+  HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
+  const boost::json::array machines = machines_prepared(listed, hash);
   if (as_json) {
-    print_json(shown);
+    boost::json::object out = shown.as_object();
+    if (json_text(shown, "state") == "submitted") out["machines"] = machines;
+    print_json(out);
     return exit_ok;
   }
   const std::string manifests = json_string(shown, "manifests");
@@ -282,6 +360,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
                          json_text(shown, "needs"), joined_names(shown, "shown_to")));
   if (json_text(shown, "state") == "submitted") {
+    for (const boost::json::value& each : machines) print_line("machine       " + preparation_text(each));
     print_line(
         json_member(shown, "in_force").is_object()
             ? "to object     leave it unsigned; it has the same content as the version in force"
@@ -310,9 +389,13 @@ Result<int> sign_workload(const ApprovalOptions& options, bool as_json) {
 
 Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const StatementFile file, read_workload_statement(options.file));
-  if (options.wait_s > 0 && !file.statement.cluster())
-    return fail(Code::invalid, "cli.usage", "--wait", "only a release for Kubernetes has a rollout to wait for");
   HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto listed, fetch_listed_workload(client, file.statement.name));
+  if (options.wait_s > 0 && !file.statement.cluster() && json_member(listed, "release_status") != true) {
+    return fail(Code::invalid, "cli.usage", "--wait",
+                "only a release for Kubernetes, or of a workload with 'release-status: operator' in the agreement, has "
+                "a status to wait for");
+  }
   const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
   Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
@@ -323,6 +406,11 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
         "this release was never submitted, or it was withdrawn; 'holdfast workload submit' submits one";
   }
   HF_TRY(const auto response, parse_response(released));
+  for (const boost::json::value& each : machines_prepared(listed, to_hex(file.statement.module.view()))) {
+    if (json_text(each, "images") != "missing" && json_text(each, "secrets") != "missing") continue;
+    print_warning(fmt::format("machine {}. The trustee must provide them{}", preparation_text(each),
+                              file.statement.cluster() ? "" : " within ten minutes, or the workload stops there"));
+  }
   if (as_json) {
     print_release_json(file.statement, {{"receipt", json_number(response, "receipt")}});
   } else {
@@ -348,6 +436,10 @@ void add_workload_approval(CLI::App& group, Session& session) {
           submit_workload);
   submit->add_option("FILE", options->file, "Workload file, in YAML")->required();
   submit->add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)");
+  submit
+      ->add_option("--public", options->public_values,
+                   "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
+      ->allow_extra_args(false);
   add_image_limit(*submit, options->image_limit);
 
   CLI::App* show = add("show", "Show a submitted release and its signatures (recorded in the evidence log)",
@@ -371,7 +463,7 @@ void add_workload_approval(CLI::App& group, Session& session) {
                           release_workload);
   release
       ->add_option("--wait", options->wait_s,
-                   "Wait this many seconds for a cluster's rollout; exit with 1 unless it is ready")
+                   "Wait this many seconds for the release's status; exit with 1 unless it is ready")
       ->check(whole_number());
 
   // In a command that calls the server, --key is the client certificate's key.

@@ -10,15 +10,13 @@
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/interruption.h"
+#include "workload/client/evident_secrets.h"
 #include "workload/client/workload_file.h"
 #include "workload/client/workload_settings.h"
 #include "workload/runner.h"
 
 namespace holdfast::cli {
 namespace {
-
-/// A container that keeps failing is given up, but one that waits for its database gets a few more starts.
-constexpr int kTrialStartsMax = 5;
 
 struct WorkloadTryOptions {
   std::string image, secrets = "secrets", image_limit;
@@ -49,6 +47,7 @@ Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
   }
   WorkloadFile out{"trial", 1, {}, {{options.image, std::nullopt}}};
   out.spec.containers.push_back({"app", Hash{}, options.command});
+  out.spec.containers.back().restart = sealed::Restart::no;
   HF_CHECK(sealed::check_spec(out.spec));
   return out;
 }
@@ -107,8 +106,12 @@ void print_attempts(const workload::Report& report) {
         "  destination-{}: {{host: \"{}\", port: {}, protocol: {}, party: PARTY, use: USE, limit: 10MiB per day}}\n",
         ++number, host, port, usual_protocol(port));
   }
-  if (suggested.empty()) return;
-  print_text("\nTo allow these, the parties add them to the workload in the agreement:\ndestinations:\n" + suggested);
+  const auto is_lookup = [](const auto& each) { return each.first.starts_with("dns "); };
+  if (suggested.empty() && std::ranges::none_of(report.blocked, is_lookup)) return;
+  print_text(
+      "\nTo allow these, the parties add them to the workload in the agreement:\n"
+      "dns: answer-all  # every name resolves, as in this trial\n");
+  if (!suggested.empty()) print_text("destinations:\n" + suggested);
 }
 
 void print_trial_json(const workload::Report& report, const sealed::WorkloadSpec& spec,
@@ -132,6 +135,8 @@ Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
                 "manifests need a cluster; try each image by itself, or check them with 'holdfast workload submit' "
                 "against 'holdfast dev'");
   }
+  for (const EvidentSecret& each : find_evident_secrets(file.spec))
+    print_warning(each.place() + " seems to hold a password or key, which 'submit' would refuse to publish");
   GatewayFlags flags;
   HF_TRY(const auto ports, trial_ports(options, flags));
   workload::Launch launch;
@@ -144,34 +149,36 @@ Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
   HF_CHECK(unpack_trial_images(options, scratch.path(), file));
   launch.spec = file.spec;
   launch.images_folder = scratch.path() + "/images";
-  launch.pod = {file.name, scratch.path() + "/run", scratch.path() + "/volumes", options.secrets, {}, {}, {}};
+  launch.pod = {file.name, scratch.path() + "/run", scratch.path() + "/volumes", options.secrets, {}, {}};
   launch.stop_grace = std::chrono::seconds(2);
   launch.gateway.resolves_all_names = true;
   launch.gateway.notify = [](const std::string& message) { fmt::print(stderr, "{}\n", message); };
   launch.events.on_output = [](const std::string& container, std::string_view line) {
     fmt::print(stderr, "{}: {}\n", container, to_plain(line, "\t"));
   };
-  std::map<std::string, int> exit_codes, starts;
+  std::map<std::string, int> exit_codes;
   launch.events.on_exit = [&](const sealed::ContainerSpec& container, int exit_code) {
     const std::string& name = container.name;
-    const bool restarts = exit_code != 0 && file.spec.containers.size() > 1 && ++starts[name] < kTrialStartsMax;
+    const bool restarts = container.restarts_after(exit_code);
     fmt::print(stderr, "container '{}' exited with code {}{}\n", name, exit_code, restarts ? "; restarting it" : "");
-    if (exit_code == 0 && container.restart == sealed::Restart::always && is_workload_file(options.image)) {
-      fmt::print(stderr, "'workload run' would start '{}' again; 'restart: on-failure' lets it finish\n", name);
-    }
-    if (!restarts) exit_codes[name] = exit_code;
+    if (exit_code == 0 && exit_codes.emplace(name, 0).second && restarts)
+      fmt::print(stderr, "if '{}' is a task, 'restart: on-failure' lets it finish\n", name);
     return restarts;
   };
   fmt::print(stderr, "starting it confined, without a vault; Ctrl-C stops it and lists what it tried to reach\n");
   const auto duration = options.seconds > 0 ? std::optional(std::chrono::seconds(options.seconds)) : std::nullopt;
-  HF_TRY(const workload::Report report, workload::run_trial(launch, ports, duration));
+  workload::TrialProgress progress;
+  HF_TRY(const workload::Report report, workload::run_trial(launch, ports, duration, progress));
+  for (const workload::ContainerState& each : progress.failures()) {
+    if (each.last_exit_code) exit_codes[each.name] = *each.last_exit_code;
+    if (each.state != "failed") fmt::print(stderr, "container '{}' was still {} at the end\n", each.name, each.state);
+  }
   if (as_json) {
     print_trial_json(report, file.spec, exit_codes);
   } else {
     print_attempts(report);
   }
-  const bool has_failed = std::ranges::any_of(exit_codes, [](const auto& each) { return each.second != 0; });
-  return has_failed ? exit_error : exit_ok;
+  return progress.failures().empty() ? exit_ok : exit_error;
 }
 
 }  // namespace
