@@ -58,7 +58,7 @@ groups:
           summary: "the gateway of {{ $labels.workload }} has too many connections"
           action: "look for a flood; raise LimitNOFILE, or add a gateway"
       - alert: HoldfastWorkloadBlocked
-        expr: increase(holdfast_workload_blocked_total{reason=~"dns|tcp|udp|server-name|not-tls|address"}[1h]) > 0
+        expr: increase(holdfast_workload_blocked_total{reason=~"dns|tcp|udp|server-name|not-tls|redirect|address"}[1h]) > 0
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.workload }} tried to reach something that is not agreed"
@@ -69,6 +69,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "a container of {{ $labels.workload }} keeps exiting"
+          action: "read holdfast workload logs, and call the operator"
+      - alert: HoldfastWorkloadUnhealthy
+        expr: sum without(state) (holdfast_workload_containers{state=~"unhealthy|failed"}) > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "a container of {{ $labels.workload }} is unhealthy or has failed"
           action: "read holdfast workload logs, and call the operator"
       - alert: HoldfastWorkloadPodsUnready
         expr: holdfast_workload_unready_pods > 0 and ignoring(status) holdfast_workload_rollout{status="ready"} == 1

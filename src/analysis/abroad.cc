@@ -58,9 +58,8 @@ void Exposure::add(const agreement::Plan& plan) {
   }
   for (const agreement::Workload& workload : plan.workloads) {
     for (const agreement::PublishedPort& port : workload.ports) {
-      if (has_browser_border(port)) continue;
-      standing.insert(fmt::format("port '{}' of workload '{}' {}, so pages that it serves can send data to any country",
-                                  port.name, workload.name, port.https ? "is report-only" : "lacks 'https'"));
+      for (const std::string& way : open_ways(port))
+        standing.insert(fmt::format("port '{}' of workload '{}' {}", port.name, workload.name, way));
     }
   }
 }

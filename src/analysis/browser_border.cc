@@ -22,6 +22,22 @@ std::string port_reliance(const agreement::Workload& workload, const agreement::
       port.name, workload.name, port.https ? "it is report-only: browsers block nothing" : "it lacks 'https'");
 }
 
+std::string other_sites_reliance(const std::string& port, bool is_isolated) {
+  if (is_isolated) {
+    return fmt::format(
+        "It rests on the operator's word that {} does not use what isolation leaves open. A page's script or a "
+        "malformed header can still set a cookie for a parent domain, which the other sites of that domain receive. "
+        "Earlier cookies stay. Other sites can embed files that need no cookie, and images that a public style sheet "
+        "names.",
+        port);
+  }
+  return fmt::format(
+      "It rests on the operator's word that {} gives nothing to unlisted sites, because it lacks 'isolated: true'. The "
+      "operator's other sites can read a signed-in person's data by a cookie for a parent domain, CORS, a frame, a "
+      "pop-up window, an embedded script or a WebSocket.",
+      port);
+}
+
 bool leads_to_host(const agreement::Plan& plan, const agreement::Channel& channel, const std::string& host) {
   if (const auto* origin = browser_origin_of(plan, channel)) return origin->origin == "https://" + host;
   if (channel.kind != agreement::Channel::Kind::destination) return false;
@@ -33,6 +49,21 @@ bool leads_to_host(const agreement::Plan& plan, const agreement::Channel& channe
 
 bool has_browser_border(const agreement::PublishedPort& port) { return port.https && !port.https->is_report_only; }
 
+std::vector<std::string> open_ways(const agreement::PublishedPort& port) {
+  if (!port.https || port.https->is_report_only) {
+    return {fmt::format("{}, so pages that it serves can send data to any country",
+                        port.https ? "is report-only" : "lacks 'https'")};
+  }
+  const agreement::HttpsTerms& https = *port.https;
+  std::vector<std::string> out;
+  if (!https.is_isolated)
+    out.emplace_back("lacks 'isolated', so it can let sites in any country read a signed-in person's data");
+  if (!https.app_redirects.empty())
+    out.push_back(fmt::format("redirects to apps ({}), which can send data to any country",
+                              fmt::join(https.app_redirects, ", ")));
+  return out;
+}
+
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out) {
   for (const agreement::PublishedPort& port : workload.ports) {
     if (!port.https || port.https->is_report_only) continue;
@@ -42,6 +73,12 @@ void add_browser_borders(const agreement::Workload& workload, std::vector<Assura
         {true, fmt::format("Holdfast enforces that every response from port '{}' of workload '{}' tells "
                            "browsers to contact only {}, in a Content-Security-Policy and a Connection-Allowlist.",
                            port.name, workload.name, fmt::join(sites, ", "))});
+    if (!port.https->is_isolated) continue;
+    out.push_back(
+        {true, fmt::format("Holdfast enforces that port '{}' of workload '{}' is isolated. It limits the cookies in "
+                           "its headers to one host, refuses CORS and WebSockets to unlisted sites, and tells browsers "
+                           "to keep a signed-in person's pages and files from their frames, windows and scripts.",
+                           port.name, workload.name)});
   }
 }
 
@@ -49,7 +86,16 @@ void add_browser_limits(const agreement::Plan& plan, const agreement::Workload& 
   for (const agreement::PublishedPort& port : workload.ports) {
     out.push_back({false, port_reliance(workload, port)});
     if (!port.https) continue;
-    for (const agreement::BrowserOrigin& each : port.https->origins) {
+    const agreement::HttpsTerms& https = *port.https;
+    const std::string name = fmt::format("port '{}' of workload '{}'", port.name, workload.name);
+    if (!https.is_report_only) out.push_back({false, other_sites_reliance(name, https.is_isolated)});
+    if (!https.app_redirects.empty()) {
+      out.push_back({false, fmt::format("It rests on the operator's word that the apps to which {} may redirect ({}) "
+                                        "pass nothing on. A redirect can carry any data, any app on the person's "
+                                        "device can claim its target, and no log entry counts it.",
+                                        name, fmt::join(https.app_redirects, ", "))});
+    }
+    for (const agreement::BrowserOrigin& each : https.origins) {
       out.push_back(
           {false, fmt::format("It relies on the parties' statement that {} operates {}, an origin of port '{}' of "
                               "workload '{}', and uses the data only for {}. It learns each visitor's address. "
@@ -92,8 +138,10 @@ std::vector<agreement::Finding> find_hosts_of_others(const agreement::Plan& plan
 
 std::string https_text(const agreement::PublishedPort& port) {
   if (!port.https) return {};
-  return fmt::format(", HTTPS for {}{}", fmt::join(port.https->hosts, ", "),
-                     port.https->is_report_only ? " (report-only)" : "");
+  const agreement::HttpsTerms& https = *port.https;
+  const std::string_view mode = https.is_report_only ? " (report-only)" : https.is_isolated ? " (isolated)" : "";
+  return fmt::format(", HTTPS for {}{}{}{}", fmt::join(https.hosts, ", "), mode,
+                     https.app_redirects.empty() ? "" : ", with redirects to ", fmt::join(https.app_redirects, ", "));
 }
 
 }  // namespace holdfast::analysis

@@ -10,6 +10,8 @@
 namespace holdfast::analysis {
 
 bool has_browser_border(const agreement::PublishedPort& port);
+/// How the port's terms let data reach any country. Each text continues the port's name: "is report-only, so …".
+std::vector<std::string> open_ways(const agreement::PublishedPort& port);
 /// Adds an assurance for each HTTPS port that is not report-only.
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out);
 /// Adds what each port leaves to a party's word, also if it has no border.

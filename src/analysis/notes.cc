@@ -249,6 +249,10 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
       if (!port.party && !port.https) claims.back() += " and its pages contact no other site";
       if (port.https && port.https->is_report_only)
         claims.push_back("the pages of " + name + ", which is report-only, contact no unlisted site");
+      if (port.https && !port.https->is_report_only && !port.https->is_isolated)
+        claims.push_back(name + ", which is not isolated, lets no unlisted site read its pages");
+      if (port.https && !port.https->app_redirects.empty())
+        claims.push_back("the apps to which " + name + " redirects pass nothing on");
     }
     if (const auto& mail = plan.mail_sign_in; mail && plan.collections[mail->collection].has_depositor(workload.party))
       claims.push_back(fmt::format("workload '{}' sets only people's own addresses for sign-in codes", workload.name));

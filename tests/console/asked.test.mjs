@@ -102,8 +102,10 @@ test("whether data went abroad covers control, onward sharing and the channels w
     ["possible, lost CN", { restored: { countries: ["CN"], links: false } }],
     ["possible", { restored: { countries: [], links: true } }],
     ["unrecorded", { restored: { countries: [], links: false } }],
-    ["unrecorded", {}, [plan({ port: "https: {hosts: [a.example]}" })]],
-    ["possible", {}, [plan(), plan({ port: "https: {hosts: [a.example], report-only: true}" })]],
+    ["unrecorded", {}, [plan({ port: "https: {hosts: [a.example], isolated: true}" })]],
+    ["possible", {}, [plan({ port: "https: {hosts: [a.example]}" })]],
+    ["possible", {}, [plan({ port: "https: {hosts: [a.example], isolated: true, app-redirects: [app.shop://]}" })]],
+    ["possible", {}, [plan(), plan({ port: "https: {hosts: [a.example], isolated: true, report-only: true}" })]],
     ["possible", {}, [plan({ port: "port: 80" })]],
     ["unrecorded, statistics CN", by("aggregate")],
     ["unrecorded, facts CN", by("audit")],
@@ -111,6 +113,20 @@ test("whether data went abroad covers control, onward sharing and the channels w
     const { verdict, ways } = judgeAbroad({ recipients: [], ...held }, plans);
     assert.equal([verdict, ...ways.map(({ way, countries }) => `${way} ${countries}`)].join(", "), expected, JSON.stringify(held));
   }
+});
+
+test("a report names standing channels, holders, links and lost entries", async () => {
+  const [{ findUncounted }, { readPlan }] = await Promise.all([load("/src/pages/report/uncounted.ts"), load("/src/agreement/plan.ts")]);
+  const plan = readPlan(`{subjects: {country: DE}, parties: {keeper: {role: trustee, country: DE},
+    app: {role: recipient, country: DE, shares-with: [maker]}, maker: {role: operator, country: CN}}}`);
+  plan.flows = [{ name: "watch", kind: "gives", to: "app", links: {} }];
+  const find = (made, terms) => findUncounted({ told: { flows: [], recipients: [] }, restores: [], gaps: [], holders: [], ...made }, [{ ...plan, ...terms }]);
+  assert.deepEqual(find(), { ways: [], lost: [], hasLinks: false });
+  assert.deepEqual(find({ restores: [{}] }), { ways: [], lost: ["CN"], hasLinks: true });
+  assert.deepEqual(find({ told: { flows: [{ flow: "watch", releases: 1 }], recipients: [{ party: { name: "app" } }] } }),
+    { ways: [{ party: "app", way: "onward", countries: ["CN"] }], lost: [], hasLinks: true });
+  const { ways } = find({ holders: [{ party: "next", countries: ["US"] }] }, { escrow: { keyholders: ["keeper", "maker"] }, mirror: { party: "app" } });
+  assert.deepEqual(ways.map((one) => Object.values(one).join(" ")), ["maker escrow CN", "app mirror CN", "next custody US"]);
 });
 
 test("a name without a display name is spelt out", async () => {

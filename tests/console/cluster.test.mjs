@@ -67,6 +67,8 @@ check("the auditor sees engineers and findings, withdraws version 1, and verifie
   await page.locator(".verdict.good").waitFor();
   await go(page, "#/report");
   await figure(page, "site → logs", "Connections", "1 read");
+  await page.getByText("cdn can receive data from a workload or its pages (Japan)").waitFor();
+  if (process.env.HOLDFAST_SHOTS) await page.screenshot({ path: join(process.env.HOLDFAST_SHOTS, "possible-transfers.png") });
   await page.getByText("The cluster of “site” failed a border check").waitFor();
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: /JSON/ }).click()]);
   await download.saveAs(join(given.folder, "report.json"));
@@ -83,6 +85,7 @@ check("an origin has no figures, and counts as a recipient", { path: "#/border" 
   await figure(page, "cdn.example", "Sent", "not counted");
   await figure(page, "cdn.example", "Limit", "No byte limit");
   await page.getByText("HTTPS for shop.example").waitFor();
+  await page.getByText("May redirect to apps: app.shop://").waitFor();
   await page.locator(".country-totals tr", { hasText: "Japan" }).getByText("is not counted").waitFor();
   await page.getByRole("link", { name: "site → shop (https://cdn.example) not counted, cdn" }).waitFor();
   await go(page, "#/agreement");

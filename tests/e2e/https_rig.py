@@ -14,9 +14,13 @@ from holdfast import HANG_SECONDS
 HOST, APP_PORT = "git.example", 8001
 
 
-def https_port(hosts=(HOST,), origins=(), report_only=False, port=APP_PORT, limit="1GiB"):
+def https_port(hosts=(HOST,), origins=(), report_only=False, port=APP_PORT, limit="1GiB", isolated=False, apps=()):
     """The port of a workload_rig.Site. The origins belong to the party `mailer`."""
     terms = {"hosts": hosts, "report-only": report_only}
+    if isolated:
+        terms["isolated"] = True
+    if apps:
+        terms["app-redirects"] = apps
     if origins:
         terms["origins"] = {origin: {"to": "mailer", "use": "essential.service"} for origin in origins}
     return json.dumps({"port": port, "to": "subjects", "limit": f"{limit} per address and hour", "https": terms})

@@ -21,7 +21,7 @@ export interface Endpoint {
   /** True if a port tells the workload each client's address. */
   hasProxyProtocol: boolean;
   /** Set for an HTTPS port and its origins. */
-  https?: { hosts: string[]; isReportOnly: boolean };
+  https?: { hosts: string[]; isReportOnly: boolean; isIsolated: boolean; appRedirects: string[] };
 }
 
 /** Who approves a ticket, and for how much at most. `subjects` is 0 for a workload's output, which can be about anybody. */
@@ -41,6 +41,7 @@ export interface Workload {
   /** True if the agreement states `collects`, which then rests on the operator's word. */
   isCollectionDeclared: boolean;
   isKubernetes: boolean;
+  hasReleaseStatus: boolean;
   snapshots?: { everyHours: number; keepHours: number };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
@@ -83,7 +84,13 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
     };
     const terms = at(member.value, "https");
     if (!terms) return [port];
-    const https = { hosts: listAt(terms, "hosts").map(({ text = "" }) => text.toLowerCase()), isReportOnly: textAt(terms, "report-only") === "true" };
+    const names = (term: string): string[] => listAt(terms, term).map(({ text = "" }) => text.toLowerCase());
+    const https = {
+      hosts: names("hosts"),
+      isReportOnly: textAt(terms, "report-only") === "true",
+      isIsolated: textAt(terms, "isolated") === "true",
+      appRedirects: names("app-redirects").map((target) => target.replace(/:\/?$/, "://")),
+    };
     const origins = membersAt(terms, "origins").map((origin): Endpoint => ({
       ...common(origin),
       kind: "origin",
@@ -120,6 +127,7 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
       collects: isCollectionDeclared ? declared : ["user"],
       isCollectionDeclared,
       isKubernetes: textAt(value, "runs-on") === "kubernetes",
+      hasReleaseStatus: textAt(value, "release-status") === "operator",
       ...(at(value, "logs") && {
         request: { approver: partyOf(at(value, "logs", "approved-by")), minutes: hoursOf(textAt(value, "logs", "for-at-most")) * 60, subjects: 0 },
       }),

@@ -15,7 +15,7 @@ type Code = string | undefined;
 
 const ADDRESS_BYTES_MAX = 300;
 
-const rehearserOf = (order = ""): string | undefined => /^rehearse party (\S+) until /.exec(order)?.[1];
+export const rehearserOf = (order = ""): string | undefined => /^rehearse party (\S+) until /.exec(order)?.[1];
 
 export const concernsCustody = ({ kind, order }: Entry): boolean =>
   kind.startsWith("escrow.") || kind.startsWith("handover.") || (kind === "order.given" && (gapOfOrder(order) ?? rehearserOf(order)) !== undefined);

@@ -3,10 +3,11 @@ import { type End, endsOf } from "../agreement/ends";
 import { gapOfOrder } from "../agreement/gap";
 import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
-import { gapsOfVersions } from "../agreement/succession";
+import { gapsOfVersions, trusteeOf } from "../agreement/succession";
 import type { Adoption, DeclaredGap, Passage, ReplacedKey, Restore } from "./api";
 import { hexOfHash as hex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
+import { rehearserOf } from "./custody-rules";
 import { handoverOf, keyOf, type Learned, learnedBy, learnedByLinks, placeOf } from "./disclosed";
 import { type Entry, isCondition, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
@@ -130,6 +131,7 @@ export interface ChangeTold {
   outcome?: string;
   workload?: string;
   result?: string;
+  operation?: string;
   sha256?: string;
   signed_by?: string[];
   in_period?: boolean;
@@ -385,6 +387,9 @@ export class Reporter {
         this.changes.push({ entry: index, kind, at, by: party, sha256: hex(entry.hash), ...(entry.module && { name: entry.module }),
                             ...(entry.version && { version: entry.version }), ...(entry.signed_by && { signed_by: entry.signed_by }) });
         return;
+      case "workload.accessed":
+        this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", operation: entry.operation ?? "" });
+        return;
       case "workload.checked":
       case "workload.saved":
       case "workload.restored":
@@ -630,8 +635,17 @@ export interface Made {
   restores: Restore[];
   /** Likewise. */
   gaps: DeclaredGap[];
+  /** The successors and rehearsers that the period's entries allow to copy all data. */
+  holders: { party: string; countries: string[] }[];
   /** The traffic of workloads, by destination and port. */
   traffic: Passage[];
+}
+
+async function holdersNamedBy(log: Log, index: number, entry: Entry, adoptions: Adoption[]): Promise<Made["holders"]> {
+  const parties = entry.kind.startsWith("handover.")
+    ? [trusteeOf((await log.adoption(index, entry)).plan)]
+    : (adoptions.find((one) => one.index < index)?.plan.parties.filter(({ name }) => name === rehearserOf(entry.order)) ?? []);
+  return parties.map(({ name, countries }) => ({ party: name, countries }));
 }
 
 /** Of [since, until), in ms. */
@@ -640,6 +654,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const all = await log.adoptions(), adoptions = all.filter(({ at }) => Date.parse(at) < until);
   const tickets = new Tickets(until), reporter = new Reporter(adoptions, tickets), forged: number[] = [], restores: Restore[] = [];
   const gaps: DeclaredGap[] = gapsOfVersions(all).filter((gap) => from <= gap.from && gap.from <= to);
+  const holders: Made["holders"] = [];
   const traffic = new Passages(since, until);
   traffic.plans = adoptions.map(({ plan }) => plan);
   const begun = adoptions.find(({ at }) => Date.parse(at) < since);
@@ -663,6 +678,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
       const given = index <= to && entry?.includes('"declare gap ') ? (JSON.parse(entry) as Entry) : undefined, gap = given && gapOfOrder(given.order);
       if (gap) gaps.push({ from: gap.from, to: gap.to, at: given.at });
       if (index < to && entry?.includes('"kind":"workload.')) traffic.add(JSON.parse(entry) as Entry);
+      if (index < to && entry && /"kind":"handover\.|"rehearse party /.test(entry)) holders.push(...(await holdersNamedBy(log, index, JSON.parse(entry) as Entry, all)));
       if (entry === null) forged.push(index);
       else if (index < to) reporter.add(index, JSON.parse(entry) as Entry);
       else if (reporter.awaits) reporter.finish(index, JSON.parse(entry) as Entry);
@@ -674,6 +690,6 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const newest = await log.newest();
   const ends = adoptions[0] && newest ? endsOf(adoptions[0].plan, Math.min(until, Date.parse(newest.at))) : [];
   const replaced = await Promise.all(all.slice(1).map((before, i) => replacedKeys(log, before.plan, all[i]!)));
-  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores, gaps,
+  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores, gaps, holders,
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

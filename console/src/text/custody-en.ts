@@ -42,6 +42,22 @@ export const custody = {
     effect: "Figures for the time before may be too low, and erasures or restrictions of that time may have been undone.",
     seen: "Some entries that this browser saw earlier are lost. The required parties have signed a declaration of the loss.",
   },
+  possible: {
+    title: "Data may have gone abroad in ways that these figures do not count",
+    links: "Links to files can be opened in any country.",
+    ways: {
+      custody: "holds or held all data, or was allowed to copy it",
+      escrow: "holds a share of the key to the backups",
+      mirror: "keeps the app’s own database",
+      deposits: "can confirm stored values by its deposits",
+      exports: "sees other people’s records in exports",
+      modules: "reads the logs of sealed modules",
+      codes: "can obtain people’s sign-in codes",
+      traffic: "can receive data from a workload or its pages",
+      output: "can read a workload’s output",
+      onward: "received data, and may pass it on",
+    },
+  },
   history: {
     title: "Who else has had access to all the data",
     abandoned: "Could copy all data and keys for a handover that was abandoned",

@@ -44,6 +44,22 @@ export const custody: typeof english.custody = {
       "Les chiffres de la période précédente peuvent être trop bas, et des effacements ou des limitations de cette période peuvent avoir été annulés.",
     seen: "Des entrées que ce navigateur avait vues sont perdues. Les parties requises ont signé une déclaration de cette perte.",
   },
+  possible: {
+    title: "Des données ont pu partir à l’étranger par des voies que ces chiffres ne comptent pas",
+    links: "Les liens vers des fichiers peuvent être ouverts dans tout pays.",
+    ways: {
+      custody: "détient ou détenait toutes les données, ou pouvait les copier",
+      escrow: "détient une part de la clé des sauvegardes",
+      mirror: "garde la base de données de l’application",
+      deposits: "peut confirmer des valeurs par ses dépôts",
+      exports: "voit les données d’autrui dans les exports",
+      modules: "lit les journaux des modules scellés",
+      codes: "peut obtenir les codes de connexion",
+      traffic: "peut recevoir des données d’un service confiné ou de ses pages",
+      output: "peut lire la sortie d’un service confiné",
+      onward: "a reçu des données et peut les transmettre",
+    },
+  },
   history: {
     title: "Qui d’autre a eu accès à toutes les données",
     abandoned: "A pu copier toutes les données et les clés pour un transfert abandonné",

@@ -7,18 +7,24 @@ namespace holdfast::agreement {
 
 std::vector<HttpHeader> border_headers(const BrowserPolicy& policy) {
   std::string sources = "default-src 'self' 'unsafe-inline' 'unsafe-eval' data: blob:";
-  std::string forms = "form-action 'self'", patterns = "response-origin";
+  std::string sites = "'self'", patterns = "response-origin";
   const auto allow = [&](const std::string& origin) {
     // An https source does not match a WebSocket's wss URL.
     sources += " " + origin + (origin.starts_with("http") ? " ws" + origin.substr(4) : "");
-    forms += " " + origin;
+    sites += " " + origin;
     patterns += " \"" + origin + '"';
   };
   for (const std::string& host : policy.hosts) allow("https://" + host);
   for (const std::string& origin : policy.origins) allow(origin);
+  sources += "; form-action " + sites;
+  // A consent page posts a form, and browsers check each redirect that follows against form-action.
+  for (const std::string& target : policy.app_redirects)
+    sources +=
+        target == kLoopbackTarget ? " http://127.0.0.1:* http://localhost:*" : " " + target.substr(0, target.find('/'));
+  if (policy.is_isolated) sources += "; frame-ancestors " + sites;
   const std::string suffix = policy.is_report_only ? "-Report-Only" : "";
   // An allowlist blocks either all redirects or none, so the port checks their targets itself.
-  return {{"Content-Security-Policy" + suffix, sources + "; " + forms},
+  return {{"Content-Security-Policy" + suffix, sources},
           {"Connection-Allowlist" + suffix, "(" + patterns + ");redirects=allow;webrtc=block"}};
 }
 
@@ -43,12 +49,29 @@ std::span<const std::string_view> removed_headers() {
   return kNames;
 }
 
+bool is_app_redirect(std::string_view target) {
+  static constexpr auto kWebSchemes = std::to_array<std::string_view>(
+      {// Browsers handle these themselves.
+       "about", "blob", "data", "file", "filesystem", "ftp", "http", "https", "javascript", "view-source", "ws", "wss",
+       // These pass any URL to a browser.
+       "android-app", "brave", "firefox", "googlechrome", "googlechromes", "intent", "microsoft-edge"});
+  if (!target.ends_with("://")) return target == kLoopbackTarget;
+  const std::string_view scheme = target.substr(0, target.size() - 3);
+  return !scheme.empty() && scheme.size() <= 100 && scheme.front() >= 'a' &&
+         scheme.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+-.") == std::string_view::npos &&
+         std::ranges::count(kWebSchemes, scheme) == 0 && !scheme.starts_with("web+") && !scheme.ends_with("-http") &&
+         !scheme.ends_with("-https");
+}
+
 bool is_narrowed(const BrowserPolicy& previous, const BrowserPolicy& next) {
   const auto loses_one = [](const std::vector<std::string>& before, const std::vector<std::string>& after) {
     return std::ranges::any_of(before, [&](const std::string& each) { return std::ranges::count(after, each) == 0; });
   };
-  return loses_one(previous.hosts, next.hosts) ||
-         (!next.is_report_only && (previous.is_report_only || loses_one(previous.origins, next.origins)));
+  if (loses_one(previous.hosts, next.hosts)) return true;
+  // A policy without hosts has served nothing yet.
+  if (next.is_report_only || previous.hosts.empty()) return false;
+  return previous.is_report_only || (next.is_isolated && !previous.is_isolated) ||
+         loses_one(previous.origins, next.origins) || loses_one(previous.app_redirects, next.app_redirects);
 }
 
 }  // namespace holdfast::agreement

@@ -8,10 +8,15 @@
 
 namespace holdfast::agreement {
 
+/// The redirect target that stands for any HTTP port on the person's own device (RFC 8252, 7.3).
+inline constexpr std::string_view kLoopbackTarget = "loopback";
+
 struct BrowserPolicy {
   std::vector<std::string> hosts;    ///< the port's own names
   std::vector<std::string> origins;  ///< the agreed origins whose party may receive data now
   bool is_report_only = false;
+  bool is_isolated = false;
+  std::vector<std::string> app_redirects{};
   bool operator==(const BrowserPolicy&) const = default;
 };
 
@@ -24,6 +29,9 @@ std::vector<HttpHeader> border_headers(const BrowserPolicy& policy);
 
 /// The app's response headers that an enforcing port removes, because they make a browser report or connect elsewhere.
 std::span<const std::string_view> removed_headers();
+
+/// True for kLoopbackTarget, and for a scheme such as "app.shop://" that is not known to open web pages.
+bool is_app_redirect(std::string_view target);
 
 /// True if `next` forbids something that `previous` allows.
 bool is_narrowed(const BrowserPolicy& previous, const BrowserPolicy& next);

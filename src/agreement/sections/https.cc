@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "agreement/checks/browser_policy.h"
 #include "agreement/syntax/terms.h"
 #include "base/address.h"
 #include "base/ascii.h"
@@ -13,8 +14,8 @@
 namespace holdfast::agreement {
 namespace {
 
-/// Every response repeats both lists in its headers.
-constexpr std::size_t kHostsMax = 16, kOriginsMax = 32;
+/// Every response repeats these lists in its headers.
+constexpr std::size_t kHostsMax = 16, kOriginsMax = 32, kAppRedirectsMax = 16;
 constexpr std::string_view kScheme = "https://";
 
 /// How to correct `name`; empty if it is a DNS name.
@@ -111,15 +112,46 @@ void read_origins(const Node& node, HttpsTerms& out, Draft& draft) {
   for (const Node::Member& member : node.members) read_origin(member, out, draft);
 }
 
+std::string_view advice_for_app_redirect(std::string_view target) {
+  if (target.starts_with("https:")) return "list a web site under 'origins', with its party";
+  if (target.starts_with("http:") || target.starts_with("localhost") || target.starts_with("127."))
+    return "write 'loopback', which covers http://127.0.0.1, http://[::1] and http://localhost with any port";
+  if (!target.ends_with("://")) return "write only the app's scheme, such as app.shop://, or 'loopback'";
+  return "expected the app's own scheme of letters, digits, '+', '-' and '.', and not one that opens web pages";
+}
+
+void read_app_redirects(const Node& node, HttpsTerms& out, Findings& findings) {
+  if (node.items.size() > kAppRedirectsMax)
+    return findings.add("agreement.term.many", node.at, fmt::format("at most {} redirect targets", kAppRedirectsMax));
+  each_text(node, "redirect targets such as [app.shop://, loopback]", true, findings, [&](const Node& item) {
+    std::string target = ascii_lower(item.text);
+    while (target.ends_with(':') || target.ends_with(":/")) target += '/';
+    if (!is_app_redirect(target)) {
+      findings.add("agreement.https.redirect", item.at,
+                   fmt::format("this is not a redirect target; {}", advice_for_app_redirect(target)));
+    } else if (std::ranges::count(out.app_redirects, target) > 0) {
+      findings.add("agreement.term.repeated", item.at,
+                   fmt::format("{} is already in this list", agreement::quoted(target)));
+    } else {
+      out.app_redirects.push_back(std::move(target));
+    }
+  });
+  std::ranges::sort(out.app_redirects);
+}
+
 }  // namespace
 
 HttpsTerms read_https(const Node::Member& term, Draft& draft) {
   HttpsTerms out;
   out.line = term.at.line;
-  const Terms terms(term.value, "an HTTPS port", {"hosts", "origins", "report-only"}, draft.findings);
+  const Terms terms(term.value, "an HTTPS port", {"hosts", "origins", "report-only", "isolated", "app-redirects"},
+                    draft.findings);
   if (const Node* node = terms.required("hosts", "the names that browsers use for it, such as [app.example.com]"))
     read_hosts(*node, out, draft.findings);
   if (const Node* node = terms.optional("origins")) read_origins(*node, out, draft);
+  if (const Node* node = terms.optional("app-redirects")) read_app_redirects(*node, out, draft.findings);
+  if (const Node* node = terms.optional("isolated"))
+    out.is_isolated = boolean_of(*node, "agreement.term.type", draft.findings);
   if (const Node* node = terms.optional("report-only"))
     out.is_report_only = boolean_of(*node, "agreement.term.type", draft.findings);
   return out;

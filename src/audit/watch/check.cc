@@ -43,6 +43,11 @@ bool leaves_border(const agreement::BrowserPolicy& policy, const std::string& lo
   std::string authority = url.substr(0, url.find_first_of("/?#"));
   authority.erase(0, authority.rfind('@') + 1);
   if (authority.ends_with(":443")) authority.erase(authority.rfind(':'));
+  const auto is_host = [&](const char* host) { return (authority + ':').starts_with(host); };
+  if (std::ranges::count(policy.app_redirects, agreement::kLoopbackTarget) > 0 &&
+      (is_host("127.0.0.1:") || is_host("[::1]:") || is_host("localhost:"))) {
+    return false;
+  }
   // The agreement does not say at which number a port is published.
   return std::ranges::count(policy.hosts, authority.substr(0, authority.find(':'))) == 0 &&
          std::ranges::count(policy.origins, "https://" + authority) == 0;

@@ -51,6 +51,16 @@ TEST(HeaderFaults, OtherHeadersMustNotWeakenIt) {
   EXPECT_THAT(faults_with("nel", "{}"), ElementsAre(HasSubstr("not removed")));
 }
 
+TEST(HeaderFaults, IsolationAndRedirectTargetsAreChecked) {
+  const agreement::BrowserPolicy policy{{"git.example"}, {}, false, true, {"loopback"}};
+  EXPECT_THAT(header_faults(policy, sent_for(with_origins({}))), ElementsAre(HasSubstr("differs")));
+  fetch::Headers headers = sent_for(policy);
+  headers.emplace_back("location", "http://[::1]:5000/done");
+  EXPECT_THAT(header_faults(policy, headers), IsEmpty());
+  headers.back().second = "http://localhost.example/";
+  EXPECT_THAT(header_faults(policy, headers), ElementsAre(HasSubstr("redirects")));
+}
+
 TEST(HeaderFaults, ARedirectStaysWithinTheList) {
   for (const char* inside : {"/login?to=https://a.example", "https://GIT.example:8443/", "https://cdn.example:443/x"})
     EXPECT_THAT(faults_with("location", inside), IsEmpty()) << inside;

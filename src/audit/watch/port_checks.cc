@@ -11,7 +11,7 @@ std::vector<https_check::Port> https_ports(const ledger::Ledger& ledger, UnixMil
     for (const agreement::PublishedPort& port : workload.ports) {
       if (!port.https) continue;
       const agreement::HttpsTerms& terms = *port.https;
-      agreement::BrowserPolicy policy{terms.hosts, {}, terms.is_report_only};
+      agreement::BrowserPolicy policy{terms.hosts, {}, terms.is_report_only, terms.is_isolated, terms.app_redirects};
       for (const agreement::BrowserOrigin& each : terms.origins) {
         if (ledger.may_send(workload, each.party, now)) policy.origins.push_back(each.origin);
       }

@@ -204,9 +204,13 @@ TEST_F(Watching, TheDigestAllowsForSharingOpenPortsAndCustody) {
   EXPECT_THAT(digest_if([](auto& plan) { plan.parties[3].shares_with = {0}; }),
               AllOf(HasSubstr("data may have gone abroad"), HasSubstr("app received data, and may pass it on to CN")));
   EXPECT_THAT(digest_if([](auto& plan) { plan.parties[1].countries = {"FR"}; }), HasSubstr("data went abroad"));
-  for (const bool is_open : {false, true}) {
+  for (const std::string_view opening : {"", "is report-only", "lacks 'isolated'", "redirects to apps"}) {
+    const bool is_open = !opening.empty();
     const auto publish_port = [&](agreement::Plan& plan) {
-      plan.workloads.emplace_back().ports.emplace_back().https.emplace().is_report_only = is_open;
+      agreement::HttpsTerms& https = plan.workloads.emplace_back().ports.emplace_back().https.emplace();
+      https.is_report_only = opening == "is report-only";
+      https.is_isolated = opening != "lacks 'isolated'";
+      if (opening == "redirects to apps") https.app_redirects = {"loopback"};
     };
     EXPECT_THAT(digest_if(publish_port), HasSubstr(is_open ? "data may have gone abroad" : "no transfer abroad"));
   }

@@ -52,15 +52,25 @@ bool is_in_grace(const ledger::Ledger& ledger, const Workloads::InstanceId& id, 
          ledger.time(now) < release->at + kUpgradeGraceMs;
 }
 
-/// A gateway of an earlier release ignores `https`, and would relay the port as plain TCP. It therefore sees a closed
-/// port, and the true state moves into `https`.
+/// Moves the true state of `outer` into its member `inner`. A gateway that does not know that member sees a closed
+/// port.
+void move_port_state(json::object& outer, std::string_view inner, std::string_view what) {
+  for (const char* key : {"open", "closed"}) {
+    if (const json::value* state = outer.if_contains(key)) outer.at(inner).as_object()[key] = *state;
+  }
+  outer["open"] = false;
+  outer["closed"] =
+      "this gateway cannot serve " + std::string(what) + "; upgrade Holdfast on its machine and restart it";
+}
+
+/// A gateway of an earlier release ignores the terms that it does not know, and would serve the port without them.
 void close_for_earlier_gateways(json::object& port) {
   if (!port.contains("https")) return;
-  for (const char* key : {"open", "closed"}) {
-    if (const json::value* state = port.if_contains(key)) port.at("https").as_object()[key] = *state;
-  }
-  port["open"] = false;
-  port["closed"] = "this gateway cannot serve an HTTPS port; upgrade Holdfast on its machine and restart it";
+  move_port_state(port, "https", "an HTTPS port");
+  json::object& https = port.at("https").as_object();
+  if (!https.at("isolated").as_bool() && https.at("app_redirects").as_array().empty()) return;
+  https["state"].emplace_object();
+  move_port_state(https, "state", "a port with 'isolated' or 'app-redirects'");
 }
 
 Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
@@ -92,6 +102,8 @@ Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::In
 }
 
 Result<json::array> parse_container_states(const std::string& text) {
+  constexpr std::string_view kStates[] = {"running",  "restarting", "finished", "waiting",
+                                          "starting", "unhealthy",  "failed"};
   json::array out;
   std::istringstream items(text);
   for (std::string item; std::getline(items, item, ',');) {
@@ -100,12 +112,30 @@ Result<json::array> parse_container_states(const std::string& text) {
     std::getline(std::getline(std::getline(parts, name, ':'), state, ':'), count);
     std::uint32_t restarts = 0;
     const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), restarts);
-    if (out.size() == sealed::kContainersMax || !sealed::is_release_name(name) || error != std::errc() ||
-        end != count.data() + count.size() || (state != "running" && state != "restarting" && state != "finished")) {
+    if (out.size() == sealed::kContainersMax || !sealed::is_container_name(name) || error != std::errc() ||
+        end != count.data() + count.size() || std::ranges::count(kStates, state) == 0) {
       return fail(Code::invalid, "request.query", "containers",
-                  "expected at most 16 items of the form NAME:STATE:RESTARTS");
+                  "expected at most 64 items of the form NAME:STATE:RESTARTS");
     }
     out.push_back(json::object{{"name", name}, {"state", state}, {"restarts", restarts}});
+  }
+  return out;
+}
+
+Result<json::object> parse_prepared(const std::string& text) {
+  constexpr std::string_view kWords = "present importing missing unknown";
+  json::object out;
+  std::istringstream items(text);
+  for (std::string item; std::getline(items, item, ',');) {
+    std::istringstream parts(item);
+    std::string hash, images, secrets;
+    std::getline(std::getline(std::getline(parts, hash, ':'), images, ':'), secrets);
+    if (out.size() > kProposalsPreparedMax || !Hash::from(from_hex(hash).value_or("")) ||
+        !workload::is_among(images, kWords) || !workload::is_among(secrets, kWords)) {
+      return fail(Code::invalid, "request.query", "prepared",
+                  "expected at most 9 items of the form HASH:IMAGES:SECRETS");
+    }
+    out[hash] = json::object{{"images", images}, {"secrets", secrets}};
   }
   return out;
 }
@@ -203,6 +233,9 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
   if (!request.rollout.empty() && !workload::is_among(request.rollout, kRolloutWords)) {
     co_return fail(Code::invalid, "request.query", "rollout", "expected one of: " + std::string(kRolloutWords));
   }
+  if (!request.outcome.empty() && !workload::is_among(request.outcome, "ready failed"))
+    co_return fail(Code::invalid, "request.query", "outcome", "expected ready or failed");
+  HF_CO_TRY(const json::object prepared, parse_prepared(request.prepared));
   json::array reads;
   boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
   const auto until = std::chrono::steady_clock::now() + kPolicyWait;
@@ -220,7 +253,12 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
       return out;
     };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));
-    note_contact(id.index, containers, request.rollout);
+    const std::optional<Contact> before = last_contact(id.index);
+    note_contact(id.index, {{}, containers, request.rollout, prepared, request.outcome, request.unstartable});
+    if ((request.outcome == "failed" || !request.unstartable.empty()) &&
+        (!before || before->outcome != request.outcome || before->unstartable != request.unstartable)) {
+      keep_failure(*active->plan->find_workload(id.workload));
+    }
     const std::string tag = to_hex(sha256(json::serialize(current)).view()).substr(0, 32);
     if (reads.empty()) reads = take_reads(id.workload, request.machine);
     if (tag != request.seen || !reads.empty() || std::chrono::steady_clock::now() >= until) {

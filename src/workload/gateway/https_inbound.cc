@@ -46,6 +46,9 @@ Result<void> Gateway::start_https(const std::shared_ptr<Endpoint>& endpoint) {
   callbacks.on_failure = [this, &port] {
     if (port.closed.empty()) set_closed(port, port.https->failure());
   };
+  callbacks.on_refusal = [this, &port](NginxRefusal refusal) {
+    count_blocked(refusal == NginxRefusal::redirect ? "redirect " + port.rule.name : "too many connections");
+  };
   callbacks.on_fallback = [this, &port](Descriptor socket) {
     if (!has_room(true)) return count_blocked("too many connections");
     auto connection = std::make_shared<Connection>(loop_, endpoints_.at(port.rule.name));

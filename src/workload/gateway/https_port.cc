@@ -1,6 +1,7 @@
 #include "workload/gateway/https_port.h"
 
 #include <algorithm>
+#include <boost/asio/read_until.hpp>
 
 namespace holdfast::workload {
 namespace {
@@ -8,6 +9,8 @@ namespace {
 constexpr std::chrono::milliseconds kNginxCheckEvery{100}, kNginxStartCheckEvery{5}, kCertificatesReadEvery{500};
 constexpr std::chrono::milliseconds kNginxRetryMin{500}, kNginxRetryMax{30'000};
 constexpr std::chrono::seconds kNginxStartsWithin{20}, kNginxStableAfter{60}, kNginxDrainsFor{2};
+/// nginx cuts its lines at 2 KiB.
+constexpr std::size_t kNginxEventBytesMax = 4096;
 /// A WebSocket can keep a replaced nginx alive for ever.
 constexpr std::size_t kReplacedNginxMax = 8;
 
@@ -22,12 +25,14 @@ HttpsPort::HttpsPort(const asio::any_io_executor& loop, NginxHome home, Callback
     : home_(std::move(home)),
       callbacks_(std::move(callbacks)),
       fallback_(loop, home_.fallback.release()),
+      events_(loop, home_.events.release()),
       next_check_(loop) {}
 
 void HttpsPort::start(std::vector<CertificateFiles> files, asio::thread_pool& pool) {
   const asio::any_io_executor loop = next_check_.get_executor();
   start_task(loop, supervise(shared_from_this()));
   start_task(loop, follow_certificates(shared_from_this(), CertificateReader(std::move(files)), pool));
+  start_task(loop, count_refusals(shared_from_this()));
   start_task(loop, accept_fallbacks(shared_from_this()));
 }
 
@@ -35,6 +40,7 @@ void HttpsPort::stop() {
   is_stopped_ = true;
   kill_all();
   boost::system::error_code ignored;
+  events_.close(ignored);    // NOLINT(bugprone-unused-return-value)
   fallback_.close(ignored);  // NOLINT(bugprone-unused-return-value)
 }
 
@@ -44,6 +50,11 @@ bool HttpsPort::set_policy(const agreement::BrowserPolicy& policy) {
   if (is_narrowed) kill_all();
   next_check_.cancel();
   return is_narrowed;
+}
+
+void HttpsPort::hold_requests(bool holds) const {
+  if (serving_) serving_->hold_requests(holds);
+  for (const Replaced& each : replaced_) each.nginx->hold_requests(holds);
 }
 
 UnixMillis HttpsPort::certificate_expiry() const {
@@ -84,6 +95,21 @@ Async<void> HttpsPort::accept_fallbacks(std::shared_ptr<HttpsPort> self) {
     } else {
       co_await pause_for(kNginxCheckEvery);
     }
+  }
+}
+
+Async<void> HttpsPort::count_refusals(std::shared_ptr<HttpsPort> self) {
+  std::string lines;
+  while (!self->is_stopped_) {
+    const auto [error, size] =
+        co_await asio::async_read_until(events_, asio::dynamic_buffer(lines, kNginxEventBytesMax), '\n', kTuple);
+    if (error || is_stopped_) {
+      lines.clear();
+      co_await pause_for(kNginxCheckEvery);
+      continue;
+    }
+    if (const auto refusal = parse_nginx_event({lines.data(), size - 1})) callbacks_.on_refusal(*refusal);
+    lines.erase(0, size);
   }
 }
 

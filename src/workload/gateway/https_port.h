@@ -21,6 +21,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
     std::function<void(HttpsSite&)> fill_targets;  ///< sets the routes, the address and the port
     std::function<void(const std::string&)> notify;
     std::function<void()> on_failure;
+    std::function<void(NginxRefusal)> on_refusal;
     /// Gets a connection that nginx could not make to the app.
     std::function<void(Descriptor)> on_fallback;
   };
@@ -32,6 +33,8 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
 
   /// True if the policy is narrowed. Every nginx is then killed, and the caller must reset the port's connections.
   bool set_policy(const agreement::BrowserPolicy& policy);
+  /// As Nginx::hold_requests, for each nginx that has clients.
+  void hold_requests(bool holds) const;
   /// Null while none listens. A replaced nginx runs for as long as a connection holds this pointer.
   std::shared_ptr<const Nginx> serving() const { return serving_; }
   /// Why the port must be closed; empty if nginx serves, or starts without having failed.
@@ -52,6 +55,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
   Async<void> supervise(std::shared_ptr<HttpsPort> self);
   Async<void> follow_certificates(std::shared_ptr<HttpsPort> self, CertificateReader reader, asio::thread_pool& pool);
   Async<void> accept_fallbacks(std::shared_ptr<HttpsPort> self);
+  Async<void> count_refusals(std::shared_ptr<HttpsPort> self);
   void check_processes();
   void start_wanted(const CertificateOffer& offer);
   void retire_replaced();
@@ -61,7 +65,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
 
   NginxHome home_;
   Callbacks callbacks_;
-  asio::posix::stream_descriptor fallback_;
+  asio::posix::stream_descriptor fallback_, events_;
   asio::steady_timer next_check_;  ///< cancelled to check at once
   agreement::BrowserPolicy policy_;
   std::optional<CertificateOffer> offer_;

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "workload/https/isolation_config.h"
+
 namespace holdfast::workload {
 namespace {
 
@@ -13,32 +15,16 @@ constexpr std::size_t kWordBytesMax = 2000;
 
 /// Browsers enforce every policy, so the app's own can only restrict. Its reports are exempt, and are removed. A 304
 /// would replace it in a browser's cache with ours alone, so a document that has one is not stored.
-constexpr std::string_view kAppPolicy = R"conf(map $upstream_http_content_security_policy $policy_without_uri {
-  "~*^(?<before_uri>.*?)(?<![^;,\s])report-uri[^;,]*(?<after_uri>.*)$" $before_uri$after_uri;
-  default $upstream_http_content_security_policy;
-}
-map $policy_without_uri $policy_without_reports {
-  "~*^(?<before_to>.*?)(?<![^;,\s])report-to[^;,]*(?<after_to>.*)$" $before_to$after_to;
-  default $policy_without_uri;
-}
-map $policy_without_reports $app_policy {
-  "~*^(?!.*(?<![\w./-])report-(?:uri|to))[\x09\x20-\x7e]+$" $policy_without_reports;
+constexpr std::string_view kAppPolicy = R"conf(map $policy_without_reports $app_policy {
+  "~*^(?!.*(?<![\w./-])report-(?:uri|to)(?![\w.-]))[\x09\x20-\x7e]+$" $policy_without_reports;
 }
 map "$upstream_http_content_type\n$app_policy" $policy_caching { "~*^(?:.*(?:html|xml).*)?\n." no-store; }
 add_header Content-Security-Policy $app_policy always;
 add_header Cache-Control $policy_caching always;
 )conf";
 
-/// APIs page with Link, and browsers fetch nothing from elsewhere for these forms. A signed exchange would redirect to
-/// a URL in its body.
-constexpr std::string_view kLinksAndTypes =
-    R"conf(map "$host$port_suffix $upstream_http_link" $paging_links {
-  "~^(\S+) (?:<(?:https://\1)?/(?!/)[\w/?&=%.~:+@\[\]-]*>; ?rel=(\x22?)(?:next|prev|first|last)\2(?:, ?|$))+$"
-    $upstream_http_link;
-}
-proxy_hide_header Link;
-add_header Link $paging_links always;
-map $upstream_http_content_type $checked_type {
+/// A signed exchange would redirect to a URL in its body.
+constexpr std::string_view kContentTypes = R"conf(map $upstream_http_content_type $checked_type {
   "~*signed-exchange" application/octet-stream;
   default $upstream_http_content_type;
 }
@@ -69,6 +55,60 @@ std::string define_text(const std::string& name, std::string_view text) {
          define_text(name + "_", text.substr(kWordBytesMax));
 }
 
+/// Defines $policy_without_reports. A map replaces only one match, so each of a chain removes one directive. The last
+/// one cuts from the first that remains to the last.
+std::string report_removal() {
+  constexpr int kSingleRemovals = 8;
+  const std::string report = R"((?<![^;,\s])report-(?:uri|to)(?![\w.-])[^;,]*+)";
+  std::string out, from = "upstream_http_content_security_policy";
+  const auto remove = [&](const std::string& pattern, const std::string& to) {
+    out +=
+        fmt::format(
+            R"(map ${0} ${1} {{ "~*^(?<before_report>.*?){2}(?<after_report>.*)$" $before_report$after_report; default ${0}; }})",
+            from, to, pattern) +
+        "\n";
+    from = to;
+  };
+  for (int step = 0; step < kSingleRemovals; ++step) remove(report, fmt::format("policy_{}", step));
+  remove(fmt::format("{0}(?:.*{0})?", report), "policy_without_reports");
+  return out;
+}
+
+/// APIs page with Link (RFC 8288). The header passes whole if all of its links stay on the host and load nothing.
+/// Otherwise the paging links to the port's hosts are picked out. Only a checked target can follow a "<", so it does
+/// not matter where a client splits the list.
+std::string link_directives(const agreement::BrowserPolicy& policy) {
+  const std::string path = R"((?:[/?#][^\x00-\x20<>\x22\x5c]*+)?)", relative = R"((?!//)[\w.~%@+-]*+)";
+  const std::string parameters =
+      R"((?![^<]*(?:srcset|pre(?:load|fetch|render|connect)|stylesheet|serviceworker|-dictionary)))"
+      R"((?:[ \t]*+;(?:[^\x00-\x08\x0a-\x1f<>\x22\x5c;,]++|\x22[^\x00-\x1f<>\x22\x5c]*+\x22)*+)++)";
+  std::string out, picked;
+  for (const std::string_view relation : {"next", "prev", "first", "last"}) {
+    out += fmt::format("map $upstream_http_link $link_{} {{\n", relation);
+    const auto pick = [&](const std::string& dropped, const std::string& kept, const std::string& origin) {
+      out +=
+          fmt::format(
+              R"x(  "~*<{}(?<link_rest>{}{}>(?=[^<]*\brel *= *(?:\x22[\w ]*)?\b{}(?:ious)?\b){})" ", <{}$link_rest";)x",
+              dropped, kept, path, relation, parameters, origin) +
+          "\n";
+    };
+    pick("", relative, "");
+    for (const std::string& host : policy.hosts)
+      pick("(?:https?:)?//" + regex_literal(host) + R"((?::\d+)?)", "", "https://" + host + "$port_suffix");
+    out += "}\n";
+    picked += fmt::format("$link_{}", relation);
+  }
+  return out + fmt::format(R"conf(map {} $paging_links {{ "~^, (?<picked_links>.*)" $picked_links; }}
+map "$host$port_suffix $upstream_http_link" $checked_links {{
+  "~*^(\S+) (?:<(?:https://\1|{}){}>{}(?:,[ \t,]*+|\z))++\z" $upstream_http_link;
+  default $paging_links;
+}}
+proxy_hide_header Link;
+add_header Link $checked_links always;
+)conf",
+                           picked, relative, path, parameters);
+}
+
 /// Lists the forms whose origin is certain under the URL Standard, which drops tabs and reads a backslash as a slash.
 /// The key starts with the port that the client used, which the patterns know as \1.
 std::string redirect_directives(const agreement::BrowserPolicy& policy) {
@@ -84,6 +124,11 @@ std::string redirect_directives(const agreement::BrowserPolicy& policy) {
   if (!policy.is_report_only) {
     accept(R"((?!/[/\x5c]))");
     accept(R"([\w.~%@+-][^\x00-\x1f/\x5c:?#]*)");
+    for (const std::string& target : policy.app_redirects) {
+      accept(target == agreement::kLoopbackTarget
+                 ? R"(http://(?:127\.0\.0\.1|\[::1\]|localhost)(?::\d+)?)"
+                 : regex_literal(target.substr(0, target.find('/'))) + R"([^\x00-\x1f/?#]*)");
+    }
     for (const std::string& origin : policy.origins) {
       const std::string authority = origin.substr(origin.find("//"));
       accept("(?:https:)?" + regex_literal(authority) + (authority.find(':') == std::string::npos ? "(?::443)?" : ""));
@@ -116,23 +161,27 @@ std::string border_directives(const agreement::BrowserPolicy& policy) {
     header_lines += fmt::format(R"({}: ${}\r\n)", name, variable);
   }
   out += redirect_directives(policy);
+  out += fmt::format("map $checked_location $is_refused_redirect {{ ~^{}$ 1; }}\n", regex_literal(kRefusedRedirect));
   // Browsers remember these, so they would outlast report-only mode.
   if (policy.is_report_only)
     return out + "proxy_hide_header Alt-Svc;\nproxy_hide_header NEL;\nproxy_hide_header Report-To;\n";
   // The empty service worker must be able to replace one of any scope.
   out += "map $http_service_worker $worker_scope { script /; }\nadd_header Service-Worker-Allowed $worker_scope;\n";
   for (const std::string_view name : agreement::removed_headers()) out += fmt::format("proxy_hide_header {};\n", name);
-  return out.append(kAppPolicy).append(kLinksAndTypes) + fmt::format(kUnframedBodies, header_lines);
+  out += report_removal().append(kAppPolicy).append(kContentTypes) + link_directives(policy);
+  if (policy.is_isolated) out += isolation_directives(policy);
+  return out + fmt::format(kUnframedBodies, header_lines);
 }
 
 std::string border_refusals(const agreement::BrowserPolicy& policy) {
   if (policy.is_report_only) return "";
   // A service worker could make up pages that have none of the headers. An error would leave an installed one in
   // place, so browsers get one that does nothing.
-  return fmt::format(R"(if ($http_service_worker) {{ rewrite ^ /.holdfast/service-worker last; }}
+  return fmt::format(R"({}
+  if ($http_service_worker) {{ rewrite ^ /.holdfast/service-worker last; }}
   location = /.holdfast/service-worker {{ internal; default_type text/javascript; return 200 "skipWaiting();"; }}
-  location = {} {{ return 403 "This site redirected you to another site that its agreement does not list.\n"; }})",
-                     kRefusedRedirect);
+  location = {} {{ return 403 "This site redirected you to a site or app that its agreement does not list.\n"; }})",
+                     policy.is_isolated ? kIsolationRefusals : "", kRefusedRedirect);
 }
 
 }  // namespace holdfast::workload

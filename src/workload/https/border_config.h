@@ -12,7 +12,7 @@ namespace holdfast::workload {
 std::string regex_literal(std::string_view text);
 
 /// For the http block, which must define $port_suffix and $websocket. No inner block may have an add_header,
-/// proxy_hide_header or sub_filter, because it would not inherit these.
+/// proxy_hide_header or sub_filter, because it would not inherit these. They define $is_refused_redirect.
 std::string border_directives(const agreement::BrowserPolicy& policy);
 
 /// For each server block.

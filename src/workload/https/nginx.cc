@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -10,6 +11,8 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
+#include <sstream>
 #include <thread>
 
 #include "base/file.h"
@@ -41,8 +44,10 @@ sockaddr_un address_through(const Descriptor& file, std::string_view rest) {
 Descriptor open_unix_socket() { return Descriptor(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)); }
 
 Result<void> write_nginx_files(const std::string& folder, const HttpsSite& site) {
+  rlimit files{};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return system_failure("read the limit on open files");
   HF_TRY(const std::string config,
-         nginx_config(site, std::clamp(std::thread::hardware_concurrency(), 1U, kNginxWorkersMax)));
+         nginx_config(site, std::clamp(std::thread::hardware_concurrency(), 1U, kNginxWorkersMax), files.rlim_cur));
   HF_CHECK(write_file(folder + kConfigFile, config));
   const std::string certificates = folder + nginx_file::kCertificates;
   HF_CHECK(make_folder(certificates, 0755));
@@ -68,7 +73,12 @@ Result<NginxHome> NginxHome::create(const std::string& parent, int network) {
     return system_failure("listen for nginx");
   }
   HF_CHECK(share_with_nginx(folder.path() + nginx_file::kFallback, 0660));
-  return NginxHome{std::move(folder), std::move(fallback), network};
+  const std::string pipe = folder.path() + nginx_file::kEvents;
+  // The gateway is a writer too, so the pipe does not end when an nginx does.
+  Descriptor events(mkfifo(pipe.c_str(), 0600) == 0 ? open(pipe.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1);
+  if (!events) return system_failure("create a pipe for nginx");
+  HF_CHECK(share_with_nginx(pipe, 0620));
+  return NginxHome{std::move(folder), std::move(fallback), std::move(events), network};
 }
 
 Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSite& site) {
@@ -79,8 +89,10 @@ Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSi
   std::shared_ptr<Nginx> out(new Nginx(site, std::move(folder)));
   out->output_ = Descriptor(memfd_create("nginx", MFD_CLOEXEC));
   const Descriptor input(open("/dev/null", O_RDONLY | O_CLOEXEC));
-  if (!input || !out->output_ ||
-      link((home.folder.path() + nginx_file::kFallback).c_str(), (path + nginx_file::kFallback).c_str()) != 0) {
+  const auto link_from_home = [&](const char* name) {
+    return link((home.folder.path() + name).c_str(), (path + name).c_str()) == 0;
+  };
+  if (!input || !out->output_ || !link_from_home(nginx_file::kFallback) || !link_from_home(nginx_file::kEvents)) {
     return system_failure("prepare the files of nginx");
   }
   const Command command{.words = {program, "-e", "stderr", "-p", exposed, "-c", exposed + kConfigFile},
@@ -140,6 +152,27 @@ Descriptor Nginx::connect() const {
   Descriptor out = open_unix_socket();
   if (::connect(out.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) return Descriptor();
   return out;
+}
+
+bool Nginx::is_app_connected() const {
+  const std::string port = fmt::format(":{:04X}", site_.port);
+  for (const char* table : {"tcp", "tcp6"}) {
+    std::ifstream sockets(fmt::format("/proc/{}/net/{}", process_, table));
+    for (std::string line, slot, local, remote, state; std::getline(sockets, line);) {
+      std::istringstream(line) >> slot >> local >> remote >> state;
+      if (state == "01" && remote.ends_with(port)) return true;  // 01 is TCP_ESTABLISHED.
+    }
+  }
+  return false;
+}
+
+void Nginx::hold_requests(bool holds) const {
+  const std::string flag = folder_.path() + nginx_file::kHolding;
+  if (holds) {
+    mknod(flag.c_str(), S_IFREG | 0644, 0);
+  } else {
+    unlink(flag.c_str());
+  }
 }
 
 void Nginx::drain() const { mknod((folder_.path() + nginx_file::kDraining).c_str(), S_IFREG | 0644, 0); }

@@ -13,6 +13,7 @@ namespace holdfast::workload {
 struct NginxHome {
   TemporaryFolder folder;
   Descriptor fallback;  ///< listens at nginx_file::kFallback
+  Descriptor events;    ///< reads nginx_file::kEvents
   int network = -1;
 
   /// `parent` must be private and in memory, because it gets the keys. Errors: unavailable "workload.system".
@@ -41,6 +42,10 @@ class Nginx {
   /// A connected, non-blocking socket that expects a PROXY header; invalid on failure.
   Descriptor connect() const;
 
+  /// True if its network has a connection to the app's port. nginx closes an idle one after half a second.
+  bool is_app_connected() const;
+  /// While it holds, each new request goes to the fallback, where the gateway can delay it.
+  void hold_requests(bool holds) const;
   /// From now on, each HTTP/1.1 response tells its client to reconnect.
   void drain() const;
   /// Closes idle connections, and exits after the last request.

@@ -13,17 +13,24 @@
 namespace holdfast::workload {
 namespace {
 
-/// nginx's messages about a request contain its URL, so they are discarded. It cannot write to the folder of its
-/// temporary files, and needs none because nothing is buffered.
+/// nginx allocates about 420 bytes for each possible connection when it starts. This total is twice what the
+/// WebSockets need that fit into one address's range of ports.
+constexpr std::uint64_t kNginxConnectionsMax = 1U << 18;
+/// nginx must run out of connections before it runs out of descriptors, because it reports only the former.
+constexpr std::uint64_t kNginxOwnDescriptors = 64;
+
+/// nginx's messages about a request contain its URL, so the gateway only counts them. nginx cannot write to the folder
+/// of its temporary files, and needs none because nothing is buffered.
 constexpr std::string_view kSettings = R"(daemon off;
 worker_processes {workers};
 pid {folder}{pid};
 error_log stderr emerg;
 pcre_jit on;
-events {{ worker_connections 16384; }}
+events {{ worker_connections {connections}; }}
 http {{
-access_log off;
-error_log /dev/null emerg;
+log_format refusal redirect;
+access_log {folder}{events} refusal if=$is_refused_redirect;
+error_log {folder}{events} alert;
 client_body_temp_path {folder};
 proxy_temp_path {folder};
 fastcgi_temp_path {folder};
@@ -103,8 +110,9 @@ constexpr std::string_view kServer = R"(server {{
   server_name {host};
   {certificate}
   {refusals}
+  set $backend $route_{number};
+  if (-f {folder}{holding}) {{ set $backend held; }}
   location / {{
-    set $backend $route_{number};
     if ($backend = "") {{ return 404; }}
     if (-f {folder}{draining}) {{ rewrite ^ /.holdfast/draining last; }}
     proxy_pass http://$backend;
@@ -143,6 +151,7 @@ std::string upstreams(const HttpsSite& site) {
       site.address ? fmt::format("server {} max_fails=0; {} backup", site.address->text(site.port), fallback)
                    : fallback;
   std::set<std::string> blocks{fmt::format("upstream app {{ {}; {} }}\n", servers, kReuse)};
+  blocks.insert(fmt::format("upstream held {{ {}; }}\n", fallback));
   for (const HttpRoute& route : site.routes) {
     // A Service is listed twice, so that a refused connection is tried again and can reach another pod.
     blocks.insert(fmt::format("upstream {0} {{ server {1} max_fails=0; server {1} max_fails=0 backup; {2} }}\n",
@@ -176,16 +185,26 @@ std::vector<HttpRoute> routes_of_host(const std::vector<HttpRoute>& routes, cons
   return out;
 }
 
-Result<std::string> nginx_config(const HttpsSite& site, unsigned workers) {
+std::optional<NginxRefusal> parse_nginx_event(std::string_view line) {
+  if (line == "redirect") return NginxRefusal::redirect;
+  if (line.find("worker_connections are not enough") != std::string_view::npos) return NginxRefusal::connection;
+  return std::nullopt;
+}
+
+Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::uint64_t descriptors_max) {
   const auto is_agreed = [&site](const auto& each) { return std::ranges::count(site.browser.hosts, each.first) > 0; };
   if (site.certificates.empty() || !std::ranges::all_of(site.certificates, is_agreed) ||
       !std::ranges::all_of(site.browser.hosts, is_host_name) ||
+      !std::ranges::all_of(site.browser.app_redirects, agreement::is_app_redirect) ||
       !std::ranges::all_of(site.browser.origins, is_plain_origin)) {
     return fail(Code::invalid, "workload.https.site", "",
                 "this gateway does not understand the port's hosts or origins; upgrade Holdfast on this machine");
   }
-  std::string out = fmt::format(kSettings, fmt::arg("workers", workers), fmt::arg("folder", kExposedFolder),
-                                fmt::arg("pid", nginx_file::kPid));
+  const std::uint64_t connections =
+      std::min(descriptors_max - std::min(descriptors_max / 2, kNginxOwnDescriptors), kNginxConnectionsMax / workers);
+  std::string out =
+      fmt::format(kSettings, fmt::arg("connections", connections), fmt::arg("events", nginx_file::kEvents),
+                  fmt::arg("workers", workers), fmt::arg("folder", kExposedFolder), fmt::arg("pid", nginx_file::kPid));
   out += kRequestHeaders;
   for (const std::string_view name : kForgeableHeaders) out += fmt::format("proxy_set_header {} \"\";\n", name);
   out += border_directives(site.browser) + upstreams(site);
@@ -199,7 +218,7 @@ Result<std::string> nginx_config(const HttpsSite& site, unsigned workers) {
     out += fmt::format(kServer, fmt::arg("folder", kExposedFolder), fmt::arg("listener", nginx_file::kListener),
                        fmt::arg("host", host), fmt::arg("certificate", certificate_lines(host)),
                        fmt::arg("refusals", border_refusals(site.browser)), fmt::arg("number", number),
-                       fmt::arg("draining", nginx_file::kDraining));
+                       fmt::arg("draining", nginx_file::kDraining), fmt::arg("holding", nginx_file::kHolding));
   }
   return out + "}\n";
 }

@@ -19,8 +19,11 @@ inline constexpr const char* kListener = "/run/https.sock";
 inline constexpr const char* kPid = "/run/nginx.pid";
 /// nginx turns to the gateway's socket if the app does not listen.
 inline constexpr const char* kFallback = "/fallback.sock";
+/// A pipe to the gateway, with a line for each refusal and alert.
+inline constexpr const char* kEvents = "/events";
 /// While this file exists, each response ends its connection.
 inline constexpr const char* kDraining = "/draining";
+inline constexpr const char* kHolding = "/holding";
 /// It has one file for each host, under the host's name.
 inline constexpr const char* kCertificates = "/certificates/";
 }  // namespace nginx_file
@@ -38,7 +41,12 @@ struct HttpsSite {
 /// The routes that apply to `host`, in the order of Kubernetes: the first one that matches a path is used.
 std::vector<HttpRoute> routes_of_host(const std::vector<HttpRoute>& routes, const std::string& host);
 
-/// For nginx 1.22 and later. Errors: invalid "workload.https.site".
-Result<std::string> nginx_config(const HttpsSite& site, unsigned workers);
+enum class NginxRefusal : std::uint8_t { redirect, connection };
+/// What a line of nginx_file::kEvents reports. The line may contain a URL, so it must not be kept or shown.
+std::optional<NginxRefusal> parse_nginx_event(std::string_view line);
+
+/// For nginx 1.22 and later. `descriptors_max` is each process's limit on open files.
+/// Errors: invalid "workload.https.site".
+Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::uint64_t descriptors_max = 1024);
 
 }  // namespace holdfast::workload

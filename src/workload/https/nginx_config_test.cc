@@ -71,6 +71,26 @@ TEST(NginxConfig, ALongListFitsIntoTheParser) {
   for (std::string line; std::getline(lines, line);) EXPECT_LT(line.size(), 4000U);
 }
 
+TEST(NginxConfig, ConnectionsFollowTheDescriptorLimitWithinBoundedMemory) {
+  EXPECT_NE(nginx_config(example_site(), 2, 65'536).value().find("worker_connections 65472;"), std::string::npos);
+  EXPECT_NE(nginx_config(example_site(), 2, 1U << 30).value().find("worker_connections 131072;"), std::string::npos);
+}
+
+TEST(NginxConfig, RefusesRedirectTargetsThatAreNotAnApps) {
+  for (const char* target : {"", "://", "https://", "x-safari-https://", "web+a://", "1a://", "a$b://", "a://b"}) {
+    HttpsSite site = example_site();
+    site.browser.app_redirects = {target};
+    EXPECT_FALSE(nginx_config(site, 1)) << target;
+  }
+}
+
+TEST(BrowserPolicy, IsNarrowedByIsolationOrALostRedirectTarget) {
+  const agreement::BrowserPolicy plain{{"a"}, {}}, isolated{{"a"}, {}, false, true},
+      with_app{{"a"}, {}, false, false, {"loopback"}};
+  EXPECT_TRUE(is_narrowed(plain, isolated) && is_narrowed(with_app, plain));
+  EXPECT_FALSE(is_narrowed(isolated, plain) || is_narrowed(plain, with_app) || is_narrowed({}, isolated));
+}
+
 TEST(BrowserPolicy, IsNarrowedByALostNameOrByEnforcement) {
   const agreement::BrowserPolicy listed{{"a"}, {"https://b"}}, alone{{"a"}, {}}, reporting{{"a"}, {}, true};
   EXPECT_TRUE(is_narrowed(listed, alone));

@@ -1,4 +1,5 @@
-"""In Chromium, a page behind an HTTPS port tries to contact another host in twelve ways. All hosts are mocks on loopback."""
+"""In Chromium, a page behind an HTTPS port tries to contact another host in twelve ways, and other sites try to read it.
+All hosts are mocks on loopback."""
 import contextlib
 import select
 import socket
@@ -38,6 +39,27 @@ window.peer = new RTCPeerConnection({iceServers: [
   {urls: `stun:127.0.0.1:${arguments[0]}`}, {urls: `turn:127.0.0.1:${arguments[1]}?transport=tcp`, username: 'a', credential: 'b'}]});
 peer.createDataChannel('data');
 return peer.setLocalDescription();
+"""
+READ = """
+const [from] = arguments;
+const add = (tag, properties) => document.body.appendChild(Object.assign(document.createElement(tag), properties));
+const told = () => new Promise(done => onmessage = event => done(event.data));
+const ways = {
+  cookie: () => document.cookie.includes('ida'),
+  cors: () => fetch(from + '/cors', {credentials: 'include'}).then(() => true, () => false),
+  script: () => new Promise(done => add('script', {src: from + '/me.js', onload: () => done(true), onerror: () => done(false)})),
+  websocket: () => new Promise(done => Object.assign(new WebSocket(from), {onmessage: () => done(true), onerror: () => done(false)})),
+  frame: () => new Promise(done => add('iframe', {src: from + '/embed', onload: event => done(event.target.contentWindow.length > 0)})),
+  window: () => {
+    const opened = open(from + '/embed');
+    return Promise.race([told(), new Promise(done => setInterval(() => opened.closed && done(false), 20))]);
+  },
+};
+return (async () => {
+  const found = [];
+  for (const [name, way] of Object.entries(ways)) if (await way()) found.push(name);
+  return found;
+})();
 """
 
 
@@ -104,3 +126,49 @@ def test_a_page_reaches_only_listed_origins_unless_the_port_only_reports(tmp_pat
         browser.wait(lambda: browser.run("return service.update().then(() => true)"), "the update")
         browser.wait(lambda: browser.run("return !service.installing && !service.waiting"), "the replacement")
         assert not is_made_up()
+
+
+def test_only_listed_sites_read_an_isolated_port_and_a_sign_in_returns_to_an_app(tmp_path):
+    host, html = "us.video.example", ("Content-Type", "text/html")
+    certificates, tls = Certificates(tmp_path), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    certificates.issue(host)
+    tls.load_cert_chain(certificates.cert, certificates.key)
+    with contextlib.ExitStack() as stack:
+        outside = stack.enter_context(App(tls.wrap_socket(socket.socket(), True, False), ("127.0.0.1", 0)))
+        device = stack.enter_context(App(socket.socket(), ("127.0.0.1", 0)))
+        listed, sister = (f"https://{name}.video.example:{outside.port}" for name in ("help", "www"))
+        port = https_port([host], [listed], isolated=True, apps=["app.shop://", "loopback"])
+        site = stack.enter_context(contextlib.closing(Site(tmp_path, {}, port)))
+        site.release(Image())
+        instance = site.launch(options=certificates.flags)
+        app, home = stack.enter_context(App(instance.socket())), f"https://{host}:{instance.published()[1]}"
+        outside.pages["/"] = 200, [html], b"<!doctype html><body>"
+        app.pages |= {
+            "/": (200, [html, ("Set-Cookie", "user=ida; Domain=video.example; Secure")], b"<form method=post action=/grant></form>"),
+            "/cors": lambda to: to.respond(200, [("Access-Control-Allow-Origin", to.headers["Origin"]),
+                                                 ("Access-Control-Allow-Credentials", "true")]),
+            "/me.js": (200, [("Content-Type", "text/javascript")], b"user = 'ida'"),
+            "/embed": (200, [html], b"<iframe></iframe><script>opener?.postMessage('ida', '*')</script>")}
+        browser = stack.enter_context(contextlib.closing(Browser(tmp_path, arguments=OPTIONS)))
+
+        def read_by(origin):
+            browser.open(home)
+            assert "user=ida" in browser.run("return document.cookie")
+            browser.open(origin)
+            return browser.run(READ, home)
+
+        def grant(target):
+            app.pages["/grant"] = 303, [("Location", target)]
+            browser.open(home)
+            browser.run("document.forms[0].submit()")
+
+        ways = ["cors", "script", "websocket", "frame", "window"]
+        assert (read_by(listed), read_by(sister)) == (ways, [])
+        grant(f"http://127.0.0.1:{device.port}/done?code=1")
+        wait_until(lambda: "/done?code=1" in device.seen)
+
+        # The control: without the term, each way is open.
+        site.port = https_port([host], [listed], apps=["app.shop://"])
+        site.adopt(2)
+        wait_until(lambda: "allows fewer sites" in instance.printed(), instance.printed)
+        assert read_by(sister) == ["cookie", *ways]

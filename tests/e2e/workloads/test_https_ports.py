@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import os
 import pathlib
+import resource
 import signal
 import socket
 import subprocess
@@ -20,6 +21,7 @@ CDN, REFUSED = "https://cdn.example", "/.holdfast/refused-redirect"
 POLICY = ("default-src 'self' 'unsafe-inline' 'unsafe-eval' data: blob: https://git.example wss://git.example https://cdn.example wss://cdn.example; "
           "form-action 'self' https://git.example https://cdn.example")
 ALLOWLIST = '(response-origin "https://git.example" "https://cdn.example");redirects=allow;webrtc=block'
+WEBSOCKET = {"Upgrade": "websocket", "Connection": "upgrade", "Sec-WebSocket-Key": "a2V5"}
 BROKEN = (OSError, http.client.HTTPException)
 
 
@@ -128,16 +130,29 @@ def test_every_response_has_the_border_and_the_app_cannot_weaken_it(port):
         response = fetch(port.connect(), path, headers=headers)
         assert response.status == status and has_border(response)
     assert port.passed(200, ("Content-Type", "application/signed-exchange;v=b3")).headers["Content-Type"] == "application/octet-stream"
-    paging = f'<https://{HOST}:{port.number}/api?page=2>; rel="next",</api?page=9>; rel=last'
-    assert port.passed(200, ("Link", paging)).headers["Link"] == paging
-    for link in paging + ", <//other.example>; rel=next", "</a>; rel=preload; imagesrcset=//other.example":
-        assert port.passed(200, ("Link", link)).headers["Link"] is None
+
+
+def test_paging_links_arrive_and_no_link_leads_elsewhere(port):
+    own = f"https://{HOST}:{port.number}"
+    following = f'<{own}/api?fields=id,name&$filter=(a;b)&page=2>; title="a, b"; rel="next"'
+    kept = [following, f'<{own}/api>; rel="current",{following},</api?page=9>; rel=last', "<?page=2>;REL=Next", '<list?p=2> ; rel="next last"',
+            '</a>; rel="previous"; results="false"; cursor="1:0:1", </b>; rel="next"; results="true"']
+    removed = [f"<{url}>; rel=next" for url in ("//other.example", "/\\other.example", "/\t/other.example", " //other.example", "http:other.example",
+                                                own + "@other.example", "https://git.example.other.example")]
+    removed += ["</a>; rel=preload; imagesrcset=//other.example", '</a>; rel="next preload"', '</a>; title=", <//other.example>; rel=next"']
+    expected = {each: each for each in kept} | dict.fromkeys(removed)
+    expected |= {f"{each}, </a>; rel=prev, {following}": f"{following}, </a>; rel=prev" for each in removed}
+    expected["<http://git.example:3000/a>; rel=next"] = f"<{own}/a>; rel=next"
+    assert {each: port.passed(200, ("Link", each)).getheader("Link") for each in expected} == expected
 
 
 def test_the_apps_own_policy_survives_without_its_reports(port):
     name = "Content-Security-Policy"
     headers = port.passed(200, (name, "img-src 'none';REPORT-URI //other.example;report-to a; sandbox")).headers
     assert headers.get_all(name) == [POLICY, "img-src 'none';;; sandbox"] and headers["Cache-Control"] == "no-store"
+    for count in 2, 9, 30:
+        sent = "img-src report-uri.example;" + "report-uri /a;" * count + "sandbox"
+        assert port.passed(200, (name, sent)).headers.get_all(name)[1].replace(";", " ").split() == ["img-src", "report-uri.example", "sandbox"]
     caching = [port.passed(200, ("Content-Type", kind), (name, policy)).headers["Cache-Control"]
                for kind, policy in [("image/svg+xml", "script-src 'none'"), ("image/png", "script-src 'none'"), ("text/html", "")]]
     assert caching == ["no-store", None, None]
@@ -168,12 +183,72 @@ def test_redirects_lead_only_to_listed_origins(port):
                "https:\\\\other.example", "https://git.example@other.example", own + "@other.example", "http://git.example:1@other.example",
                "https://git.example.other.example", "https://gitxexample", "https://a.cdn.example", "https://git.example:1/", own + "0",
                f"{CDN}:{port.number}", "http://cdn.example", CDN + "\t.other.example", "javascript:a", "intent://a", f"https://other.example/ {own}"]
+    refused += ["app.shop://done", "http://127.0.0.1:5000/"]
     expected = {each: each for each in kept} | dict.fromkeys(refused, REFUSED)
     expected |= {"http://git.example/a?b": own + "/a?b", "http://git.example:3000": own}
     assert {each: port.passed(302, ("Location", each)).getheader("Location") for each in expected} == expected
     for locations in ["/a", "//other.example"], ["//other.example", "/a"], ["", "//other.example"]:
         assert "other.example" not in str(port.passed(307, *[("Location", each) for each in locations]).headers)
     assert port.passed(200).headers["Location"] is None
+
+
+def test_redirects_reach_listed_apps_and_refusals_are_counted_without_their_target(tmp_path):
+    kept = ["app.shop://done?code=1", "App.Shop:/done", "app.shop:done", "http://127.0.0.1:5000/a?b", "http://[::1]:5000", "http://localhost/"]
+    refused = ["app.shop2://private", "appxshop://private", "http://127.0.0.1.private.example", "http://localhost:1@private.example"]
+    with Port(tmp_path, apps=["app.shop://", "loopback"]) as port:
+        assert [port.passed(302, ("Location", each)).getheader("Location") for each in kept + refused] == kept + [REFUSED] * len(refused)
+        wait_until(lambda: port.instance.metrics()["blocked_total redirect"] == len(refused), port.instance.metrics)
+        assert port.instance.stop() == 0
+        assert [(each["attempt"], each["count"]) for each in port.site.listed()["activity"]["blocked"]] == [("redirect web", len(refused))]
+        port.site.assert_good()
+
+
+def test_an_isolated_port_keeps_the_apps_stricter_headers_and_follows_a_suspension(tmp_path):
+    cors, opener = "Access-Control-Allow-Origin", "Cross-Origin-Opener-Policy"
+    with Port(tmp_path, isolated=True) as port:
+        def allowed(origin, value):
+            port.app.pages["/api"] = 200, [(cors, value)]
+            return fetch(port.connect(), "/api", headers={"Origin": origin}).headers[cors]
+
+        assert [allowed(CDN, each) for each in (CDN, "*", "", "https://other.example")] == [CDN, "*", None, None]
+        for origin in "null", CDN + ".other.example", CDN + ":1", "http://git.example":
+            assert (allowed(origin, origin), allowed(origin, "*")) == (None, None)
+        embedded = {"Cookie": "a=1", "Referer": CDN + "/", "Sec-Fetch-Site": "cross-site"}
+        assert [fetch(port.connect(), headers={**embedded, "Sec-Fetch-Dest": kind}).headers["Cross-Origin-Resource-Policy"]
+                for kind in ("script", "style")] == [None, "same-origin"]
+        assert fetch(port.connect(), headers=WEBSOCKET).status == 101
+        headers = port.passed(200, ("X-Frame-Options", "DENY"), (opener, "same-origin"),
+                              ("Set-Cookie", "a=1"), ("Set-Cookie", "b=2; DOMAIN=.example")).headers
+        assert headers.get_all("Content-Security-Policy")[1:] == ["frame-ancestors 'none'"] and headers.get_all(opener) == ["same-origin"]
+        assert headers.get_all("Set-Cookie") == ["a=1", "b=2; DOMAIN=git.example"] and headers["Cross-Origin-Resource-Policy"] is None
+        assert [port.passed(200, (opener, "unsafe-none"), ("Content-Security-Policy", each)).headers[opener]
+                for each in ("img-src a; sandbox", "sandbox allow-scripts", "img-src sandbox")] == [None, *["same-origin-allow-popups"] * 2]
+        port.site.order("suspend", "mailer")
+        port.says("allows fewer sites")
+        assert allowed(CDN, CDN) is None and fetch(port.connect(), headers={**WEBSOCKET, "Origin": CDN}).status == 403
+
+
+@pytest.mark.full
+def test_a_full_nginx_counts_its_refusals_and_recovers(tmp_path):
+    with Port(tmp_path) as port:
+        # Only the next nginx keeps the low limit, so it fills before the gateway does.
+        gateway, files = port.instance.process.pid, resource.RLIMIT_NOFILE
+        before = resource.prlimit(gateway, files, (128, resource.prlimit(gateway, files)[1]))
+        port.certificates.issue(HOST)
+        port.says("renewed certificate")
+        resource.prlimit(gateway, files, before)
+
+        def opens(connection):
+            with contextlib.suppress(*BROKEN):
+                return fetch(connection, headers=WEBSOCKET).status == 101
+
+        connections = [port.connect() for _ in range(300)]
+        refused = sum(not opens(each) for each in connections)
+        assert 0 < refused < 280
+        wait_until(lambda: port.instance.metrics()["blocked_total too many connections"] >= refused, lambda: (refused, port.instance.metrics()))
+        for each in connections:
+            each.close()
+        wait_until(lambda: opens(port.connect()))
 
 
 def test_a_renewal_fails_no_request(port):

@@ -14,6 +14,8 @@ MAPS = "          https://maps.example:8443: {to: mailer, use: functional}\n"
 HTTPS = f"      https:\n{HOSTS}        origins:\n{MAPS}{ORIGIN}"
 PORT = f"    web:\n      port: 8000\n      to: subjects\n      limit: 1MiB per address and hour\n{HTTPS}"
 REPORT_ONLY = (HOSTS, HOSTS + "        report-only: true\n")
+ISOLATED = (HOSTS, HOSTS + "        isolated: true\n")
+APPS = (HOSTS, HOSTS + "        app-redirects: [loopback, App.Shop://]\n")
 
 
 def with_port(old="", new=""):
@@ -61,6 +63,9 @@ def test_an_origin_is_read_as_a_browser_writes_it(document, typed, read):
     ("git.example", "https://git.example", "only the name"), ("git.example", "git.example:443", "only the name"),
     ("git.example", "'*.example'", "list each name"), ("git.example", "192.0.2.1", "write a DNS name"),
     ("git.example", "git.example, GIT.example", "already in this list"), ("git.example", "", "empty"), (HOSTS, "", "no 'hosts'"),
+    *((HOSTS, f"{HOSTS}        app-redirects: [{target}]\n", advice) for target, advice in [
+        ("app.shop://secret", "only the app's scheme"), (CDN, "under 'origins'"), ("http://127.0.0.1:80", "write 'loopback'"),
+        ("intent://", "opens web pages"), ("a://, 'A:'", "already in this list")]),
     (HTTPS, "      https: true\n", "a mapping with hosts"), (HOSTS, HOSTS + "        report-only: yes\n", "true or false"),
     (HTTPS, HTTPS + "      proxy-protocol: true\n", "remove 'proxy-protocol'"), (HTTPS, HTTPS + "  collects: nothing\n", "user.device.ip_address")])
 def test_a_mistake_is_refused_with_advice(document, old, new, advice):
@@ -94,6 +99,11 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
     for text in ("tells browsers to contact only git.example, https://maps", "without Connection-Allowlist", "Phone apps get nothing",
                  "links to unlisted sites break", "connect as a user", "open or cached", "the DNS of git.example"):
         assert text in told
+    assert "lacks 'isolated: true'" in told and "is not isolated" in told.splitlines()[0]
+    told = ask(*ISOLATED)
+    assert "is isolated" in told and "can still set a cookie for a parent domain" in told and "not isolated" not in told
+    assert "may redirect (app.shop://, loopback)" in ask(*APPS)
+    assert "is isolated" not in ask(HOSTS, ISOLATED[1] + "        report-only: true\n")
     for change, reason in ((REPORT_ONLY, "it is report-only"), ((HTTPS, ""), "it lacks 'https'")):
         told = ask(*change)
         assert f"no border in the browser, because {reason}" in told and "tells browsers" not in told
@@ -104,7 +114,7 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
 
 
 @pytest.mark.parametrize("change, forward, backward", [
-    (REPORT_ONLY, {"widens"}, {"narrows"}),
+    (REPORT_ONLY, {"widens"}, {"narrows"}), (ISOLATED, {"narrows"}, {"widens"}), (APPS, {"widens"}, {"narrows"}),
     (("git.example", "git.example, www.example"), {"widens"}, {"narrows"}),
     ((ORIGIN, ORIGIN + ORIGIN.replace("cdn.", "img.")), {"opens"}, {"closes"}),
     (("8443: {to: mailer", "8443: {to: cdn"), {"opens", "closes"}, {"opens", "closes"}),
@@ -151,6 +161,16 @@ def test_the_policy_follows_suspensions_and_is_closed_for_an_earlier_gateway(hol
     keys = [word for party in ("bytedance", "oracle", "treasury") for word in ("--party", holdfast.folder / f"{party}.vkey")]
     told = agreement("ask", time.strftime("who could have had access on %Y-%m-%d?", time.gmtime()), holdfast.evidence_url, *keys)[1]
     assert [span["open"] for span in told["ways"] if span.get("origin") == CDN] == [False, True, False, True, False]
+
+
+def test_an_isolated_port_is_closed_for_a_gateway_that_knows_only_https(holdfast):
+    holdfast.adopt(2, edit=with_port(*ISOLATED))
+    gateway = Gateway(holdfast)
+    gateway.start(approve(holdfast))
+    https = gateway.policy().json()["ports"][0]["https"]
+    assert not https["open"] and "upgrade Holdfast" in https["closed"] and https["state"] == {"open": True}
+    holdfast.cli("suspend", "site-us", "--key", holdfast.folder / "oracle.key", profile="oracle")
+    assert not gateway.policy().json()["ports"][0]["https"]["state"]["open"]
 
 
 def test_the_evidence_and_an_export_name_a_former_origin_and_imply_no_count(holdfast):

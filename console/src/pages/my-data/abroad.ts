@@ -19,7 +19,7 @@ export interface Abroad {
   ways: { way: Way; countries: string[] }[];
   /** Anybody with a link to one of the person's files could open it anywhere. */
   hasLinks: boolean;
-  /** A workload's pages could send data to any site. */
+  /** A workload's pages could give data to any site, or to an app on the person's device. */
   hasOpenPort: boolean;
 }
 
@@ -40,7 +40,7 @@ export function foreignCountries({ countries = [], abroad }: Place, { home }: Pl
 }
 
 /** For each party, the foreign countries of the parties that it may pass data on to. */
-function onwardCountries(plan: Plan): Map<string, string[]> {
+export function onwardCountries(plan: Plan): Map<string, string[]> {
   return new Map(
     Array.from(findSpread(plan.parties), ([name, reached]) => {
       const own = plan.parties.find((party) => party.name === name)?.countries ?? [];
@@ -79,7 +79,9 @@ export function judgeAbroad({ recipients, channels = [], holders = [], restored 
   const ways = WAYS.map((way) => ({ way, countries: [...new Set(found[way])].filter((country) => !implied[way].includes(country)).sort() }));
   const hasLinks = restored?.links || recipients.some(({ channel, linked }) => channel === "file-link" || linked);
   const endpoints = plans.flatMap(({ workloads }) => workloads.flatMap((workload) => workload.endpoints));
-  const hasOpenPort = endpoints.some(({ kind, https }) => kind === "port" && (!https || https.isReportOnly));
+  const hasOpenPort = endpoints.some(
+    ({ kind, https }) => kind === "port" && (!https?.isIsolated || https.isReportOnly || https.appRedirects.length > 0),
+  );
   const isPossible = hasLinks || hasOpenPort || found.reachable.length + found.lost.length > 0;
   return {
     verdict: found.held.length + found.released.length > 0 ? "yes" : isPossible ? "possible" : "unrecorded",

@@ -154,7 +154,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
   const { t: common, moment, list, number, party } = words;
   const t = common.report;
   const nameOf = (key: string): string => log.adoptions.flatMap(({ plan }) => plan.parties).find((one) => one.key === key)?.name ?? key.split("+")[0]!;
-  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "notices.reported"].includes(change.kind) || change.result !== undefined || change.notices !== undefined
+  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "notices.reported", "workload.accessed"].includes(change.kind) || change.result !== undefined || change.notices !== undefined
     ? sentence({ ...change, party: change.by, agreement: change.version ?? 0 } as Entry, words)
     : `${kindOf({ kind: change.kind, ...(change.name && { module: change.name }) }, words, log.adoptions.map(({ plan }) => plan))}${change.name ? common.colon + plain(change.name) : ""}${change.version ? `, ${t.version(change.version)}` : ""}`);
   return (
@@ -174,7 +174,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 /** A party is listed once for each place in which an agreement had it. */
 const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
   const t = common.report, country = useCountry();
   const { rights } = told, erasures = rights.erasures ?? [];
@@ -221,7 +221,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
-      <PossibleTransfers recipients={reached.map(({ name }) => name)} plans={[plan, ...earlier.slice(0, changes)]} />
+      <PossibleTransfers made={{ told, restores, gaps, holders }} since={since} until={until} plans={[plan, ...earlier.slice(0, changes)]} />
       <Bars since={since} until={until} days={days} />
       <ErasureOutcomes log={log} />
 

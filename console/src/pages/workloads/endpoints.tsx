@@ -142,6 +142,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
               closed = isInForce && standing && closedBy(standing, plan, endpoint);
             const address = plain(endpoint.address);
             const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
+            const apps = endpoint.https?.appRedirects ?? [];
             return (
               <tr key={i}>
                 <th scope="row">
@@ -158,6 +159,8 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   </small>
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
                   {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
+                  {hosts && !endpoint.https?.isReportOnly && <small>{endpoint.https?.isIsolated ? t.browser.isolated : t.browser.notIsolated}</small>}
+                  {hosts && apps.length > 0 && <small>{t.browser.apps(list(apps.map(plain)))}</small>}
                   {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
                   {endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}

@@ -36,6 +36,12 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
           <dt>{t.runsOn}</dt>
           <dd>{t.runtimes[workload.isKubernetes ? "kubernetes" : "runc"]}</dd>
         </div>
+        {workload.hasReleaseStatus && !workload.isKubernetes && (
+          <div>
+            <dt>{t.releaseStatus.title}</dt>
+            <dd>{t.releaseStatus.granted}</dd>
+          </div>
+        )}
         <div>
           <dt>{t.collects}</dt>
           <dd>
@@ -79,6 +85,7 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
     hasCluster && t.cluster,
     endpoints.some(({ kind }) => kind === "destination" || kind === "origin") && t.host,
     hasBorder && browser.dns,
+    endpoints.some(({ https }) => https?.appRedirects.length) && browser.appsWord,
     endpoints.some(({ kind, party }) => kind === "port" && party) && t.partyPort,
     endpoints.some(({ party }) => !party) && t.subjectsPort,
     workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
@@ -92,7 +99,7 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
       [
         ...t.openItems,
         ...(hasCluster ? t.openInCluster : []),
-        ...(hasBorder ? [browser.gaps] : []),
+        ...(hasBorder ? [browser.gaps, browser.otherSites] : []),
         ...(borders.includes(false) ? [browser.none] : []),
       ],
     ],

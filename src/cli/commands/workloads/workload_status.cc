@@ -26,6 +26,7 @@ std::string_view explain_attempt(std::string_view attempt) {
       {"udp", "sent a datagram; only TCP can be agreed"},
       {"server-name", "asked an agreed server for another site"},
       {"not-tls", "did not use TLS, which the agreement requires"},
+      {"redirect", "the app redirected to a target that is not under 'origins' or 'app-redirects'"},
       {"limit", "the byte limit was used up"},
       {"closed", "a connection arrived while it was suspended, expired or without contact to the server"},
       {"range", "a client outside the agreed address ranges"},
@@ -38,7 +39,10 @@ std::string_view explain_attempt(std::string_view attempt) {
   return "";
 }
 
-std::string explain_rollout(const std::string& word) {
+std::string explain_rollout(const std::string& word, bool is_cluster) {
+  if (!is_cluster && word == "pending") return "pending (the release has not started on every machine yet)";
+  if (!is_cluster && word == "ready") return "ready (the release started; this says nothing about its health since)";
+  if (!is_cluster && word == "failed") return "failed (the release did not start; the trustee can see why)";
   static constexpr std::pair<std::string_view, std::string_view> kMeanings[] = {
       {"no-deployer", "the trustee's deployer is not in contact with the server"},
       {"pending", "the deployer is importing images, or checking the release"},
@@ -79,7 +83,13 @@ void print_https(const boost::json::value& https) {
     if (host.is_string()) hosts.emplace_back(host.get_string());
   }
   print_line(fmt::format("               HTTPS for {}{}", fmt::join(hosts, ", "),
-                         is_report_only ? "; REPORT-ONLY: browsers block nothing" : ""));
+                         is_report_only                           ? "; REPORT-ONLY: browsers block nothing"
+                         : json_member(https, "isolated") == true ? "; isolated"
+                                                                  : "; not isolated"));
+  for (const boost::json::value& target : json_items(https, "app_redirects")) {
+    if (target.is_string())
+      print_line(fmt::format("  redirect     to an app at {}, not counted", std::string_view(target.get_string())));
+  }
   for (const boost::json::value& each : json_items(https, "origins")) {
     std::string closed = json_text(each, "closed");
     if (!closed.empty())
@@ -93,6 +103,11 @@ std::ptrdiff_t count_containers(const boost::json::array& containers, std::strin
   return std::ranges::count_if(containers, [state](const auto& each) { return json_text(each, "state") == state; });
 }
 
+std::ptrdiff_t count_failing(const boost::json::array& containers) {
+  return count_containers(containers, "restarting") + count_containers(containers, "unhealthy") +
+         count_containers(containers, "failed");
+}
+
 /// Gives each instance the containers that its gateway reports, and the state that follows from them.
 void add_container_states(boost::json::object& workload) {
   boost::json::value* instances = workload.if_contains("instances");
@@ -102,8 +117,10 @@ void add_container_states(boost::json::object& workload) {
       if (!instance.is_object() || json_member(reported, "instance") != json_member(instance, "instance")) continue;
       const boost::json::array& containers = json_items(reported, "containers");
       instance.get_object()["containers"] = containers;
-      if (count_containers(containers, "restarting") > 0) {
+      if (count_failing(containers) > 0) {
         instance.get_object()["state"] = "degraded";
+      } else if (count_containers(containers, "waiting") + count_containers(containers, "starting") > 0) {
+        instance.get_object()["state"] = "starting";
       } else if (!containers.empty() && count_containers(containers, "running") == 0) {
         instance.get_object()["state"] = "finished";
       }
@@ -115,8 +132,9 @@ void print_instance(const boost::json::value& instance) {
   const boost::json::array& containers = json_items(instance, "containers");
   std::string state = json_text(instance, "state");
   if (state == "degraded") {
-    state = fmt::format("DEGRADED ({} of {} containers restarting)", count_containers(containers, "restarting"),
-                        containers.size());
+    const std::ptrdiff_t failing = count_failing(containers);
+    state = fmt::format("DEGRADED ({} of {} containers {})", failing, containers.size(),
+                        failing == count_containers(containers, "restarting") ? "restarting" : "failing");
   } else if (state == "running" && containers.empty()) {
     // Without the containers' states, the caller knows only that the gateway calls the server.
     state = "gateway connected";
@@ -137,12 +155,18 @@ void print_workload(const boost::json::value& workload, const boost::json::value
   print_line(fmt::format("{}: runs as {}; {}", name, json_text(workload, "party"),
                          release.is_object() ? fmt::format("version {} is released", json_number(release, "version"))
                                              : "no release is in force"));
+  for (const boost::json::value& machine : machines_prepared(workload, json_text(release, "hash"))) {
+    if (json_text(machine, "images") == "missing" || json_text(machine, "secrets") == "missing")
+      print_line("  NOT STARTED  " + preparation_text(machine));
+  }
   for (const boost::json::value& each : json_items(modules, "modules")) {
     if (json_text(each, "module") != name || json_text(each, "state") != "submitted") continue;
     print_line(fmt::format("  submitted    version {} is waiting for signatures", json_number(each, "version")));
+    for (const boost::json::value& machine : machines_prepared(workload, json_text(each, "hash")))
+      print_line("               " + preparation_text(machine));
   }
   if (const std::string word = json_text(workload, "rollout"); !word.empty())
-    print_line("  rollout      " + explain_rollout(word));
+    print_line("  rollout      " + explain_rollout(word, json_text(workload, "runs_on") == "kubernetes"));
   for (const boost::json::value& each : json_items(activity, "tickets")) {
     print_line(fmt::format("  ticket       {}: {}, for {} of {}", json_number(each, "ticket"), json_text(each, "state"),
                            json_text(each, "engineer"), json_text(each, "party")));
@@ -181,7 +205,8 @@ Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
   HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
   boost::json::array workloads = json_items(listed, "workloads");
   for (boost::json::value& each : workloads) {
-    if (json_text(each, "runs_on") == "kubernetes" && json_member(listed, "sees_rollout") == true) {
+    const bool has_status = json_text(each, "runs_on") == "kubernetes" || json_member(each, "release_status") == true;
+    if (has_status && json_member(listed, "sees_rollout") == true) {
       HF_TRY(const auto rollout,
              parse_response(client.call("GET", "/v1/workloads/" + json_text(each, "workload") + "/rollout")));
       each.get_object()["rollout"] = json_text(rollout, "status");
@@ -232,6 +257,24 @@ Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
 
 }  // namespace
 
+boost::json::array machines_prepared(const boost::json::value& workload, const std::string& hash) {
+  boost::json::array out;
+  for (const boost::json::value& instance : json_items(workload, "instances")) {
+    const boost::json::value& prepared = json_member(instance, "prepared");
+    if (!prepared.is_object()) continue;
+    boost::json::object machine = json_object(prepared, hash);
+    for (const char* part : {"images", "secrets"}) machine.emplace(part, "unknown");
+    machine["machine"] = json_text(instance, "machine");
+    out.push_back(std::move(machine));
+  }
+  return out;
+}
+
+std::string preparation_text(const boost::json::value& machine) {
+  return fmt::format("{}: images {}, secrets {}", json_text(machine, "machine"), json_text(machine, "images"),
+                     json_text(machine, "secrets"));
+}
+
 Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time) {
   std::fflush(stdout);
   const auto until = std::chrono::steady_clock::now() + time;
@@ -242,7 +285,8 @@ Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t
     HF_CHECK(rollout);
     const bool is_in_force = json_number(*rollout, "version") == version;
     const std::string word = is_in_force ? json_text(*rollout, "status") : "this release is no longer in force";
-    if (std::exchange(last, word) != word) fmt::print(stderr, "rollout: {}\n", explain_rollout(word));
+    if (std::exchange(last, word) != word)
+      fmt::print(stderr, "rollout: {}\n", explain_rollout(word, json_text(*rollout, "runs_on") != "runc"));
     if (word == "ready") return exit_ok;
     if (word == "failed" || word == "refused" || !is_in_force) return exit_error;
   }
