@@ -185,7 +185,7 @@ holdfast_room(workload_cluster DIR workload/cluster
 holdfast_room(workload_https DIR workload/https
   USES workload_sandbox workload_host agreement base
   LIBS OpenSSL::Crypto fmt::fmt)
-holdfast_room(workload FOLDERS gateway snapshots
+holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
     ledger agreement provenance base
   LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
@@ -196,7 +196,8 @@ holdfast_room(workdir_store DIR workdir/store
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client
-  USES workload workload_host workdir config fetch agreement provenance base
+  USES workload workload_cluster workload_manifests workload_image workload_host workdir config fetch agreement
+    provenance base
   LIBS Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle

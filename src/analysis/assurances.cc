@@ -31,7 +31,8 @@ void add_enforced(const Plan& plan, const Workload& workload, std::vector<Assura
     out.push_back({true, fmt::format("Holdfast enforces that {}workload '{}' {}.", workload.is_kubernetes ? part : "",
                                      workload.name, claim)});
   };
-  add("the deployer of ", fmt::format("{} only a signed release, and that only its gateway can call the vault as '{}'",
+  add("the deployer of ", fmt::format("{} only a signed release, and that only its gateway can call the vault as '{}'. "
+                                      "The trustee can run other commands with 'workload exec', which logs each",
                                       workload.is_kubernetes ? "applies" : "runs", plan.parties[workload.party].name));
   add("the gateway of ", fmt::format("connects only to the vault{}{}", destinations.empty() ? "" : " and to ",
                                      fmt::join(destinations, ", ")));
@@ -62,6 +63,9 @@ void add_cluster_limits(const Workload& workload, std::vector<Assurance>& out) {
                           "Pods of earlier releases run until a rollout succeeds, and the log does not record "
                           "when they end.",
                           workload.name)});
+}
+
+void add_status_limit(const Workload& workload, std::vector<Assurance>& out) {
   out.push_back(
       {false, fmt::format("It rests on the operator's word that workload '{}' does not signal data through the "
                           "status words of its rollouts, which the operator sees. Prohibitions do not count "
@@ -83,6 +87,7 @@ std::string port_assurance(const Plan& plan, const Workload& workload, const Pub
 
 void add_declared(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
   if (workload.is_kubernetes) add_cluster_limits(workload, out);
+  if (workload.has_release_status) add_status_limit(workload, out);
   for (const PublishedPort& port : workload.ports) out.push_back({false, port_assurance(plan, workload, port)});
   add_browser_limits(plan, workload, out);
   if (narrows_collection(plan, workload)) {

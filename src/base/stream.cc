@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include <array>
@@ -47,7 +48,7 @@ class StreamedChild {
     }
     const int exit_code = wait_for_exit(child);
     HF_CHECK(std::move(pumped));
-    return CommandEnd{exit_code, std::move(messages_)};
+    return CommandEnd{exit_code, std::move(messages_), input_bytes_};
   }
 
  private:
@@ -70,45 +71,68 @@ class StreamedChild {
       return check_not_stopped(streams_.stop);
     };
     if (streams_.input) HF_CHECK(streams_.input(feed));
+    if (streams_.reads_caller) HF_CHECK(forward_caller());
     ByteView nothing;
-    while (streams_.may_close_input && output_ && !streams_.may_close_input()) HF_CHECK(step(nothing));
+    while (!streams_.reads_caller && streams_.may_close_input && output_ && !streams_.may_close_input())
+      HF_CHECK(step(nothing));
     input_ = Descriptor();
     while (output_ || errors_ || process_) HF_CHECK(step(nothing));
     return {};
   }
 
-  Result<void> step(ByteView& unsent) {
+  /// The program's output flows meanwhile, because the caller may be waiting for a prompt.
+  Result<void> forward_caller() {
+    Bytes received(kStreamChunkBytes, '\0');
+    ByteView unsent;
+    while (input_ && process_ && !(streams_.may_close_input && streams_.may_close_input())) {
+      if (unsent.empty()) {
+        const ssize_t size = recv(streams_.caller, received.data(), received.size(), MSG_DONTWAIT);
+        if (size == 0) return step(unsent, POLLIN);  // This fails if the input has ended because the caller is gone.
+        if (size > 0) unsent = {received.data(), static_cast<std::size_t>(size)};
+      }
+      HF_CHECK(step(unsent, unsent.empty() ? POLLIN : 0));
+    }
+    return {};
+  }
+
+  Result<void> step(ByteView& unsent, int caller_events = 0) {
     HF_CHECK(check_not_stopped(streams_.stop));
     if (std::chrono::steady_clock::now() > started_ + streams_.timeout) {
       return fail(Code::unavailable, "workload.command.timeout", "",
                   "the command did not end in time; correct it, or raise the volume's 'timeout'");
     }
-    std::array<pollfd, 4> watched{{{unsent.empty() ? -1 : input_.get(), POLLOUT, 0},
+    std::array<pollfd, 5> watched{{{unsent.empty() ? -1 : input_.get(), POLLOUT, 0},
                                    {output_.get(), POLLIN, 0},
                                    {errors_.get(), POLLIN, 0},
-                                   {process_.get(), POLLIN, 0}}};
+                                   {process_.get(), POLLIN, 0},
+                                   {streams_.caller, static_cast<short>(caller_events), 0}}};
     if (poll(watched.data(), watched.size(), kStopCheckEveryMs) <= 0) return {};
+    if ((watched[4].revents & (POLLHUP | POLLERR)) != 0)
+      return fail(Code::unavailable, "workload.interrupted", "", "the command's caller is gone");
     if (watched[0].revents != 0) {
       const ssize_t sent = write(input_.get(), unsent.data(), unsent.size());
       if (sent > 0) unsent.remove_prefix(static_cast<std::size_t>(sent));
+      if (sent > 0) input_bytes_ += static_cast<std::uint64_t>(sent);
       if (sent < 0 && errno == EPIPE) input_ = Descriptor();
     }
     if (watched[1].revents != 0) {
       if (const ByteView bytes = read_from(output_); !bytes.empty()) HF_CHECK(streams_.output(bytes));
     }
-    if (watched[2].revents != 0) take_messages(read_from(errors_));
+    if (watched[2].revents != 0) HF_CHECK(take_messages(read_from(errors_)));
     if (messages_.size() > kMessageBytesKept) messages_.erase(0, messages_.size() - kMessageBytesKept);
     if (watched[3].revents != 0) process_ = Descriptor();
     return {};
   }
 
-  void take_messages(ByteView bytes) {
+  Result<void> take_messages(ByteView bytes) {
+    if (streams_.errors) return streams_.errors(bytes);
     messages_ += bytes;
-    if (!streams_.on_message) return;
+    if (!streams_.on_message) return {};
     for (const char each : bytes) {
       if (each == '\n') streams_.on_message(std::exchange(line_, {}));
       if (each != '\n' && line_.size() < kStreamChunkBytes) line_ += each;
     }
+    return {};
   }
 
   ByteView read_from(Descriptor& pipe) {
@@ -122,6 +146,7 @@ class StreamedChild {
   Descriptor input_, output_, errors_, process_;  ///< Each is closed when it has ended.
   Bytes chunk_ = Bytes(kStreamChunkBytes, '\0');
   std::string messages_, line_;
+  std::uint64_t input_bytes_ = 0;
 };
 
 }  // namespace

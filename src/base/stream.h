@@ -17,11 +17,17 @@ struct Streams {
   std::chrono::seconds timeout = std::chrono::hours(24);
   std::function<bool()> may_close_input{};             ///< If it is set, the input stays open until it is true.
   std::function<void(std::string_view)> on_message{};  ///< gets each line of standard error
+  ByteSink errors{};  ///< If it is set, it gets standard error, which is then not among the messages.
+  /// A Unix socket to whoever waits for the program. If they close it, the program is killed.
+  int caller = -1;
+  /// The input is what `caller` sends, until it shuts down its side or `may_close_input` is true.
+  bool reads_caller = false;
 };
 
 struct CommandEnd {
   int exit_code = 0;
-  std::string messages;  ///< the last 16 KiB of standard error
+  std::string messages;           ///< the last 16 KiB of standard error
+  std::uint64_t input_bytes = 0;  ///< how much was written to the program
 };
 
 /// After an error, the program is killed before its input ends, so it cannot take a part for the whole. `abort` is then

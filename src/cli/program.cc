@@ -230,6 +230,12 @@ int run(int argc, char** argv) try {
   hide_passwords(argc - 1, argv + 1);
   Session session;
   const auto program = make_program(session);
+  // The parser would split "[a,b]", refuse an empty word, and quote personal data in its errors.
+  if (const auto dashes = std::ranges::find(arguments, "--");
+      dashes != arguments.end() && path_to(*program, arguments) == " workload exec") {
+    session.passed_on.assign(dashes + 1, arguments.end());
+    arguments.erase(dashes, arguments.end());
+  }
   arguments = with_help_as_flag(*program, std::move(arguments));
   const bool json = json_wanted(argc, argv);
   if (arguments.empty()) {

@@ -34,7 +34,7 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
                                  WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked, WorkloadSaved,
-                                 WorkloadRestored, WorkloadTested>;
+                                 WorkloadRestored, WorkloadTested, WorkloadAccessed>;
 
 }  // namespace
 

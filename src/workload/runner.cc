@@ -2,6 +2,8 @@
 
 #include <atomic>
 
+#include "workload/exec/channel.h"
+#include "workload/exec/exec_server.h"
 #include "workload/instance_metrics.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/agent.h"
@@ -22,6 +24,10 @@ constexpr auto kUpgradeCheckEvery = 100ms;
 constexpr auto kHoldClientsFor = 30s;
 /// The server closes the ports of a replaced release after ten minutes.
 constexpr auto kUpgradeWithin = 9min;
+/// A container that a release keeps may have failed because of one that the release corrects.
+constexpr auto kKeptRecoverWithin = 90s;
+/// A release that cannot start is tried again. Only a missing file is likely to be corrected soon.
+constexpr auto kMissingFileCheckEvery = 1s, kUnstartableCheckEvery = 5s;
 
 /// The server also responds with such errors during a failover.
 bool is_loss_of_contact(const Error& error) {
@@ -39,7 +45,9 @@ class Instance {
         next_release_(next_release) {}
 
   Result<void> run() {
+    HF_TRY(Descriptor listener, listen_for_exec(launch_.output_folder));
     HF_CHECK(control_.start());
+    commands_ = std::make_unique<ExecServer>(launch_, sandbox_.runtime(), control_, std::move(listener));
     start_snapshot_agent();
     end_ = apply_first_policy();
     if (end_) {
@@ -51,6 +59,7 @@ class Instance {
       sandbox_.loop().run();
     }
     gateway_.shut_down();
+    commands_.reset();
     snapshots_.reset();
     sandbox_.finish();
     static_cast<void>(write_stopped_metrics(launch_));  // Metrics that stay old raise the same alert.
@@ -70,6 +79,17 @@ class Instance {
     InstanceState out = sandbox_.runtime().state();
     out.serving = launch_.cluster && snapshots_ ? snapshots_->applied_release().value_or(started_) : started_;
     return out;
+  }
+
+  /// The first result stands. A restore or a handover runs only some containers, so it decides nothing.
+  std::string_view observe_outcome() {
+    if (launch_.cluster || upgrade_ != Upgrade::none || has_containers_to_start_ || was_closed_) {
+      outcome_ = Readiness::pending;
+    } else if (outcome_ == Readiness::pending) {
+      outcome_ = readiness_of(sandbox_.runtime().state().containers);
+      if (outcome_ == Readiness::failed && steady_now() < may_fail_at_) outcome_ = Readiness::pending;
+    }
+    return outcome_ == Readiness::pending ? "" : outcome_ == Readiness::ready ? "ready" : "failed";
   }
 
   void serve_reads(const Policy& policy) {
@@ -101,6 +121,7 @@ class Instance {
   Result<void> apply(Policy policy, Moment asked) {
     std::string_view reason = snapshots_ ? snapshots_->closed_reason() : sandbox_.runtime().awaited_deployer();
     if (is_handover(policy.snapshot)) reason = kClosedForHandover;
+    commands_->set_handing_over(reason == kClosedForHandover);
     if (!reason.empty()) {
       for (Policy::Entry& each : policy.endpoints) each.closed = reason;
     }
@@ -138,17 +159,19 @@ class Instance {
 
   Async<void> follow_policy() {
     while (!gateway_.is_shut_down()) {
-      if (upgrade_ == Upgrade::preparing && is_stop_logged_) {  // There is no instance whose policy could be asked for.
+      // There is no instance whose policy could be asked for.
+      if (upgrade_ == Upgrade::preparing && is_stop_logged_ && !is_early_start_due_) {
         has_grace_ = false;
         co_await pause_for(kUpgradeCheckEvery);
         continue;
       }
       // The log accepts connections only under the release in force, and the replaced one must not lose its mail.
-      const bool is_early =
-          upgrade_ == Upgrade::preparing && has_grace_ && !launch_.cluster && control_.is_start_awaited();
+      const bool is_early = upgrade_ == Upgrade::preparing && has_grace_ && !launch_.cluster &&
+                            (is_early_start_due_ || control_.is_start_awaited());
       Async<Result<void>> step = upgrade_ == Upgrade::ready || is_early ? start_new_release(is_early) : renew_policy();
       const Result<void> done = co_await std::move(step);
       if (gateway_.is_shut_down()) co_return;
+      is_early_start_due_ = is_early && !done && is_loss_of_contact(done.error());
       if (!done) {
         seen_.clear();
         if (ends_instance(done.error())) co_return sandbox_.loop().stop();
@@ -162,7 +185,12 @@ class Instance {
 
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
-    const auto fetch = [this, &seen] { return control_.policy(seen, state()); };
+    const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_] {
+      InstanceState reported = state();
+      reported.outcome = outcome;
+      reported.unstartable = unstartable;
+      return control_.policy(seen, reported);
+    };
     const auto register_again = [this] { return log_start(); };
     const Moment asked = steady_now();
     Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
@@ -177,7 +205,10 @@ class Instance {
       if (policy->is_superseded) {
         begin_upgrade();
       } else if (upgrade_ == Upgrade::none && std::exchange(has_containers_to_start_, false)) {
+        const bool has_kept = !sandbox_.runtime().state().containers.empty();
+        may_fail_at_ = has_kept ? steady_now() + kKeptRecoverWithin : Moment();
         start_containers();
+        start_task(sandbox_.loop().get_executor(), admit_when_up(has_kept));
         gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
         seen_.clear();  // The server learns of the new containers at once.
       }
@@ -190,6 +221,13 @@ class Instance {
       HF_CO_CHECK(co_await run_blocking(sandbox_.pools().watch, register_again));
     }
     co_return tl::unexpected<Error>(policy.error());
+  }
+
+  /// A kept container, such as a proxy, accepts requests before the new ones behind it can serve them.
+  Async<void> admit_when_up(bool has_kept) {
+    while (has_kept && upgrade_ == Upgrade::none && gateway_.is_draining() && !sandbox_.runtime().is_up())
+      co_await pause_for(kUpgradeCheckEvery);
+    if (upgrade_ == Upgrade::none) gateway_.admit_requests();
   }
 
   void close_for(const Error& error) {
@@ -222,32 +260,60 @@ class Instance {
     start_task(sandbox_.loop().get_executor(), prepare_upgrade());
   }
 
-  /// A release that cannot run ends the instance, because the old one is no longer approved.
-  Async<void> prepare_upgrade() {
-    const auto stage = [this]() -> Result<void> {
+  /// Tries until the replaced release loses its grace. Meanwhile a file can arrive, or a corrected release.
+  Async<Result<void>> stage_next_release() {
+    std::optional<Hash> unpacked;
+    const auto stage = [this, &unpacked]() -> Result<void> {
+      unpacked.reset();
       HF_TRY(const sealed::WorkloadSpec spec, next_release_());
+      unpacked = spec.hash(launch_.pod.name);
       staged_ = std::make_shared<const sealed::WorkloadSpec>(spec);
       return sandbox_.runtime().stage(spec);
     };
+    for (std::string reported; !gateway_.is_shut_down();) {
+      tried_at_ = steady_now();
+      Result<void> staged = co_await run_blocking(sandbox_.pools().upgrade, stage);
+      // The trustee's secrets are not the release's fault.
+      const bool is_faulty = !staged && staged.error().code == Code::invalid &&
+                             !staged.error().slug.starts_with("workload.secret.") &&
+                             !staged.error().slug.starts_with("file.");
+      unstartable_ = is_faulty ? unpacked : std::nullopt;
+      if (staged) break;
+      const Error& error = staged.error();
+      if (is_loss_of_contact(error)) {
+        co_await pause_for(kRetryAfter);
+        continue;
+      }
+      if (launch_.cluster || !has_grace_ || error.slug == "workload.release") co_return staged;
+      if (const std::string cause = std::string(error.slug) + error.where; std::exchange(reported, cause) != cause) {
+        launch_.gateway.notify(
+            "the new release cannot start yet, and the earlier one serves until ten minutes after "
+            "the release: " +
+            error.text());
+      }
+      const Moment next_try = steady_now() + (unstartable_ ? kUnstartableCheckEvery : kMissingFileCheckEvery);
+      while (has_grace_ && steady_now() < next_try) co_await pause_for(kUpgradeCheckEvery);
+    }
+    co_return Result<void>();
+  }
+
+  /// A release that cannot run in time ends the instance, because the old one is no longer approved.
+  Async<void> prepare_upgrade() {
+    const auto replaces_running = [this] { return sandbox_.runtime().replaces_running(); };
     const auto stop_replaced = [this] {
       sandbox_.runtime().stop_replaced();
       return true;
     };
-    const Moment latest = steady_now() + kUpgradeWithin;
-    while (true) {
-      const Result<void> staged = co_await run_blocking(sandbox_.pools().upgrade, stage);
-      if (gateway_.is_shut_down()) co_return;
-      if (staged) break;
-      if (!is_loss_of_contact(staged.error())) {
-        end_ = staged;
-        co_return sandbox_.loop().stop();
-      }
-      co_await pause_for(kRetryAfter);
+    const Result<void> staged = co_await stage_next_release();
+    if (gateway_.is_shut_down()) co_return;
+    if (!staged) {
+      end_ = staged;
+      co_return sandbox_.loop().stop();
     }
     // A cluster's deployer waits by itself. A withdrawal ends the grace, and with it this wait.
     if (snapshots_ && !launch_.cluster && has_grace_) {
       snapshots_->announce_release(staged_);
-      const Moment until = std::min(latest, steady_now() + kReleaseSnapshotWithin);
+      const Moment until = std::min(tried_at_ + kUpgradeWithin, steady_now() + kReleaseSnapshotWithin);
       while (has_grace_ && snapshots_->delays_release() && steady_now() < until) {
         co_await pause_for(kUpgradeCheckEvery);
         if (gateway_.is_shut_down()) co_return;
@@ -255,6 +321,9 @@ class Instance {
     }
     gateway_.hold_clients_until(Moment::max());
     if (snapshots_) snapshots_->set_release(nullptr);
+    const bool interrupts = co_await run_blocking(sandbox_.pools().upgrade, replaces_running);
+    if (interrupts && has_grace_) co_await gateway_.drain_requests();
+    if (gateway_.is_shut_down()) co_return;
     co_await run_blocking(sandbox_.pools().upgrade, stop_replaced);
     upgrade_ = Upgrade::ready;
   }
@@ -345,6 +414,11 @@ class Instance {
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
   std::atomic<bool> is_stop_logged_ = false;
   bool was_closed_ = false;
+  bool is_early_start_due_ = false;         ///< The server did not respond to the last one.
+  Readiness outcome_ = Readiness::pending;  ///< of the started release
+  Moment may_fail_at_, tried_at_;
+  std::optional<Hash> unstartable_;
+  std::unique_ptr<ExecServer> commands_;
   bool has_grace_ = true;  ///< The server has not refused the last policy.
   Hash started_ = launch_.spec.hash(launch_.pod.name);
   bool has_handed_over_ = false;  ///< The volumes are deleted, and this trustee's log is closed.
@@ -365,26 +439,17 @@ Result<void> run_instance(const Launch& launch, const SandboxNetwork& network, C
 }
 
 Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& ports,
-                         std::optional<std::chrono::seconds> duration) {
+                         std::optional<std::chrono::seconds> duration, TrialProgress& progress) {
   HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
   Sandbox sandbox(launch, network, nullptr);
-  asio::steady_timer end(sandbox.loop());
-  std::size_t running = launch.spec.containers.size();
-  PodEvents events = launch.events;
-  events.on_exit = [&](const sealed::ContainerSpec& container, int exit_code) {
-    if (launch.events.on_exit(container, exit_code)) return true;
-    // The pod calls this under its lock.
-    if (--running == 0) asio::post(sandbox.loop(), [&end] { end.cancel(); });
-    return false;
-  };
-  HF_CHECK(sandbox.prepare(std::move(events)));
+  HF_CHECK(sandbox.prepare(launch.events));
   Policy policy;
   for (const EndpointRule& port : ports) policy.endpoints.push_back({port});
   HF_CHECK(sandbox.gateway().apply(policy, Moment::max()));
-  end.expires_at(duration ? steady_now() + *duration : Moment::max());
-  end.async_wait([&sandbox](const boost::system::error_code&) { sandbox.loop().stop(); });
+  const Moment end = duration ? steady_now() + *duration : Moment::max();
   sandbox.runtime().start_staged();
-  sandbox.loop().run();
+  while (!progress.is_over(sandbox.runtime().state().containers) && !sandbox.loop().stopped() && steady_now() < end)
+    sandbox.loop().run_for(20ms);
   sandbox.finish();
   sandbox.loop().restart();
   sandbox.loop().run_for(50ms);  // Attempts of the last moment may still wait in a socket.

@@ -67,10 +67,11 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await page.locator('[data-label="Reserved in this window"]').getByText("8.8 KiB").waitFor();
   await looksGood(page);
   await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
+  await page.getByText("No report on images").waitFor();
   const environment = page.locator(".container .facts > div", { hasText: "MODE=" });
   await environment.getByText("Changed.").waitFor();
   assert.equal(await environment.locator("dd").textContent(), `MODE=${given.markup}Changed. The release in force has: MODE=quiet`);
-  for (const text of ['["gunicorn","site.wsgi"]', "media → /srv/media", "django-key", "New in this release"]) {
+  for (const text of ['["gunicorn","site.wsgi"]', "media → /srv/media", "django-key", "New in this release", "limits {", "/etc/key (0600)"]) {
     await page.locator(".container").getByText(text).waitFor();
   }
   assert.doesNotMatch(await page.locator("main").textContent(), /module/i);

@@ -29,7 +29,7 @@ BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "em
         "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
         "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated",
         "snapshot.missed", "snapshot.unrestorable", "erasure.unchecked", "erasure.failing", "erasure.returned", "mirror.paused",
-        "mirror.withholding"}
+        "mirror.withholding", "workload.exec", "workload.load"}
 RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
 KINDS = LATE | BUSY | RECOVERED
 
@@ -121,6 +121,8 @@ def trouble_workload(server, gateway):
     must(gateway.start(approve(server, 2, objects=[SERVICE])))
     gateway.save(b"rows", result="failed")
     post(server, "oracle", "/v1/workloads/site/checks", listener="192.0.2.7:4444", findings=[FREE_TEXT])
+    for operation in ("exec", "load"):
+        post(server, "oracle", "/v1/workloads/site/accesses", operation=operation, machine="machine-1", digest="0" * 64)
     must(Release(server, 3, objects=[SERVICE]).submit())
 
 

@@ -3,10 +3,12 @@ import contextlib
 import json
 import re
 import shutil
+import subprocess
 
 import pytest
 
-from deployment import OPERATOR, OVERSEER, stop_process
+from deployment import OPERATOR, OVERSEER, TRUSTEE, stop_process
+from holdfast import BINARY
 from kube_cluster import GATEWAY_ADDRESS, OUTSIDE_ADDRESS, Network
 from kube_demo import steady_requests
 from kube_site import CLAIM, Site, broken_server, job, manifest, page, server
@@ -40,6 +42,10 @@ def test_a_refused_object_or_a_missing_image_or_secret_changes_nothing(site):
     (site.folder / "secrets/late").mkdir(parents=True)
     (site.folder / "secrets/late/page").write_text("from the trustee")
     site.wait(lambda: page() == "from the trustee")
+    site.wait(lambda: len(site.objects("pods")) == 1)
+    command = [BINARY, *f"workload exec site deployment/web/main --state state --dir hf --as {TRUSTEE} -- sh -c".split(), "cat; echo $PAGE; exit 7"]
+    done = subprocess.run(command, cwd=site.folder, input="page: ", capture_output=True, text=True, timeout=60)
+    assert (done.returncode, done.stdout) == (7, "page: from the trustee\n") and "log entry" in done.stderr
     site.reset()
     assert set(site.objects("secrets")) == {"Secret/holdfast"}
 

@@ -61,6 +61,7 @@ export const KINDS = [
   "recovery.settled",
   "sign-in.mailed",
   "workload.tested",
+  "workload.accessed",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -126,6 +127,7 @@ export const MEMBERS: Record<Kind, string> = {
   "recovery.settled": "",
   "sign-in.mailed": "subject to private? salt?",
   "workload.tested": "instance result snapshot untested workload",
+  "workload.accessed": "digest machine operation workload",
 };
 
 /** The members that a split entry of each kind has in its private part. */

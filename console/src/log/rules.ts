@@ -225,6 +225,7 @@ export class Rules {
       case "workload.saved":
       case "workload.restored":
       case "workload.tested":
+      case "workload.accessed":
         return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":

@@ -53,6 +53,11 @@ export class WorkloadRules {
     if (kind === "workload.stopped" && isTrustee) return this.judgeRunning(entry);
     if (!workload) return "workload";
     if (kind === "workload.checked") return isTrustee ? judgeCheck(workload, entry) : "party";
+    if (kind === "workload.accessed") {
+      const { operation = "", machine = "" } = entry;
+      if (!isTrustee && (operation !== "load" || party !== workload.party)) return "party";
+      return ["exec", "load"].includes(operation) && MACHINE_NAME.test(machine) ? undefined : "workload-access";
+    }
     if (kind === "workload.log-read") {
       if (isTrustee && entry.ticket === undefined) return undefined;
       return logReadersOf(workload).includes(party) ? judgeTerm(plan, entry) : "party";

@@ -72,6 +72,8 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
       return says.blocked(workload);
     case "workload.log-read":
       return says.logRead(workload, plain(entry.party), plain(String(entry.ticket ?? "")));
+    case "workload.accessed":
+      return says[entry.operation === "load" ? "loaded" : "executed"](workload, plain(entry.party));
     case "workload.saved":
       return t.custody.says[entry.result === "failed" ? "unsaved" : entry.result === "final" ? "final" : "saved"](workload);
     case "workload.restored":

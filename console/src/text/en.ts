@@ -588,6 +588,7 @@ export const en = {
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
     "certificate.used": "Certificate first used",
     "escrow.rehearsed": "Recovery rehearsed", "sign-in.mailed": "Sign-in code requested", "recovery.settled": "Recovery settled", "workload.saved": "Workload snapshot", "workload.restored": "Snapshot restored",
+    "workload.accessed": "Workload accessed",
     "workload.tested": "Snapshot tested",
     "escrow.fetched": "Keyholder’s backup fetched", "escrow.stored": "Keyholder’s backup stored", "handover.started": "Handover started", "handover.stopped": "Stopped for a handover",
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",

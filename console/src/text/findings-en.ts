@@ -148,6 +148,11 @@ export const findings = {
       "{party} requested more than the agreement allows[ through “{flow}”], most recently on {last}. Refusals: {count}.",
     ],
     "workload.blocked": ["A workload’s connections were blocked", "The gateway blocked network attempts of “{workload}”, most recently on {last}."],
+    "workload.exec": [
+      "The trustee ran a command in a workload",
+      "The command ran in “{workload}” on {last}, and could read or change its data. The trustee can show what it was.",
+    ],
+    "workload.load": ["The trustee loaded data into a workload", "Loading existing data into “{workload}” began on {last}."],
     "border.failed": [
       "A border check failed",
       "The check on {last} could not confirm that the workload “{workload}” was confined. Data may have left without a log entry.",

@@ -166,6 +166,14 @@ export const findings: typeof english = {
       "Des connexions d’un service ont été bloquées",
       "La passerelle a bloqué des tentatives de connexion de « {workload} », en dernier lieu le {last}.",
     ],
+    "workload.exec": [
+      "Le tiers de confiance a lancé une commande dans un service",
+      "La commande lancée dans « {workload} » le {last} pouvait lire ou modifier ses données. Le tiers de confiance peut la présenter.",
+    ],
+    "workload.load": [
+      "Le tiers de confiance a chargé des données dans un service",
+      "Le chargement de données existantes dans « {workload} » a commencé le {last}.",
+    ],
     "border.failed": [
       "Un contrôle de la frontière a échoué",
       "Le contrôle du {last} n’a pas pu confirmer le confinement du service « {workload} ». Des données ont pu sortir sans entrée au journal.",

@@ -580,6 +580,7 @@ const texts: Texts = {
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
     "certificate.used": "Première utilisation d’un certificat",
     "escrow.rehearsed": "Exercice de reprise", "sign-in.mailed": "Code de connexion demandé", "recovery.settled": "Reprise régularisée", "workload.saved": "Instantané d’un service", "workload.restored": "Instantané restauré",
+    "workload.accessed": "Intervention dans un service",
     "workload.tested": "Instantané testé",
     "escrow.fetched": "Sauvegarde récupérée", "escrow.stored": "Sauvegarde conservée", "handover.started": "Transfert commencé", "handover.stopped": "Arrêt pour un transfert",
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",

@@ -84,7 +84,7 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
       for (const PartyIndex reader : workload.logs->readers)
         add(Channel::Kind::workload_logs, reader, workload.logs->line);
     }
-    for (std::size_t party = 0; workload.is_kubernetes && party < plan.parties.size(); ++party) {
+    for (std::size_t party = 0; workload.has_release_status && party < plan.parties.size(); ++party) {
       if (plan.parties[party].role != Role::operator_) continue;
       add(Channel::Kind::workload_status, static_cast<PartyIndex>(party), workload.line);
     }

@@ -273,7 +273,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
   }
   const Node* const status = terms.optional("release-status");
   if (status && status->text != "operator")
-    add_expected("agreement.workload.status", *status, "operator", draft.findings);
+    add_expected("agreement.workload.status", *status, "the word operator", draft.findings);
   out.has_release_status = out.is_kubernetes || status != nullptr;
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
   if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);

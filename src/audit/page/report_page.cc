@@ -658,6 +658,7 @@ class Page {
                                     : doing.kind == "order.given"       ? "Order issued"
                                     : doing.kind == "emergency.ended"   ? "Emergency ended"
                                     : doing.kind == "workload.checked"  ? "Cluster checked"
+                                    : doing.kind == "workload.accessed" ? "Workload accessed"
                                     : doing.kind == "notices.reported"  ? "Erasure outcome"
                                     : doing.kind == "escrow.fetched"    ? "Backup sent to escrow"
                                     : doing.kind == "escrow.rehearsed"  ? "Recovery rehearsed"

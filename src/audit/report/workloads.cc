@@ -169,6 +169,12 @@ void Counter::count(const Heard& heard, const evidence::WorkloadChecked& checked
   upkeep(heard, std::move(text));
 }
 
+void Counter::count(const Heard& heard, const evidence::WorkloadAccessed& accessed) {
+  const bool is_load = accessed.operation == evidence::WorkloadAccessed::kLoad;
+  upkeep(heard, verify::bounded_text(fmt::format("{}: {} {} on {}", accessed.workload, heard.entry.party,
+                                                 is_load ? "began to load data" : "ran a command", accessed.machine)));
+}
+
 void Counter::add_traffic() {
   for (std::size_t i = 0; i < traffic_.rows().size(); ++i) report_.workloads.endpoints[i].traffic = traffic_.rows()[i];
 }

@@ -42,6 +42,7 @@ std::span<const ExitMeaning> verify_exit_meanings();
 /// What all commands share: how to print, and what the chosen one does.
 struct Session {
   bool json = false;
+  std::vector<std::string> passed_on;   ///< the words after "--" of `workload exec`
   std::function<Result<int>()> action;  ///< set by the command that the line names; answers the exit code
 };
 

@@ -71,7 +71,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "escrow.rehearsed",
                                                                              "recovery.settled",
                                                                              "sign-in.mailed",
-                                                                             "workload.tested"};
+                                                                             "workload.tested",
+                                                                             "workload.accessed"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -718,6 +719,17 @@ void members(Json& json, E& entry, T& event) {
   json("result", event.result);
   json("snapshot", event.snapshot);
   json("untested", event.untested);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadAccessed> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("digest", event.digest);
+  middle(json, entry);
+  json("machine", event.machine);
+  json("operation", event.operation);
+  json("party", entry.party);
   json("workload", event.workload);
 }
 

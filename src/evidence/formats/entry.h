@@ -372,6 +372,15 @@ struct WorkloadTested {  // "workload.tested": the gateway has tried to restore 
   std::string result;                 ///< "passed" or "failed"
   std::vector<std::string> untested;  ///< "vault", "destinations", "mirror" or "ports", each at most once
 };
+/// "workload.accessed": the trustee is about to act on a workload in a way that no release describes.
+struct WorkloadAccessed {
+  std::string workload, machine;
+  std::string operation;
+  Hash digest;  ///< a salted commitment to the details, which can be personal
+
+  /// The trustee runs a command in a container, or loads existing data into a volume.
+  static constexpr std::string_view kExec = "exec", kLoad = "load";
+};
 
 struct EscrowFetched {};  // "escrow.fetched": a keyholder gets an encrypted backup, which the entry's index names
 struct EscrowStored {     // "escrow.stored": a keyholder says that this backup has replaced its previous one
@@ -406,7 +415,7 @@ using EventKinds =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested>;
+                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

@@ -156,7 +156,8 @@ const std::vector<Event>& one_of_each() {
       RecoverySettled{},
       SignInMailed{kSubject, "mailer"},
       WorkloadRestored{"web", 90, 80, true},
-      WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}}};
+      WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}},
+      WorkloadAccessed{"web", "east-1", "exec", kDigest}};
   return events;
 }
 
@@ -242,6 +243,7 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.saved", "salt size "},
       {"workload.restored", ""},
       {"workload.tested", ""},
+      {"workload.accessed", ""},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);

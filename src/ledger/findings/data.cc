@@ -167,6 +167,20 @@ void add_borders(Collector& out) {
   }
 }
 
+void add_workload_accesses(Collector& out) {
+  for (const Incident& each : out.incidents(Kind::workload_access)) {
+    const Values values{{"workload", each.name}, {"last", to_rfc3339(each.last.at)}};
+    if (each.detail == evidence::WorkloadAccessed::kLoad) {
+      out.add("workload.load", Severity::warning, each, out.overseers(),
+              "The trustee began to load existing data into workload {workload} at {last}.", values);
+    } else {
+      out.add("workload.exec", Severity::warning, each, out.overseers(),
+              "The trustee ran a command in workload {workload} at {last}, which could read or change its data.",
+              values);
+    }
+  }
+}
+
 }  // namespace
 
 void collect_data(Collector& out) {
@@ -181,6 +195,7 @@ void collect_data(Collector& out) {
   add_conditions(out);
   add_refusals(out);
   add_borders(out);
+  add_workload_accesses(out);
 }
 
 }  // namespace holdfast::findings

@@ -240,6 +240,9 @@ void Incidents::take_workload(const evidence::Entry& entry, const Custody& custo
     const bool has_passed = checked->result == "passed";
     open(has_passed ? Kind::border_passed : Kind::border_failed, checked->workload, now);
     if (has_passed) resolve(Kind::border_failed, checked->workload, now.at);
+  } else if (const auto* accessed = std::get_if<evidence::WorkloadAccessed>(&entry.event)) {
+    // A watcher reports a run only once, so a harmless command could hide the next one.
+    add(Kind::workload_access, {now, now, accessed->workload, accessed->operation});
   } else if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&entry.event)) {
     take_saved(*saved, custody, now);
   } else if (const auto* tested = std::get_if<evidence::WorkloadTested>(&entry.event)) {

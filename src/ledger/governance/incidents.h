@@ -52,8 +52,9 @@ struct Incident {
     release_unsaved,       ///< workload, -, version
     unchecked,             ///< the mirror's party, -, erasures
     condition,             ///< a word of conditions.h, party
+    workload_access,       ///< workload, operation
   };
-  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::condition) + 1;
+  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::workload_access) + 1;
 
   LogPosition first{}, last{};
   std::string name{}, detail{};

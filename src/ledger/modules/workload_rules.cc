@@ -90,6 +90,18 @@ class WorkloadRules {
         "expected a workload on Kubernetes, at most 64 findings of one line each, and a result that matches them");
   }
 
+  /// Nothing leaves custody, so a suspension does not prevent a repair. A gateway loads data for the trustee.
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadAccessed& accessed) const {
+    HF_TRY(const agreement::Workload* const workload, declared(accessed.workload));
+    const bool is_load = accessed.operation == evidence::WorkloadAccessed::kLoad;
+    if (!state_.is_trustee(entry.party) && !(is_load && plan_.parties[workload->party].name == entry.party))
+      return fail(Code::refused, "party.wrong", shown(entry.party), "only the trustee can act inside a workload");
+    if ((is_load || accessed.operation == evidence::WorkloadAccessed::kExec) && is_machine_name(accessed.machine))
+      return {};
+    return fail(Code::invalid, "workload.access", workload->name,
+                "expected the operation exec or load, and a machine's name");
+  }
+
   /// A snapshot stays in custody, so it is accepted during a suspension.
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadSaved& saved) const {
     using Saved = evidence::WorkloadSaved;

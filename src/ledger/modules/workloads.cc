@@ -41,7 +41,8 @@ bool is_about_workload(const evidence::Event& event) {
          std::holds_alternative<WorkloadStopped>(event) || std::holds_alternative<WorkloadTraffic>(event) ||
          std::holds_alternative<WorkloadBlocked>(event) || std::holds_alternative<WorkloadLogRead>(event) ||
          std::holds_alternative<WorkloadChecked>(event) || std::holds_alternative<WorkloadSaved>(event) ||
-         std::holds_alternative<WorkloadRestored>(event) || std::holds_alternative<WorkloadTested>(event);
+         std::holds_alternative<WorkloadRestored>(event) || std::holds_alternative<WorkloadTested>(event) ||
+         std::holds_alternative<WorkloadAccessed>(event);
 }
 
 const evidence::Reservation* reservation_of(const evidence::Event& event) {

@@ -71,12 +71,23 @@ Task<void> record_log_read(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_rollout(Service& service, Exchange& exchange) {
-  co_return respond(exchange, 200, service.trustee.workloads().rollout(exchange.caller(), exchange.parameter(0)));
+  auto status = co_await service.trustee.workloads().rollout(exchange.caller(), exchange.parameter(0));
+  co_return respond(exchange, 200, std::move(status));
+}
+
+Task<void> record_workload_access(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  const auto index =
+      co_await service.trustee.workloads().record_access(exchange.caller(), exchange.parameter(0), std::move(body));
+  co_return respond_with_receipt(exchange, 201, index);
 }
 
 Task<void> show_manifests(Service& service, Exchange& exchange) {
-  auto document =
-      co_await service.trustee.workloads().manifests(exchange.caller(), exchange.parameter(0), exchange.parameter(1));
+  static constexpr std::string_view kKnown[] = {"proposed"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  const bool is_proposed = query.text("proposed") == "true";
+  auto document = co_await service.trustee.workloads().manifests(exchange.caller(), exchange.parameter(0),
+                                                                 exchange.parameter(1), is_proposed);
   co_return respond(exchange, 200, std::move(document));
 }
 
@@ -122,12 +133,16 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine", "seen", "containers", "grace", "rollout", "serving"};
+  static constexpr std::string_view kKnown[] = {"machine", "seen",     "containers", "grace",      "rollout",
+                                                "serving", "prepared", "outcome",    "unstartable"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
                                             query.text("containers").value_or(""), query.text("grace") == "true",
                                             query.text("rollout").value_or("")};
+  request.prepared = query.text("prepared").value_or("");
+  request.outcome = query.text("outcome").value_or("");
+  request.unstartable = query.text("unstartable").value_or("");
   if (const auto serving = query.text("serving")) {
     request.serving = Hash::from(from_hex(*serving).value_or(""));
     if (!request.serving) co_return fail(Code::invalid, "request.query", "serving", "expected a release's hash in hex");
@@ -236,7 +251,8 @@ std::vector<Operation> workload_routes() {
                                       Discloses::by(Via::workload_logs, Via::workload_host))),
       route({"PUT", "/v1/workloads/{workload}/output/{read}"}, deliver_output),
       route({"GET", "/v1/workloads/{workload}/rollout"}, show_rollout, Discloses::by(Via::workload_status)),
-      route({"GET", "/v1/workloads/{workload}/manifests/{hash}"}, show_manifests),
+      route({"GET", "/v1/workloads/{workload}/manifests/{hash}", false, true}, show_manifests),
+      route({"POST", "/v1/workloads/{workload}/accesses"}, record_workload_access),
       route({"POST", "/v1/workloads/{workload}/checks"}, record_check),
       route({"POST", "/v1/workloads/{workload}/instances"}, start_instance),
       route({"GET", "/v1/workloads/{workload}/instances/{instance}", false, true}, show_policy),

@@ -24,13 +24,6 @@ Result<sealed::ModuleStatement> load_statement(const Trustee::Impl& self, const 
   return sealed::parse_statement(envelope.payload);
 }
 
-bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload) {
-  const auto& quorum = plan.release_quorum(workload);
-  return plan.parties[party].role != agreement::Role::recipient ||
-         (quorum && std::ranges::count(quorum->all, party) > 0) ||
-         std::ranges::count(plan.release_seen_by(workload), party) > 0;
-}
-
 std::vector<workload::AgreedPort> agreed_ports(const agreement::Workload& workload) {
   std::vector<workload::AgreedPort> out;
   for (const agreement::PublishedPort& each : workload.ports) {
@@ -64,6 +57,13 @@ std::vector<workload::EarlierRelease> earlier_releases(const Trustee::Impl& self
 }
 
 }  // namespace
+
+bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload) {
+  const auto& quorum = plan.release_quorum(workload);
+  return plan.parties[party].role != agreement::Role::recipient ||
+         (quorum && std::ranges::count(quorum->all, party) > 0) ||
+         std::ranges::count(plan.release_seen_by(workload), party) > 0;
+}
 
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document) {
@@ -127,7 +127,7 @@ Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan
   return {};
 }
 
-Task<std::string> Workloads::manifests(Caller caller, std::string workload, std::string hash_hex) {
+Task<std::string> Workloads::manifests(Caller caller, std::string workload, std::string hash_hex, bool is_proposed) {
   const auto load = [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(own_workload(*active->plan, caller, workload));
@@ -144,7 +144,7 @@ Task<std::string> Workloads::manifests(Caller caller, std::string workload, std:
       HF_TRY(const auto statement, load_statement(*impl_, *submitted));
       // Submitting withdrawn manifests again must not keep their pods admitted.
       HF_TRY(const auto was_released, impl_->store.get_blob(predecessor_name(statement)));
-      if (statement.cluster() && (is_in_force || was_released))
+      if (statement.cluster() && (is_in_force || was_released || is_proposed))
         return impl_->module_files->get(statement.cluster()->manifests);
     }
     return fail(Code::not_found, "module.unknown", workload,

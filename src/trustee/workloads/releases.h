@@ -8,6 +8,9 @@
 
 namespace holdfast::trustee {
 
+/// True for every party except a recipient that need not sign or see the workload's releases.
+bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload);
+
 /// Errors: invalid "workload.manifest".
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document);

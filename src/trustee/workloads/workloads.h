@@ -41,6 +41,9 @@ class Workloads {
     bool wants_grace = false;       ///< The gateway can prepare a newer release while its ports stay open.
     std::string rollout{};          ///< the status word of a cluster's deployer
     std::optional<Hash> serving{};  ///< the release whose containers run
+    std::string prepared{};         ///< HASH:IMAGES:SECRETS, separated by commas
+    std::string outcome{};          ///< of the instance's release under runc
+    std::string unstartable{};      ///< the hash of a newer release whose containers cannot be created
   };
 
   /// The workloads of the agreement in force, which is public.
@@ -61,13 +64,15 @@ class Workloads {
   Result<void> may_read_output(const Caller& caller, const std::string& workload,
                                std::optional<std::uint64_t> ticket) const;
   /// The status word of the release in force, for the operator, auditors and the trustee.
-  Result<std::string> rollout(const Caller& caller, const std::string& workload) const;
+  Task<std::string> rollout(Caller caller, std::string workload);
+  /// Records that the trustee is about to run a command in a workload, or to load data into it.
+  Task<std::uint64_t> record_access(Caller caller, std::string workload, std::string request);
   /// Logs the result of `doctor --workload`.
   Task<std::uint64_t> record_check(Caller caller, std::string workload, std::string request);
 
   // ---- for gateways
-  /// Errors: not_found "module.unknown" for a release that was withdrawn.
-  Task<std::string> manifests(Caller caller, std::string workload, std::string hash_hex);
+  /// Errors: not_found "module.unknown" for a release that was withdrawn, or never released unless `is_proposed`.
+  Task<std::string> manifests(Caller caller, std::string workload, std::string hash_hex, bool is_proposed);
   /// Completes the read `id` that a policy has carried. It is ignored if the reader no longer waits.
   Result<void> deliver_output(const Caller& caller, const std::string& workload, const std::string& id,
                               const std::string& request);
@@ -87,6 +92,8 @@ class Workloads {
     std::chrono::steady_clock::time_point at;
     boost::json::array containers;
     std::string rollout;
+    boost::json::object prepared{};  ///< {images, secrets} by a release's hash
+    std::string outcome{}, unstartable{};
   };
   struct PendingRead {
     std::string workload, machine;
@@ -94,7 +101,13 @@ class Workloads {
     bool is_sent = false;  ///< under contact_mutex_
     std::string result;    ///< under contact_mutex_; empty until the gateway has responded
   };
-  void note_contact(std::uint64_t instance, boost::json::array containers, std::string rollout = {});
+  void note_contact(std::uint64_t instance, Contact contact);
+  /// The status of the release in force, as its gateways report it now.
+  std::pair<std::uint32_t, std::string> reported_status(const agreement::Workload& workload) const;
+  /// Fixes a failure at once, because its gateway may exit before anybody asks.
+  void keep_failure(const agreement::Workload& workload);
+  /// Stores the first final word of a release under runc, and returns that from then on. It blocks.
+  Result<std::string> fixed_status(const std::string& workload, std::uint32_t version, std::string reported);
   /// What the instance's gateway reported last; nothing if it is out of contact.
   std::optional<Contact> last_contact(std::uint64_t instance) const;
   Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, boost::json::object request);
@@ -102,6 +115,7 @@ class Workloads {
   boost::json::array take_reads(const std::string& workload, const std::string& machine);
 
   Trustee::Impl* impl_;
+  std::mutex status_mutex_;  ///< held by fixed_status()
   mutable std::mutex contact_mutex_;
   std::map<std::uint64_t, Contact> last_contact_;  ///< under contact_mutex_
   std::vector<std::weak_ptr<PendingRead>> reads_;  ///< under contact_mutex_

@@ -29,6 +29,13 @@ class ServerControl final : public workload::Control {
   /// "workload.release".
   Result<sealed::ModuleStatement> fetch_release();
   Result<std::string> fetch_manifests(const std::string& hash);
+  Result<boost::json::value> list_workloads() { return send("GET", "/v1/workloads"); }
+  /// `release` is a proposal or a release in that list.
+  Result<sealed::ModuleStatement> fetch_statement_of(const boost::json::value& release);
+  /// Sets the parameter `prepared` of the next requests for the policy.
+  void set_prepared(std::string prepared);
+  /// True if the last request for the policy reported this release as started.
+  bool is_serving(const std::string& hash);
 
   /// The workload's entry in GET /v1/workloads, as of the last fetch_release().
   const boost::json::value& listed() const { return listed_; }
@@ -40,6 +47,7 @@ class ServerControl final : public workload::Control {
   Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
   workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
                                                    const workload::ReserveCall& call) override;
+  Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) override;
   Result<void> report(const workload::Report& report) override;
   Result<void> stop() override;
   workload::SnapshotStore& snapshots() override { return snapshots_; }
@@ -52,6 +60,7 @@ class ServerControl final : public workload::Control {
   Result<sealed::ModuleStatement> fetch_statement(boost::json::value& listed);
   Result<void> log_start(const sealed::ModuleStatement& release);
   std::string instance_path() const;
+  std::string release_parameters(const workload::InstanceState& state);
 
   Settings settings_;
   boost::json::value listed_;
@@ -61,6 +70,7 @@ class ServerControl final : public workload::Control {
   ServerSnapshots snapshots_;
   std::mutex mutex_;
   std::vector<fetch::HttpClient> idle_;  ///< under mutex_
+  std::string prepared_, serving_;       ///< under mutex_
 };
 
 }  // namespace holdfast::cli

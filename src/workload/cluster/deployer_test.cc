@@ -11,6 +11,7 @@
 #include "workload/manifests/environment.h"
 #include "workload/manifests/fields.h"
 #include "workload/manifests/hooks.h"
+#include "workload/manifests/key_order.h"
 #include "workload/manifests/yaml_objects.h"
 
 namespace holdfast::workload {
@@ -120,6 +121,24 @@ class Rollouts : public testing::Test {
   sealed::WorkloadSpec spec_;
   std::map<std::string, std::string> documents_;
 };
+
+TEST(KeyOrder, ReplacesNoPodEvenAfterAnUnsortedRelease) {
+  const auto written = [](const std::string& data, const std::string& container) {
+    return release_from(document_of("ConfigMap", "settings", "data: {" + data + "}") +
+                        document_of("StatefulSet", "db",
+                                    "spec: {template: {spec: {containers: [{" + container +
+                                        ", envFrom: [{configMapRef: {name: settings}}]}]}}}"));
+  };
+  const auto labels = [](ClusterRelease release, const ClusterRelease& in_force) {
+    settle_key_order(release.objects, in_force.objects);
+    return confine_release(release, "site", {}).templates;
+  };
+  const ClusterRelease first = written("b: two, a: one", "name: db, image: app");
+  const ClusterRelease second = written("a: one, b: two", "image: app, name: db");
+  EXPECT_EQ(labels(first, {}), labels(second, {}));
+  EXPECT_EQ(labels(second, first), confine_release(first, "site", {}).templates);
+  EXPECT_NE(labels(written("a: one, b: new", "image: app, name: db"), first), labels(second, first));
+}
 
 TEST_F(Rollouts, NothingRepeatsAfterACrashAWithdrawalOrARestore) {
   ASSERT_EQ(deploy(chart_at(1)), "db credit web seed ready");

@@ -26,7 +26,7 @@ struct Kubectl {
   /// A call in the workload's namespace, without a time limit.
   Command command(std::vector<std::string> arguments) const;
   /// Runs `words` in a pod, or in a pod of KIND/NAME. An empty `container` is the pod's default one.
-  /// `streams` has an input or an output, not both. A stream that is cut short gives an exit code other than 0.
+  /// Without a caller, `streams` has an input or an output, not both. A cut stream gives an exit code other than 0.
   Result<CommandEnd> execute(const std::string& object, const std::string& container,
                              const std::vector<std::string>& words, const Streams& streams) const;
 };

@@ -1,5 +1,7 @@
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <csignal>
 
 #include "base/file.h"
@@ -39,6 +41,28 @@ TEST(KubectlExec, OutputThatIsCutShortIsAFailure) {
   EXPECT_EQ(exit_code_through("\"$@\"", "echo half; exit 19", {{}, keep}), 19);
   EXPECT_NE(exit_code_through("\"$@\" </dev/null | head -c 3", "echo whole", {{}, keep}), 0);
   EXPECT_NE(exit_code_through("", "true", {}), 0);
+}
+
+TEST(KubectlExec, ACallerGetsAPromptAndLearnsOfACutStream) {
+  const auto converse = [](const std::string& transport, const std::string& script, bool ends_input) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
+    const Descriptor caller(ends[0]), gateway(ends[1]);
+    Bytes received;
+    const ByteSink reply = [&](ByteView bytes) -> Result<void> {
+      if (bytes.empty() || received.append(bytes) != "name?") return {};
+      HF_CHECK(write_all(caller.get(), "ana\n"));
+      if (ends_input) shutdown(caller.get(), SHUT_WR);
+      return {};
+    };
+    const int exit_code = exit_code_through(transport, "printf 'name?'; " + script,
+                                            {.output = reply, .caller = gateway.get(), .reads_caller = true});
+    return received + std::to_string(exit_code);
+  };
+  EXPECT_EQ(converse("\"$@\"", "read a; printf $a~; exit 9", false), "name?ana~9");
+  EXPECT_EQ(converse("\"$@\"", "cat", true), "name?ana\n0");
+  EXPECT_EQ(converse("head -c 2 | \"$@\"", "cat", true), "name?an125");
+  EXPECT_EQ(converse("[ $2 = -ec ] && exit 1; \"$@\"", "cat", true), "name?ana\n0") << "an image without the tools";
 }
 
 }  // namespace

@@ -2,29 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
-
 #include "base/plain.h"
 #include "sealed/provenance/workload_spec.h"
 #include "workload/image/store.h"
 
 namespace holdfast::workload {
-namespace {
-
-std::string size_and_time(const std::string& path) {
-  namespace fs = std::filesystem;
-  std::error_code ignored;
-  const auto of_file = [&ignored](const fs::path& file) {
-    return fmt::format("{} {},", fs::file_size(file, ignored),
-                       fs::last_write_time(file, ignored).time_since_epoch().count());
-  };
-  std::string out = of_file(path);
-  for (fs::recursive_directory_iterator each(path, ignored), end; each != end; each.increment(ignored))
-    out += of_file(each->path());
-  return out;
-}
-
-}  // namespace
 
 std::string Registry::next_archive(bool includes_retries) const {
   std::string retry;

@@ -25,6 +25,16 @@ void Connection::abort() {
   }
 }
 
+void Connection::note_bytes(const Tcp::socket& from) {
+  const bool is_mail = endpoint->rule.protocol == agreement::Destination::Protocol::smtp;
+  const bool is_request = (&from == &inside) == endpoint->is_destination();
+  if (is_mail || (is_request && !unanswered_since)) {
+    unanswered_since = steady_now();
+  } else if (!is_request) {
+    unanswered_since.reset();
+  }
+}
+
 Endpoint::Endpoint(const asio::any_io_executor& loop, EndpointRule defined)
     : rule(std::move(defined)),
       credit(rule.limit_bytes),

@@ -2,6 +2,7 @@
 
 #include <boost/intrusive/list.hpp>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
   Connection(const asio::any_io_executor& loop, std::shared_ptr<Endpoint> of);
   /// Resets both sockets, which discards what the kernel has not sent yet.
   void abort();
+  /// Updates `unanswered_since` for bytes that the gateway has read from `from`.
+  void note_bytes(const Tcp::socket& from);
 
   Tcp::socket inside, outside;
   std::shared_ptr<Endpoint> endpoint;
@@ -30,6 +33,8 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
   bool is_aborted = false;
   bool has_write_failed = false;  ///< to the outside
   int directions_open = 2;
+  /// Set while the side that connected seems to wait for a response. A mail session counts until it ends.
+  std::optional<Moment> unanswered_since = steady_now();
   asio::steady_timer half_closed;  ///< cancelled when the second direction ends
 };
 

@@ -148,6 +148,7 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
       reads = 0;
       continue;
     }
+    connection->note_bytes(connection->inside);
     const ByteView bytes(buffer_.data(), static_cast<std::size_t>(size));
     if (const std::size_t at = start_tls ? start_tls->find(bytes) : ByteView::npos; at != ByteView::npos) {
       start_tls.reset();
@@ -185,6 +186,7 @@ Async<void> Gateway::pass_in(ConnectionPtr connection) {
       continue;
     }
     unreported_.traffic[connection->endpoint->rule.name].received += static_cast<std::uint64_t>(size);
+    connection->note_bytes(connection->outside);
     connection->endpoint->totals.received += static_cast<std::uint64_t>(size);
     Bytes rest(send_now(connection->inside, {buffer_.data(), static_cast<std::size_t>(size)}));
     if (!rest.empty()) is_good = co_await send_rest(connection->inside, std::move(rest));

@@ -78,6 +78,19 @@ Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const
   return sha256(manifest);
 }
 
+std::string size_and_time(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const auto of_file = [&ignored](const fs::path& file) {
+    return fmt::format("{} {},", fs::file_size(file, ignored),
+                       fs::last_write_time(file, ignored).time_since_epoch().count());
+  };
+  std::string out = of_file(path);
+  for (fs::recursive_directory_iterator each(path, ignored), end; each != end; each.increment(ignored))
+    out += of_file(each->path());
+  return out;
+}
+
 std::string ImageStore::folder_of(const Hash& id) const { return folder_ + "/" + to_hex(id.view()); }
 
 bool ImageStore::has(const Hash& id) const {
@@ -119,6 +132,21 @@ Result<void> ImageStore::import(const ImageArchive& archive, const Image& image,
 std::string ImageStore::find_layout(const Hash& id) const {
   const std::string layout = folder_of(id) + "/layout";
   return access(layout.c_str(), F_OK) == 0 ? layout : "";
+}
+
+std::set<Hash> ImageStore::list() const {
+  std::set<Hash> out;
+  std::error_code absent;
+  for (const auto& each : std::filesystem::directory_iterator(folder_, absent)) {
+    if (const auto id = Hash::from(from_hex(each.path().filename().string()).value_or(""))) out.insert(*id);
+  }
+  return out;
+}
+
+Result<void> ImageStore::move_out(const Hash& id, const std::string& folder) const {
+  if (rename(folder_of(id).c_str(), (folder + "/" + to_hex(id.view())).c_str()) != 0)
+    return system_failure("remove " + folder_of(id));
+  return sync_folder_of(folder_of(id));
 }
 
 Result<UnpackedImage> ImageStore::get(const Hash& id) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "workload/image/archive.h"
@@ -13,6 +14,9 @@ std::string canonical_manifest(const Image& image, const std::vector<std::uint64
 /// read nothing that the archive could still change, and need to know only one format.
 Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout);
 
+/// A text that changes whenever the archive, which may be a folder, changes.
+std::string size_and_time(const std::string& path);
+
 struct UnpackedImage {
   std::string rootfs;
   ImageConfig config;
@@ -25,6 +29,9 @@ class ImageStore {
   explicit ImageStore(std::string folder) : folder_(std::move(folder)) {}
 
   bool has(const Hash& id) const;
+  std::set<Hash> list() const;
+  /// Moves the image into `folder`, so that no crash can leave a part of it in the store.
+  Result<void> move_out(const Hash& id, const std::string& folder) const;
   /// Verifies the image and unpacks it below `scratch`, which must be on the store's file system. The image appears
   /// complete or not at all. Errors: those of ImageArchive; invalid "workload.image.platform".
   Result<void> import(const ImageArchive& archive, const Image& image, const std::string& scratch) const;

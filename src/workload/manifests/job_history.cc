@@ -10,6 +10,7 @@
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
 #include "workload/manifests/hooks.h"
+#include "workload/manifests/key_order.h"
 
 namespace holdfast::workload {
 namespace {
@@ -30,16 +31,6 @@ std::string hook_mark(const json::value& job, HookPhase phase) {
 
 std::string install_mark(const json::value& job, HookPhase phase) {
   return fmt::format("install/{}/{}", phase_word(phase), name_of(job));
-}
-
-json::value with_sorted_keys(json::value value) {
-  if (value.is_array()) {
-    for (json::value& each : value.get_array()) each = with_sorted_keys(std::move(each));
-  }
-  if (!value.is_object()) return value;
-  std::map<std::string, json::value> sorted;
-  for (auto& each : value.get_object()) sorted[each.key()] = with_sorted_keys(std::move(each.value()));
-  return json::object(sorted.begin(), sorted.end());
 }
 
 bool awaits_install(const JobHistory& history, const json::value& hook, HookPhase phase) {

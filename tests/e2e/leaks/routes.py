@@ -24,7 +24,7 @@ NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBund
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
                  "reserveBytes", "reportActivity", "stopInstance", "workloadRollout", "workloadManifests", "readWorkloadOutput",
-                 "deliverWorkloadOutput", "recordWorkloadCheck"}
+                 "deliverWorkloadOutput", "recordWorkloadCheck", "recordWorkloadAccess"}
 
 
 class Request(NamedTuple):
@@ -490,6 +490,11 @@ def deliver_output(search, party):
 @route("recordWorkloadCheck")
 def record_check(search, party):
     yield Request({"workload": WORKLOAD}, '{"listener": "192.0.2.7:4444", "findings": []}', JSON)
+
+
+@route("recordWorkloadAccess")
+def record_access(search, party):
+    yield Request({"workload": WORKLOAD}, json.dumps({"operation": "exec", "machine": "machine-1", "digest": "0" * 64}), JSON)
 
 
 @route("submitWorkload")

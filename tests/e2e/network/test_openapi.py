@@ -390,6 +390,7 @@ def exercise_workloads(call, one, nobody):
         for path in ("", "/site/activity", "/none/activity", "/site/rollout", "/none/rollout", "/site/manifests/0",
                      f"/site/manifests/{release.hash}"):
             call(client, "GET", "/v1/workloads" + path, None, gateway.proof)
+    post(oracle, "/v1/workloads/site/accesses", json.dumps({"operation": "exec", "machine": "m", "digest": "ab" * 32}))
     post(oracle, "/v1/workloads/site/checks", json.dumps({"listener": "192.0.2.7:4444", "findings": []}))
     post(gateway.client, "/v1/workloads/site/output/1", json.dumps({"output": "", "failed": False}), gateway.proof, "PUT")
     post(oracle, "/v1/workloads/site/output", "{}")  # No instance runs.

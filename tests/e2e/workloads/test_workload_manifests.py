@@ -261,6 +261,15 @@ def test_volumes_list_mounted_claims_and_find_the_container_of_postgresql(site):
     assert "TEMPLATE-NAME-0" in site.refusal(chart(), volumes={"data": "postgresql"})
 
 
+def test_the_order_of_keys_does_not_change_a_pod_template(site):
+    def template(sort_keys):
+        site.submit(yaml.safe_dump_all(OBJECTS, sort_keys=sort_keys))
+        return json.dumps([each["spec"]["template"] for each in site.document()["objects"] if each["kind"] == "Deployment"])
+    first = template(sort_keys=False)
+    site.release()
+    assert "containers" in first and template(sort_keys=True) == first
+
+
 def test_the_public_and_recipients_cannot_read_manifests(site):
     marker, hashes = "unannounced-feature", set()
     for _ in range(2):

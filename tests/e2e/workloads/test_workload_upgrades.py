@@ -1,13 +1,17 @@
 """What a new release restarts, and what `workload list` says about containers."""
 import concurrent.futures
+import http.client
+import itertools
 import json
 import os
 import re
 import signal
+import threading
 import urllib.request
 
 import pytest
 
+from https_rig import HOST, Certificates, fetch, https_port
 from workload_rig import IDLE, Image, Mock, Site, needs_root, wait_until
 
 pytestmark = needs_root
@@ -97,7 +101,7 @@ def test_a_replaced_release_loses_its_destinations_when_it_is_withdrawn(site, mo
     site.assert_good()
 
 
-def test_a_release_that_is_replaced_before_it_starts_is_skipped_and_one_that_cannot_run_ends_the_instance(site):
+def test_a_release_that_is_replaced_before_it_starts_is_skipped_and_one_that_cannot_run_ends_the_instance_after_the_grace(site):
     image = Image()
     site.release(image)
     instance = site.launch(options=("--stop-timeout", 60))
@@ -112,6 +116,9 @@ def test_a_release_that_is_replaced_before_it_starts_is_skipped_and_one_that_can
     wait_until(lambda: instance.logged().count("web: up") == 2, instance.printed)
     assert [entry["version"] for entry in site.entries() if entry["kind"] == "workload.started"] == [1, 3]
     site.release(image, 4, "    command: [no-such-program]\n")
+    wait_until(lambda: "cannot start yet" in instance.printed(), instance.printed)
+    assert page(instance) == b"hello\n"
+    site.cli("workload", "withdraw", "site", "--release", 3, profile="treasury")
     assert instance.process.wait(60) == 2 and "[workload.container]" in instance.printed()
     assert site.listed()["instances"][0]["state"] == "stopped"
     site.assert_good()
@@ -133,4 +140,115 @@ def test_the_list_shows_crash_loops_to_auditors_and_a_task_runs_until_it_succeed
     site.release(Image(), 2, task)
     wait_until(lambda: states(site) == {"web": ("running", 0), "task": ("finished", 1)})
     assert site.listed()["instances"][0]["state"] == "running"
+    site.assert_good()
+
+
+HEALTHY = "    healthcheck: {command: ['true'], interval: 1s}\n"
+
+
+def test_signers_see_what_a_machine_lacks_and_an_early_release_waits_for_it(site):
+    def shows(text):
+        wait_until(lambda: f"machine       one: {text}" in site.cli("workload", "show", "site", profile="treasury").stdout, instance.printed)
+
+    first, second = Image(), Image({"www/index.html": b"second\n"})
+    site.release(first)
+    instance = site.launch()
+    folder = instance.state / "workloads/site"
+    (site.folder / "web.tar").unlink()
+    site.submit(second.save(site.folder / "second.tar"), 2, "    secrets: [key]\n")
+    shows("images missing, secrets missing")
+    second.save(folder / "inbox/web.tar")
+    shows("images present, secrets missing")
+    site.approve()
+    wait_until(lambda: "[workload.secret.missing]" in instance.printed(), instance.printed)
+    assert page(instance) == b"hello\n" and len(os.listdir(instance.state / "images")) == 2
+    assert "NOT STARTED  one: images present, secrets missing" in site.cli("workload", "list", profile="bytedance").stdout
+    (folder / "secrets").mkdir()
+    (folder / "secrets/key").write_text("provided late")
+    wait_until(lambda: page(instance) == b"second\n", instance.printed)
+    wait_until(lambda: second.id in (folder / "started-images").read_text())
+    third = Image({"www/index.html": b"third\n"})
+    site.release(third, 3)
+    wait_until(lambda: set(os.listdir(instance.state / "images")) == {second.id[7:], third.id[7:]}, instance.printed)
+
+
+@pytest.mark.full
+def test_an_image_can_arrive_after_its_release_and_stays_while_a_snapshot_needs_it(site):
+    site.terms = "    snapshots: {keep: 7d}\n    release-status: operator\n"
+    site.adopt(2)
+    settings = HEALTHY + "    volumes: {/data: data}\nvolumes: {data: files}\n"
+    first, second = Image(), Image({"www/index.html": b"second\n"})
+    site.release(first, 1, settings)
+    instance = site.launch()
+    site.cli("workload", "snapshot", "site", profile="oracle")
+    wait_until(lambda: site.listed()["rollout"] == "ready", instance.printed)
+    site.submit(second.save(site.folder / "second.tar"), 2, settings)
+    site.approve()
+    wait_until(lambda: "[workload.image.digest]" in instance.printed(), instance.printed)
+    delivered, unused = instance.state / "workloads/site/inbox/web.tar", instance.state / "images" / ("f" * 64)
+    delivered.write_bytes((site.folder / "second.tar").read_bytes()[:50_000])
+    wait_until(lambda: "skipped" in instance.printed(), instance.printed)
+    assert page(instance) == b"hello\n" and site.listed()["rollout"] == "pending"
+    (unused / "layout").mkdir(parents=True)
+    second.save(delivered)
+    wait_until(lambda: not unused.exists(), instance.printed)
+    assert set(os.listdir(unused.parent)) == {first.id[7:], second.id[7:]} and page(instance) == b"second\n"
+    for version, fault in ((3, "    command: [no-such-program]\n"), (4, "    healthcheck: {command: ['false'], interval: 1s, retries: 1}\n")):
+        (unused / "layout").mkdir(parents=True, exist_ok=True)
+        site.release(Image({"www/index.html": b"third\n"}), version, fault)
+        wait_until(lambda: site.listed()["rollout"] == "failed", instance.printed)
+    wait_until(lambda: not unused.exists(), instance.printed)
+    assert (unused.parent / first.id[7:]).exists()
+    site.assert_good()
+
+
+@pytest.mark.parametrize("is_https", [pytest.param(False, marks=pytest.mark.full), True])
+def test_an_upgrade_under_load_loses_no_write_or_mail(tmp_path, request, is_https):
+    """The app and its database exit at once on SIGTERM, and the app sends each mail once, after its response."""
+    relay, certificates = Mock(serve=Mock.swallow), Certificates(tmp_path)
+    certificates.issue(HOST)
+    site = Site(tmp_path, {"mail": f"host: api.example, port: {relay.port}, protocol: smtp, limit: 1MiB per year"},
+                **({"port": https_port(port=8000)} if is_https else {}))
+    request.addfinalizer(site.close)
+    order = f"""#!/bin/sh
+        usleep 50000; wget -qO- http://127.0.0.1:8001/cgi-bin/write?$QUERY_STRING >/dev/null || exit
+        (usleep 400000; echo $QUERY_STRING) 2>/dev/null | nc api.example {relay.port} >/dev/null 2>&1 &
+        printf 'Connection: close\\r\\nContent-Length: 2\\r\\n\\r\\n%s' $VERSION"""
+    image = Image({"www/cgi-bin/order": order.encode(), "www/cgi-bin/write": b"#!/bin/sh\necho $QUERY_STRING >>/data/rows; echo; echo stored"})
+    accepted, numbers, has_ended = {}, itertools.count(), threading.Event()
+
+    def release(version):
+        environment = {"VERSION": f"v{version}"}
+        command = ["sh", "-c", "until wget -qO- http://127.0.0.1:8001/; do usleep 20000; done; " + IDLE[2]]
+        site.release(image, version, f"    environment: {json.dumps(environment)}\n    command: {json.dumps(command)}\n" + container(
+            "db", IDLE[2].replace("8000", "8001"), image="web.tar", volumes={"/data": "data"}, environment=environment))
+
+    def keep_ordering():
+        address = instance.published()
+        connection = certificates.connect(address[1]) if is_https else http.client.HTTPConnection(*address, timeout=60)
+        while not has_ended.is_set():
+            number = str(next(numbers))
+            response = fetch(connection, f"/cgi-bin/order?{number}", "POST")
+            assert response.status == 200
+            accepted[number] = response.body
+            if not is_https:
+                connection.close()
+
+    def await_orders(version):
+        wait_until(lambda: any(each.done() for each in clients) or list(accepted.values()).count(version) >= 12, instance.printed)
+
+    release(1)
+    instance = site.launch(options=("--allow-address", relay.address, *certificates.flags))
+    wait_until(lambda: "web: up" in instance.logged() and (not is_https or "is served" in instance.printed()), instance.printed)
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        clients = [pool.submit(keep_ordering) for _ in range(4)]
+        try:
+            await_orders(b"v1")
+            release(2)
+            await_orders(b"v2")
+        finally:
+            has_ended.set()
+    assert [each.exception() for each in clients] == [None] * 4
+    assert sorted((instance.state / "workloads/site/volumes/data/rows").read_text().split()) == sorted(accepted)
+    wait_until(lambda: sorted(relay.received.decode().split()) == sorted(accepted), "one mail for each order")
     site.assert_good()

@@ -13,6 +13,7 @@ import { callJson, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
+import { Preparation } from "../workloads/preparation";
 import { Release } from "../workloads/release";
 import { type Envelope, join, keepSigned, payloadText, sign, signersIn, withKept } from "./envelope";
 import { Withdrawal, type Withdrawn } from "./withdrawal";
@@ -158,6 +159,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         <p>{isWhole ? <b class="good">✓ {t.whole}</b> : t.missing(list(missing.map(plain)))}</p>
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
+      {shown.kind === "workload" && shown.state === "submitted" && <Preparation name={shown.module} hash={shown.hash} />}
       {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} hash={shown.hash} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (

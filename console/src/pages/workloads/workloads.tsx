@@ -23,6 +23,7 @@ interface Status {
   release?: { version: number; released: string };
   instances: Instance[];
   runs_on: Runtime;
+  release_status: boolean;
   rollout: { status: string } | undefined;
   releases: Module[];
   activity: WorkloadActivity | undefined;
@@ -40,7 +41,7 @@ async function fetchStatus(): Promise<Status[]> {
       // The server would log a refusal for any other party.
       activity: listed.sees_activity ? await fetchActivity(one.workload) : undefined,
       rollout:
-        listed.sees_rollout && one.runs_on === "kubernetes"
+        listed.sees_rollout && one.release_status
           ? await callJson<Status["rollout"]>(`v1/workloads/${encodeURIComponent(one.workload)}/rollout`)
           : undefined,
     })),
@@ -71,6 +72,9 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
           <h2>{plain(workload)}</h2>
           {release ? <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p> : <p>{t.unreleased}</p>}
           {runtime === "kubernetes" && <ClusterStatus log={log} workload={workload} rollout={rollout?.status} />}
+          {runtime === "runc" && release && rollout && (
+            <p class={rollout.status === "failed" ? "refused" : ""}>{new Map(Object.entries(t.releaseStatus.words)).get(rollout.status)}</p>
+          )}
           <h3>{t.instances}</h3>
           <Instances
             workload={workload}

@@ -47,6 +47,7 @@ void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& e
   if (!ledger::is_about_workload(entry.event)) return;
   has_workloads_ = true;
   if (verify::TrafficCounter::counts(entry) && !traffic_.add(entry, before)) ++not_listed_;
+  if (std::holds_alternative<evidence::WorkloadAccessed>(entry.event)) ++accesses_;
   if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
     ++checks_;
     if (checked->result != "passed") ++failed_checks_;
@@ -77,6 +78,7 @@ boost::json::object WorkloadSummary::to_json() const {
       {"blocked_attempts", are_attempts_withheld_ ? boost::json::value() : boost::json::value(blocked_attempts_)},
       {"blocked_entries", blocked_entries_},
       {"not_listed", not_listed_}};
+  if (accesses_ > 0) out["accesses"] = accesses_;
   boost::json::array origins;
   for (const auto& [workload, origin, to] : origins_)
     origins.push_back(boost::json::object{{"workload", workload}, {"origin", origin}, {"to", to}});
@@ -97,6 +99,8 @@ void WorkloadSummary::print() const {
   print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
                                                   counted(blocked_entries_, "entry", "entries"))
                                     : "    " + counted(blocked_attempts_, "blocked attempt", "blocked attempts"));
+  if (accesses_ > 0)
+    print_line("    " + counted(accesses_, "command or data load", "commands or data loads") + " by the trustee");
   if (checks_ > 0) {
     print_line(fmt::format("    {} of a cluster's border by the trustee; {}", counted(checks_, "check", "checks"),
                            failed_checks_ > 0 ? with_commas(failed_checks_) + " FAILED" : "none failed"));

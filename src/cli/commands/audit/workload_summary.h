@@ -29,6 +29,7 @@ class WorkloadSummary final : public verify::Listener {
   std::set<std::tuple<std::string, std::string, std::string>> origins_;  ///< workload, origin and party
   verify::TrafficCounter traffic_;
   std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0, checks_ = 0, failed_checks_ = 0;
+  std::uint64_t accesses_ = 0;
   bool has_workloads_ = false, are_attempts_withheld_ = false;
 };
 

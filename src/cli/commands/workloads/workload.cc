@@ -20,6 +20,7 @@ void add_workload(CLI::App& program, Session& session) {
   add_workload_run(*group, session);
   add_workload_status(*group, session);
   add_workload_logs(*group, session);
+  add_workload_exec(*group, session);
   add_workload_snapshot(*group, session);
 }
 
@@ -45,7 +46,7 @@ Result<WorkloadFile> read_workload_file(const std::string& path) {
 }
 
 Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {
-  HF_CHECK(workload::parse_stop_signal(image.stop_signal, container.name));
+  if (container.stop_signal.empty()) HF_CHECK(workload::parse_stop_signal(image.stop_signal, container.name));
   std::vector<std::string> writable = container.tmpfs;
   writable.insert(writable.end(), {"/tmp", "/run", "/var/run"});
   for (const auto& volume : container.volumes) writable.push_back(volume.first);
@@ -54,8 +55,9 @@ Result<void> check_against_image(const sealed::ContainerSpec& container, const w
       return (path + "/").starts_with(each + "/") || each.starts_with(path + "/");
     };
     if (std::ranges::any_of(writable, overlaps)) continue;
-    print_warning(fmt::format("container '{}': the image keeps data in {}, which is read-only; add it to 'volumes'",
-                              container.name, to_plain(path.substr(0, 200))));
+    print_warning(fmt::format("container '{}': the image keeps data in {}, which is {}; add it to 'volumes'",
+                              container.name, to_plain(path.substr(0, 200)),
+                              container.has_writable_root ? "discarded at each start" : "read-only"));
   }
   return {};
 }

@@ -18,12 +18,16 @@ inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workload
 void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release
 void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
 void add_workload_logs(CLI::App& group, Session& session);
+void add_workload_exec(CLI::App& group, Session& session);
 void add_workload_snapshot(CLI::App& group, Session& session);
 void add_workload_run(CLI::App& group, Session& session);
 void add_workload_try(CLI::App& group, Session& session);
 
 /// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed.
 Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time);
+/// What each running machine has of a release: {machine, images, secrets}. `workload` is from GET /v1/workloads.
+boost::json::array machines_prepared(const boost::json::value& workload, const std::string& hash);
+std::string preparation_text(const boost::json::value& machine);
 /// The checks of `holdfast doctor --workload`, as its JSON lists them.
 Result<boost::json::array> examine_workload(const ClientOptions& options, const std::string& name,
                                             const std::string& listener);

@@ -76,7 +76,12 @@ Result<boost::json::array> examine_workload(const ClientOptions& options, const 
   HF_CHECK(check_workload_name(name));
   HF_TRY(Client client, Client::create(options));
   const std::string path = "/v1/workloads/" + name;
-  HF_CHECK(client.call("GET", path + "/rollout"));  // It fails unless the workload runs on Kubernetes.
+  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto declared, find_listed_workload(listed, name));
+  if (json_text(declared, "runs_on") != "kubernetes") {
+    return fail(Code::not_found, "workload.undeclared", name,
+                "the agreement in force declares no such workload on Kubernetes");
+  }
   HF_TRY(const auto findings, collect_cluster_findings(client, path, listener));
   boost::json::array logged, out = grade_cluster_findings(findings, listener);
   for (const std::string& each : findings) {

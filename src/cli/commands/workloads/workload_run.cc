@@ -20,6 +20,7 @@
 #include "ledger/modules/workloads.h"
 #include "workdir/certificates.h"
 #include "workdir/config/config.h"
+#include "workload/client/release_preparer.h"
 #include "workload/client/server_control.h"
 #include "workload/client/workload_settings.h"
 #include "workload/cluster/deployer.h"
@@ -156,40 +157,6 @@ std::vector<std::string> image_candidates(const WorkloadRunOptions& options, con
   return out;
 }
 
-Result<void> import_missing_images(const WorkloadRunOptions& options, const workload::Launch& launch,
-                                   const sealed::WorkloadSpec& spec, const std::string& folder) {
-  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
-  const workload::ImageStore store(launch.images_folder);
-  const auto is_missing = [&store](const sealed::ContainerSpec& each) { return !store.has(each.image); };
-  const std::string scratch = folder + "/scratch", inbox = folder + "/inbox";
-  const auto is_wanted = [&](const Hash& id) {
-    return spec.volumes.empty() ? !store.has(id) : store.find_layout(id).empty();
-  };
-  std::string others;
-  for (const std::string& path : image_candidates(options, folder)) {
-    if (std::ranges::none_of(spec.images(), is_wanted)) break;
-    launch.gateway.notify("reading " + path);
-    const auto archive = workload::ImageArchive::open(path, scratch, bytes_max);
-    if (!archive && std::ranges::count(options.images, path) > 0) return tl::unexpected<Error>(archive.error());
-    if (!archive) launch.gateway.notify("skipped " + archive.error().text());
-    for (const workload::Image& image : archive ? archive->images() : std::vector<workload::Image>()) {
-      if (std::ranges::count(spec.images(), image.id) == 0) {
-        others += fmt::format("; {} has {}", path, sealed::image_digest_text(image.id));
-      } else if (is_wanted(image.id)) {
-        HF_CHECK(store.import(*archive, image, scratch));
-      }
-    }
-  }
-  std::error_code ignored;
-  std::filesystem::remove_all(folder + kRestoredImages, ignored);
-  const auto missing = std::ranges::find_if(spec.containers, is_missing);
-  if (missing == spec.containers.end()) return {};
-  return fail(Code::invalid, "workload.image.digest", missing->name,
-              fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with --image, "
-                          "or copy it to {}. Nothing was started",
-                          sealed::image_digest_text(missing->image), others, inbox));
-}
-
 Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const std::string& state, bool as_json) {
   workload::Launch out;
   HF_TRY(out.gateway, gateway_options(options.gateway));
@@ -221,9 +188,10 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
   // The exit code is the workload's choice, so it goes only to its output, which is read on record.
   out.events.on_exit = [output, notify = out.gateway.notify](const sealed::ContainerSpec& container, int exit_code) {
     output->append(container.name, fmt::format("[exited with code {}]", exit_code));
-    const bool restarts = exit_code != 0 || container.restart == sealed::Restart::always;
+    const bool restarts = container.restarts_after(exit_code);
+    const char* const end = exit_code == 0 ? "has finished" : "has failed; 'holdfast workload logs' shows why";
     notify(fmt::format("container '{}' {}", container.name,
-                       restarts ? "exited and will be restarted; 'holdfast workload logs' shows why" : "has finished"));
+                       restarts ? "exited and will be restarted; 'holdfast workload logs' shows why" : end));
     return restarts;
   };
   return out;
@@ -305,6 +273,30 @@ Result<std::unique_ptr<workload::AheadCopy>> restore_ahead(const workload::Launc
   }
 }
 
+/// Runs `first` and each later release.
+Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch& launch,
+                             const workload::SandboxNetwork& network, ServerControl& control,
+                             workload::WorkloadImages& images, const Result<sealed::ModuleStatement>& first) {
+  std::uint32_t announced = 0;
+  const auto unpack = [&](const Result<sealed::ModuleStatement>& fetched,
+                          const std::vector<std::string>& named) -> Result<sealed::WorkloadSpec> {
+    HF_TRY(const sealed::ModuleStatement statement, fetched);
+    sealed::WorkloadSpec spec = statement.workload.value_or(sealed::WorkloadSpec{});
+    if (!launch.cluster) {
+      HF_CHECK(images.require(spec, named));
+      std::error_code ignored;
+      std::filesystem::remove_all(launch.output_folder + kRestoredImages, ignored);
+    }
+    if (std::exchange(announced, statement.version) != statement.version)
+      launch.gateway.notify(fmt::format("starting {} version {} on {}", options.name, announced, launch.machine));
+    return spec;
+  };
+  HF_TRY(launch.spec, unpack(first, options.images));
+  const ReleasePreparer preparer(launch, control, images);
+  // The files of --image may have been deleted since the start.
+  return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release(), {}); });
+}
+
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   std::error_code ignored;
@@ -316,6 +308,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const ServerControl::Settings settings, control_settings(options));
   ServerControl control(settings);
+  launch.machine = settings.machine;
   const std::string folder = state + "/workloads/" + options.name;
   // A cluster's pods outlive this process, so it must remove those of a withdrawn release before it exits.
   const auto must_remove_pods = [&](const auto& result) {
@@ -347,6 +340,10 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   const auto data = settings.is_cluster ? workload::open_cluster_data(cluster) : workload::open_local_data(launch);
   workload::SnapshotSetup snapshots{control.snapshots(), *data, options.name, settings.machine, launch.gateway.notify};
   if (has_moved) return await_volume_deletion(snapshots, control, release.error());
+  HF_TRY(const std::uint64_t image_bytes_max, parse_image_limit(options.image_limit));
+  workload::WorkloadImages images(
+      {state, options.name, image_bytes_max, [&] { return image_candidates(options, folder); }, launch.gateway.notify});
+  if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
     HF_TRY(snapshots.state, workload::prepare_volumes(snapshots, spec, restore));
@@ -354,18 +351,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));
-  const auto unpack = [&](const Result<sealed::ModuleStatement>& fetched) -> Result<sealed::WorkloadSpec> {
-    HF_TRY(const sealed::ModuleStatement statement, fetched);
-    sealed::WorkloadSpec spec = statement.workload.value_or(sealed::WorkloadSpec{});
-    if (!launch.cluster) HF_CHECK(import_missing_images(options, launch, spec, folder));
-    launch.gateway.notify(
-        fmt::format("starting {} version {} on {}", options.name, statement.version, settings.machine));
-    return spec;
-  };
-  const Result<void> ended = [&]() -> Result<void> {
-    HF_TRY(launch.spec, unpack(release));
-    return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release()); });
-  }();
+  const Result<void> ended = follow_releases(options, launch, network, control, images, release);
   if (must_remove_pods(ended)) HF_CHECK(workload::Deployer(cluster).remove_all());
   HF_CHECK(ended);
   launch.gateway.notify("stopped " + options.name);

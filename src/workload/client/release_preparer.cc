@@ -1,0 +1,140 @@
+#include "workload/client/release_preparer.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+
+#include "base/json_access.h"
+#include "base/pause.h"
+#include "workload/cluster/deployer.h"
+#include "workload/snapshots/format.h"
+
+namespace holdfast::cli {
+namespace {
+
+constexpr std::chrono::seconds kPrepareEvery{1}, kClusterCheckEvery{10};
+/// A snapshot can expire while no release changes.
+constexpr std::chrono::hours kDeleteImagesEvery{1};
+constexpr std::size_t kSpecsCachedMax = 256;
+
+std::string_view presence_word(bool is_present) { return is_present ? "present" : "missing"; }
+
+boost::json::array release_and_proposals(const boost::json::value& workload) {
+  boost::json::array out = json_items(workload, "proposals");
+  if (const boost::json::value& release = json_member(workload, "release"); release.is_object())
+    out.insert(out.begin(), release);
+  return out;
+}
+
+}  // namespace
+
+ReleasePreparer::ReleasePreparer(const workload::Launch& launch, ServerControl& control,
+                                 workload::WorkloadImages& images)
+    : launch_(launch), control_(control), images_(images) {
+  if (launch.cluster && !launch.cluster->deploys) return;
+  thread_ = std::jthread([this](const std::stop_token& stop) {
+    for (std::string reported; holdfast::pause_for(kPrepareEvery, stop);) {
+      const Result<void> done = step();
+      const std::string problem = done ? "" : done.error().text();
+      if (std::exchange(reported, problem) != problem && !done)
+        launch_.gateway.notify("images are not being prepared or deleted: " + problem);
+    }
+  });
+}
+
+Result<sealed::WorkloadSpec> ReleasePreparer::spec_of(const boost::json::value& release) {
+  const std::string hash = json_text(release, "hash");
+  if (specs_.contains(hash)) return specs_.at(hash);
+  HF_TRY(const sealed::ModuleStatement statement, control_.fetch_statement_of(release));
+  if (specs_.size() == kSpecsCachedMax) specs_.clear();
+  return specs_[hash] = statement.workload.value_or(sealed::WorkloadSpec{});
+}
+
+void ReleasePreparer::publish() {
+  std::vector<std::string> items;
+  items.reserve(prepared_.size());
+  for (const auto& [hash, each] : prepared_) items.push_back(fmt::format("{}:{}:{}", hash, each.images, each.secrets));
+  control_.set_prepared(fmt::format("{}", fmt::join(items, ",")));
+}
+
+Result<void> ReleasePreparer::step() {
+  const auto all = control_.list_workloads();
+  if (!all) return {};  // The instance reports a lost or refused connection.
+  HF_TRY(const auto own, find_listed_workload(*all, launch_.pod.name));
+  const boost::json::array releases = launch_.cluster ? json_items(own, "proposals") : release_and_proposals(own);
+  std::erase_if(prepared_, [&releases](const auto& known) {
+    return std::ranges::none_of(releases, [&](const auto& each) { return json_text(each, "hash") == known.first; });
+  });
+  for (const boost::json::value& each : releases) {
+    HF_TRY(const sealed::WorkloadSpec spec, spec_of(each));
+    if (spec.cluster.has_value() != (launch_.cluster != nullptr)) continue;
+    const std::string hash = json_text(each, "hash");
+    HF_CHECK(spec.cluster ? check_cluster(hash, *spec.cluster) : prepare_locally(hash, spec));
+    publish();
+  }
+  // Signers see which images are present, so a deletion must not depend on the containers' health.
+  const boost::json::value& in_force = json_member(own, "release");
+  if (launch_.cluster || !control_.is_serving(json_text(in_force, "hash"))) return {};
+  HF_TRY(const sealed::WorkloadSpec started, spec_of(in_force));
+  HF_CHECK(images_.note_started(started));
+  return delete_unused(*all);
+}
+
+Result<void> ReleasePreparer::prepare_locally(const std::string& hash, const sealed::WorkloadSpec& spec) {
+  Preparation& out = prepared_[hash];
+  out.secrets = presence_word(std::ranges::all_of(spec.containers, [this](const sealed::ContainerSpec& container) {
+    return std::ranges::all_of(container.all_secrets(), [this](const std::string& name) {
+      std::error_code absent;
+      return std::filesystem::is_regular_file(launch_.pod.secrets_folder + "/" + name, absent);
+    });
+  }));
+  HF_CHECK(images_.prepare(spec, [&] {
+    out.images = "importing";
+    publish();
+  }));
+  out.images =
+      presence_word(std::ranges::all_of(spec.images(), [this](const Hash& id) { return images_.store().has(id); }));
+  return {};
+}
+
+/// The deployer imports every archive as it arrives, so this only looks.
+Result<void> ReleasePreparer::check_cluster(const std::string& hash, const sealed::ClusterSpec& spec) {
+  Preparation& out = prepared_[hash];
+  if (workload::steady_now() < out.check_at) return {};
+  HF_TRY(const std::string document, control_.fetch_manifests(hash + "?proposed=true"));
+  HF_TRY(const auto release, workload::ClusterRelease::parse(document, spec));
+  out.secrets = presence_word(workload::read_trustee_secrets(release, launch_.cluster->secrets_folder).has_value());
+  if (out.images != "present")
+    out.images = presence_word(workload::Registry(launch_.cluster->registry).require(release.images).has_value());
+  out.check_at = workload::steady_now() + kClusterCheckEvery;
+  return {};
+}
+
+Result<void> ReleasePreparer::delete_unused(const boost::json::value& all) {
+  std::set<Hash> needed;
+  // Another workload's gateway may be stopped, and then cannot pin the images of its new releases.
+  for (const boost::json::value& listed : json_items(all, "workloads")) {
+    if (!images_.is_on_machine(json_text(listed, "workload"))) continue;
+    for (const boost::json::value& release : release_and_proposals(listed)) {
+      HF_TRY(const sealed::WorkloadSpec spec, spec_of(release));
+      for (const sealed::ContainerSpec& each : spec.containers) needed.insert(each.image);
+    }
+  }
+  if (std::exchange(needed_, needed) == needed && workload::steady_now() < delete_at_) return {};
+  delete_at_ = workload::steady_now() + kDeleteImagesEvery;
+  const std::set<Hash> stored = images_.store().list();
+  if (std::ranges::includes(needed, stored)) return {};
+  const auto snapshots = control_.snapshots().list();
+  if (!snapshots && snapshots.error().slug != "workload.snapshot.expired") HF_CHECK(snapshots);
+  for (const workload::SnapshotInfo& snapshot : snapshots.value_or(std::vector<workload::SnapshotInfo>())) {
+    for (const Hash& id : stored) {
+      // A snapshot does not list an image whose layers were not kept.
+      if (std::ranges::count(snapshot.parts, workload::image_part(id)) > 0 || images_.store().find_layout(id).empty())
+        needed.insert(id);
+    }
+  }
+  return images_.keep_only(std::move(needed));
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "sealed/provenance/workload_spec.h"
+#include "workload/image/store.h"
+
+namespace holdfast::workload {
+
+/// One workload's use of the machine's ImageStore. Each workload lists the images that it needs in its file
+/// `pinned-images`, and only an image that is in no such file is deleted. Thread-safe.
+class WorkloadImages {
+ public:
+  struct Settings {
+    std::string state, workload;
+    std::uint64_t image_bytes_max = 0;
+    std::function<std::vector<std::string>()> list_archives;
+    std::function<void(const std::string&)> notify;
+  };
+  explicit WorkloadImages(Settings settings);
+
+  /// Keeps the images of the release that is about to start, at least until the next call.
+  Result<void> pin_release(const sealed::WorkloadSpec& spec);
+  /// Pins and imports them. Errors: invalid "workload.image.digest"; those of ImageStore, and of an archive in `named`.
+  Result<void> require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named = {});
+  /// Pins a proposal's images, and imports them from the archives that have not changed since the last call.
+  Result<void> prepare(const sealed::WorkloadSpec& spec, const std::function<void()>& on_import);
+  /// Remembers the images that ran before these, which stay for a rollback.
+  Result<void> note_started(const sealed::WorkloadSpec& spec) const;
+  /// Unpins all but `needed`, the release's and those for a rollback, and deletes what no workload has pinned.
+  Result<void> keep_only(std::set<Hash> needed);
+
+  const ImageStore& store() const { return store_; }
+  bool is_on_machine(const std::string& workload) const;
+
+ private:
+  struct Archive {
+    std::string size_and_time;
+    std::optional<std::vector<Hash>> images{};  ///< nothing until it has been read
+    std::chrono::steady_clock::time_point retry_at{};
+  };
+  Result<Descriptor> lock_pins() const;
+  Result<void> add_pins(const sealed::WorkloadSpec& spec) const;
+  bool lacks(const sealed::WorkloadSpec& spec, const std::vector<Hash>& among) const;
+  /// True if the archive is as it was at the last call. Otherwise its contents are forgotten.
+  bool is_unchanged(const std::string& path);
+  bool is_worth_reading(const Archive& archive, const sealed::WorkloadSpec& spec) const;
+  Result<void> import_from(const std::string& path, const sealed::WorkloadSpec& spec);
+
+  const Settings settings_;
+  const std::string folder_;
+  const ImageStore store_;
+  std::mutex pins_mutex_;  ///< guards release_; it is taken before lock_pins()
+  std::vector<Hash> release_;
+  std::mutex import_mutex_;  ///< guards archives_, and is held during an import
+  std::map<std::string, Archive> archives_;
+};
+
+}  // namespace holdfast::workload
