@@ -84,7 +84,8 @@ std::string InstanceMetrics::render(const Gateway& gateway, const Runtime& runti
     restarts_.update(containers);
     out.single("container_restarts_total", "Restarts of all containers.", restarts_.total());
     out.family("containers", "Containers in each state.");
-    for (const std::string_view state : {"running", "restarting", "finished"})
+    for (const std::string_view state :
+         {"running", "restarting", "finished", "waiting", "starting", "unhealthy", "failed"})
       out.sample(std::ranges::count(containers, state, &ContainerState::state), metric_label("state", state));
     if (launch_.cluster) {
       out.single("unready_pods", "Pods that cannot serve.",

@@ -61,6 +61,13 @@ def release_hash(workload, containers):
         raw = item.encode() if isinstance(item, str) else item
         return varint(len(raw)) + raw
 
+    def option(value):
+        if isinstance(value, dict):
+            return b"o" + varint(len(value)) + b"".join(sized(key) + option(item) for key, item in value.items())
+        if isinstance(value, list):
+            return b"l" + varint(len(value)) + b"".join(map(option, value))
+        return b"s" + sized(value) if isinstance(value, str) else b"n" + sized(json.dumps(value))
+
     encoded = b"holdfast workload 1\n" + sized(workload)
     for each in containers:
         head = [each["name"], bytes.fromhex(each["image"].removeprefix("sha256:")), each["user"], each["workdir"]]
@@ -69,6 +76,8 @@ def release_hash(workload, containers):
         for mapping in (each["environment"], each["volumes"]):
             encoded += varint(len(mapping)) + b"".join(sized(key) + sized(value) for key, value in sorted(mapping.items()))
         encoded += varint(each["memory_bytes"]) + varint(each["processes"])
+        if options := {key: each[key] for key in ("templates", "files", "healthcheck", "depends_on", "writable_root", "millicpus") if key in each}:
+            encoded += varint(2) + sized("options") + sized(option(options))
     return hashlib.sha256(encoded).hexdigest()
 
 

@@ -71,7 +71,7 @@ def test_control_names_what_the_program_needs(package):
 
 def test_what_workloads_need_is_only_suggested(package):
     suggested = sh("dpkg-deb", "-f", package, "Suggests").stdout.strip().split(", ")
-    assert suggested == ["runc", "umoci", "nftables", "iproute2", "nginx", "skopeo"]
+    assert suggested == ["runc", "umoci", "nftables", "iproute2", "tini", "nginx", "skopeo"]
     required = sh("dpkg-deb", "-f", package, "Depends", "Recommends").stdout
     assert not set(suggested) & set(re.findall(r"[\w.+-]+", required)), required
 

@@ -180,7 +180,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
 }
 
 Result<Envelope> Envelope::parse(std::string_view text) {
-  if (text.size() > kEnvelopeBytesMax) return bad_envelope("the envelope has more than 256 KiB");
+  if (text.size() > kEnvelopeBytesMax) return bad_envelope("the envelope has more than 1 MiB");
   const auto document = parse_shallow_json(text);
   if (!document) return bad_envelope("the envelope is not JSON");
   StrictMembers top(&*document);

@@ -14,7 +14,7 @@ namespace holdfast::sealed {
 inline constexpr std::string_view kStatementPredicate = "urn:holdfast:sealed-module:1";
 inline constexpr std::string_view kWorkloadPredicate = "urn:holdfast:workload:1";
 inline constexpr std::string_view kStatementMediaType = "application/vnd.in-toto+json";
-inline constexpr std::size_t kEnvelopeBytesMax = 256u << 10;
+inline constexpr std::size_t kEnvelopeBytesMax = 1u << 20;
 inline constexpr std::size_t kEnvelopeSignaturesMax = 64;
 
 struct ModuleStatement {

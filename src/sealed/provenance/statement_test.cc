@@ -158,7 +158,7 @@ TEST(Statement, DamagedEnvelopesDoNotRead) {
     ASSERT_FALSE(read) << size;
     EXPECT_EQ(read.error().slug, "sealed.envelope.malformed");
   }
-  EXPECT_FALSE(Envelope::parse(std::string(300'000, ' ') + good));
+  EXPECT_FALSE(Envelope::parse(std::string(kEnvelopeBytesMax, ' ') + good));
   EXPECT_FALSE(Envelope::parse(std::string(100'000, '[')));
   Envelope twice = envelope;
   twice.signatures.push_back(twice.signatures[0]);
@@ -215,6 +215,26 @@ TEST(WorkloadStatement, OnlyARestartPolicyOtherThanTheDefaultChangesIt) {
   EXPECT_EQ(parse_statement(to_json(workload_statement("site", 3, spec)).value()).value().workload, spec);
   EXPECT_EQ(fault_of_changed_workload(":512", R"(:512,"restart":"on-failure")"), "subject.digest");
   EXPECT_EQ(fault_of_changed_workload(":512", R"(:512,"restart":"always")"), "containers.web.restart");
+}
+
+TEST(WorkloadStatement, ItsDigestCoversEveryOption) {
+  const auto fault_with = [](const std::string& member) { return fault_of_changed_workload(":512", ":512," + member); };
+  for (const char* member : {R"("restart":"no")", R"("templates":["command.1"])", R"("read_only":["/data"])",
+        R"("files":{"/a":{"folder":true},"/a/b":{"base64":"AA==","mode":493},"/c":{"secret":"C"},"/d":{"text":""}})",
+        R"("depends_on":{"db":"started"})", R"("writable_root":true)", R"("init":true)", R"("hostname":"a.b")",
+        R"("stop_signal":"INT")", R"("millicpus":500)", R"("shm_bytes":4096)", R"("stop_grace_s":5)"}) {
+    EXPECT_EQ(fault_with(member), "subject.digest") << member;
+  }
+  for (const char* member : {R"("init":false)", R"("files":{})", R"("millicpus":"5")", R"("templates":["command.0"])",
+        R"("files":{"/a":{"base64":"YQ=="}})", R"("files":{"/a":{"text":"a","secret":"b"}})"}) {
+    EXPECT_EQ(fault_with(member), "containers.web") << member;
+  }
+  for (const std::string files : {R"("/../a":{"text":""})", R"("/a":{"secret":"../b"})", R"("/run/secrets/../a":{"text":""})",
+        R"("/a":{"text":"","mode":2541})", R"("/a":{"text":""},"/a/b":{"text":""})"}) {
+    EXPECT_EQ(fault_with(R"("files":{)" + files + "}"), "containers.web.files") << files;
+  }
+  for (const std::string order : {R"("web":"started")", R"("x":"started")", R"("db":"healthy")", R"("db":"completed")"})
+    EXPECT_EQ(fault_with(R"("depends_on":{)" + order + "}"), "containers.web.depends-on") << order;
 }
 
 TEST(WorkloadStatement, OfAClusterCoversItsManifestsAndImages) {

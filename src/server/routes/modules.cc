@@ -10,7 +10,7 @@ namespace holdfast::server {
 namespace {
 
 /// Envelopes have a bound of their own in the room that reads them; this one is of what is taken in at all.
-constexpr std::size_t kEnvelopeBodyBytesMax = 512u << 10;
+constexpr std::size_t kEnvelopeBodyBytesMax = 2u << 20;
 
 Task<void> list_modules(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string body, service.trustee.modules().modules(exchange.caller()));

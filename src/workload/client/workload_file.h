@@ -1,4 +1,4 @@
-// The file in which an author describes a release of a workload (docs/move-in/workloads.md).
+// The file in which an author describes a release of a workload (docs/reference/workload-file.md).
 #pragma once
 
 #include <cstdint>

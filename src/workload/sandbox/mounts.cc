@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -48,6 +49,30 @@ Result<PrivateTmpfs> PrivateTmpfs::create(const std::string& folder, const char*
 
 PrivateTmpfs::~PrivateTmpfs() {
   if (!folder_.empty()) umount2(folder_.c_str(), MNT_DETACH);
+}
+
+Result<std::unique_ptr<Overlay>> Overlay::create(const std::string& lower, const std::string& scratch,
+                                                 const std::string& target) {
+  HF_TRY(TemporaryFolder changes, TemporaryFolder::create(scratch));
+  const std::string upper = changes.path() + "/upper";
+  for (const std::string& each : {upper, changes.path() + "/work", target}) HF_CHECK(make_folder(each, 0755));
+  // Descriptors stand for the paths, in which a comma or a colon would have a meaning.
+  const Descriptor below(open(lower.c_str(), O_PATH | O_CLOEXEC)),
+      above(open(changes.path().c_str(), O_PATH | O_CLOEXEC));
+  const std::string options = fmt::format("lowerdir={0}{1},upperdir={0}{2}/upper,workdir={0}{2}/work,volatile",
+                                          "/proc/thread-self/fd/", below.get(), above.get());
+  struct stat root {};
+  if (fstat(below.get(), &root) != 0 || chown(upper.c_str(), root.st_uid, root.st_gid) != 0 ||
+      mount("overlay", target.c_str(), "overlay", MS_NOSUID | MS_NODEV, options.c_str()) != 0) {
+    return system_failure("mount an overlay for 'writable-root' or 'files', which need Linux 5.19");
+  }
+  return std::make_unique<Overlay>(std::move(changes), target);
+}
+
+Overlay::~Overlay() {
+  umount2(target_.c_str(), MNT_DETACH);
+  // This also detaches the copies that other runc processes have inherited (mount_namespaces(7)).
+  rmdir(target_.c_str());
 }
 
 Result<Descriptor> create_id_mapping() {

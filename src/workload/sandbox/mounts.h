@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -30,6 +31,21 @@ class PrivateTmpfs {
  private:
   explicit PrivateTmpfs(std::string folder) : folder_(std::move(folder)) {}
   std::string folder_;
+};
+
+/// A writable view of a folder. Its changes are deleted with this object.
+class Overlay {
+ public:
+  /// Shows `lower` at the new folder `target`, and keeps the changes below `scratch`. Errors: unavailable
+  /// "workload.system".
+  static Result<std::unique_ptr<Overlay>> create(const std::string& lower, const std::string& scratch,
+                                                 const std::string& target);
+  Overlay(TemporaryFolder changes, std::string target) : changes_(std::move(changes)), target_(std::move(target)) {}
+  ~Overlay();
+
+ private:
+  TemporaryFolder changes_;
+  std::string target_;
 };
 
 /// A user namespace without processes that has the containers' mapping. Errors: unavailable "workload.system".

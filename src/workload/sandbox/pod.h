@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -14,7 +15,9 @@
 #include "base/stream.h"
 #include "workload/sandbox/bundle.h"
 #include "workload/sandbox/container_state.h"
+#include "workload/sandbox/health.h"
 #include "workload/sandbox/network.h"
+#include "workload/sandbox/task_history.h"
 
 namespace holdfast::workload {
 
@@ -40,26 +43,32 @@ using Bundles = std::vector<std::shared_ptr<const Bundle>>;
 /// namespace and is killed with its thread, so no container outlives runc or this process. Thread-safe.
 class Pod {
  public:
-  /// `network` must outlive the pod. `grace` is the time between the stop signal and SIGKILL.
-  Pod(std::string runc, const SandboxNetwork& network, PodEvents events, std::chrono::seconds grace)
-      : runc_(std::move(runc)), network_(network), events_(std::move(events)), grace_(grace) {}
+  /// `network` must outlive the pod. `grace` is the default time between the stop signal and SIGKILL.
+  Pod(std::string runc, const SandboxNetwork& network, PodEvents events, std::chrono::seconds grace,
+      TaskHistory history)
+      : runc_(std::move(runc)),
+        network_(network),
+        events_(std::move(events)),
+        grace_(grace),
+        history_(std::move(history)) {}
   Pod(const Pod&) = delete;
   Pod& operator=(const Pod&) = delete;
   ~Pod() { stop_except({}); }
 
-  /// Starts the bundles that the pod does not have yet.
-  void start(const Bundles& bundles);
-  /// Stops all other containers, and waits for them.
+  /// Starts the bundles that the pod does not have yet, each once its dependencies are met. Nothing waits for the
+  /// containers in `held`.
+  void start(const Bundles& bundles, std::set<std::string> held);
+  /// Stops all other containers, each before those on which it depends, and waits for them.
   void stop_except(const Bundles& kept);
   std::vector<ContainerState> states() const;
-  /// True if each task has finished, and each other container has run for a second.
+  /// True if each task has finished, and each other container is healthy or, without a check, has run for a second.
   bool is_up() const;
   /// A task that keeps failing or never ends does not count, or it would prevent all snapshots.
   bool has_running_task() const;
   /// As while_frozen, for the running containers. A pause within `work` ends this one too.
   Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
                             const std::set<std::string>& spared);
-  /// Runs a command in a container, with its user, limits and confinement. One call at a time. A container that does
+  /// Runs a command in a container, with its user, limits and confinement. A container that does
   /// not run gives an exit code other than 0. Errors: those of stream_command.
   Result<CommandEnd> execute(const std::string& name, const std::vector<std::string>& words,
                              const Streams& streams) const;
@@ -75,7 +84,22 @@ class Pod {
     std::uint64_t restarts = 0;
     Time stable_at{};  ///< It counts as restarting until then.
     Time started_at{};
+    std::uint64_t exits_in_a_row = 0;
+    std::optional<int> exit_code{};  ///< of its last run
+    Health health = Health::starting;
+    bool has_begun = false;  ///< Its dependencies were met.
+    bool is_in_run = false;  ///< from before a start until its exit code is known
   };
+  // These seven need mutex_.
+  bool is_met(const std::string& name, sealed::StartCondition condition) const;
+  bool is_waiting(const Container& container) const;
+  bool is_task(const Container& container) const;
+  bool is_up(const Container& container, std::chrono::seconds for_at_least) const;
+  ContainerState state_of(const Container& container) const;
+  void stop_in_order(const std::vector<Container*>& stopping, std::unique_lock<std::mutex>& lock);
+  void await_dependencies(Container& container, std::unique_lock<std::mutex>& lock);
+
+  void check_health(Container& container, const std::stop_token& stop);
   void supervise(Container& container);
   Result<int> run_once(Container& container);
   void relay_output(const std::string& name, int output) const;
@@ -84,10 +108,15 @@ class Pod {
   const SandboxNetwork& network_;
   PodEvents events_;
   std::chrono::seconds grace_;
+  TaskHistory history_;
+  SecretMask mask_;
+  mutable std::atomic<std::uint64_t> commands_ = 0;
+  std::atomic<std::uint64_t> pauses_begun_ = 0, pauses_ended_ = 0;
   std::recursive_mutex change_mutex_;  ///< held by start(), stop_except() and while_paused(), before mutex_
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::list<Container> containers_;  ///< changed under both mutexes
+  std::set<std::string> held_;       ///< under mutex_
 };
 
 }  // namespace holdfast::workload

@@ -58,7 +58,7 @@ Result<std::unique_ptr<AheadCopy>> AheadCopy::receive(const Launch& launch, Work
 
 Result<void> AheadCopy::receive_volume(WorkloadData& data, const std::string& name, int input,
                                        const ByteSink& progress) {
-  if (!sealed::is_release_name(name)) return broken_stream();
+  if (!sealed::is_volume_name(name)) return broken_stream();
   Bytes index;
   HF_CHECK(read_frames(input, [&index](ByteView bytes) {
     index += bytes;

@@ -32,7 +32,7 @@ class LocalData final : public WorkloadData {
     std::set<std::string> out;
     std::error_code failed;
     for (const auto& each : std::filesystem::directory_iterator(pod_.volumes_folder, failed)) {
-      if (const std::string name = each.path().filename(); sealed::is_release_name(name)) out.insert(name);
+      if (const std::string name = each.path().filename(); sealed::is_volume_name(name)) out.insert(name);
     }
     if (failed && failed != std::errc::no_such_file_or_directory) return system_failure("list " + pod_.volumes_folder);
     return out;
@@ -116,7 +116,7 @@ class LocalData final : public WorkloadData {
   Result<std::map<std::string, std::string>> secrets(const sealed::WorkloadSpec& spec) override {
     std::map<std::string, std::string> out;
     for (const sealed::ContainerSpec& container : spec.containers) {
-      for (const std::string& name : container.secrets) {
+      for (const std::string& name : container.all_secrets()) {
         HF_TRY(const std::string content, read_file(pod_.secrets_folder + "/" + name));
         out[name] = to_base64(content);
       }
@@ -124,7 +124,7 @@ class LocalData final : public WorkloadData {
     return out;
   }
 
-  Result<std::set<std::string>> finished_jobs() override { return {}; }
+  Result<std::set<std::string>> finished_jobs() override { return TaskHistory(pod_.volumes_folder).marks(); }
 
  private:
   std::string folder_of(const std::string& volume) const { return std::filesystem::path(pod_.volumes_folder) / volume; }

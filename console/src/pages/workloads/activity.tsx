@@ -17,7 +17,7 @@ interface Usage {
 
 export interface ContainerState {
   name: string;
-  state: "running" | "restarting" | "finished";
+  state: "running" | "restarting" | "finished" | "waiting" | "starting" | "unhealthy" | "failed";
   restarts: number;
 }
 

@@ -71,13 +71,22 @@ function Stop({
   );
 }
 
-const STATE_CLASSES = { running: "good", connected: "soft", degraded: "refused", finished: "soft", "no contact": "refused", stopped: "soft" };
+const STATE_CLASSES = {
+  running: "good",
+  starting: "soft",
+  connected: "soft",
+  degraded: "refused",
+  finished: "soft",
+  "no contact": "refused",
+  stopped: "soft",
+};
 
 /** Without the states of its containers, a party knows only that an instance's gateway calls the server. */
 function stateOf({ state }: Instance, containers: ContainerState[]): keyof typeof STATE_CLASSES {
   if (state !== "running") return state;
   if (containers.length === 0) return "connected";
-  if (containers.some((one) => one.state === "restarting")) return "degraded";
+  if (containers.some((one) => ["restarting", "unhealthy", "failed"].includes(one.state))) return "degraded";
+  if (containers.some((one) => one.state === "waiting" || one.state === "starting")) return "starting";
   return containers.some((one) => one.state === "running") ? "running" : "finished";
 }
 

@@ -8,45 +8,14 @@ import { useWords } from "../../state";
 import { type Envelope, payloadText } from "../modules/envelope";
 import { ClusterRelease } from "./cluster-release";
 import type { Cluster } from "./cluster-statement";
+import { type Container, optionsOf, type Setting, settingsOf } from "./container-settings";
 import { Assurances, Terms } from "./terms";
 import { Volumes } from "./volumes";
-
-/** One container of a statement with the predicate urn:holdfast:workload:1. */
-interface Container {
-  name: string;
-  image: string;
-  command: string[];
-  environment: Record<string, string>;
-  user: string;
-  workdir: string;
-  volumes: Record<string, string>;
-  tmpfs: string[];
-  secrets: string[];
-  memory_bytes: number;
-  processes: number;
-  /** A statement omits the default, "always". */
-  restart?: string;
-}
 
 /** Reads the bytes that a party signs, not the server's description of them. */
 const containersOf = (envelope: Envelope): Container[] =>
   (JSON.parse(payloadText(envelope)) as { predicate: { containers?: Container[] } }).predicate.containers ?? [];
 
-/** The lines of each setting. A command has its words in quotes, so that their boundaries show. */
-const settingsOf = (container: Container) => ({
-  image: [container.image],
-  command: container.command.length > 0 ? [JSON.stringify(container.command)] : [],
-  environment: Object.entries(container.environment).map(([name, value]) => `${name}=${value}`),
-  user: [container.user].filter(Boolean),
-  workdir: [container.workdir].filter(Boolean),
-  volumes: Object.entries(container.volumes).map(([path, volume]) => `${volume} → ${path}`),
-  tmpfs: container.tmpfs,
-  secrets: container.secrets,
-  memory: [`${container.memory_bytes / 2 ** 20} MiB`],
-  processes: [String(container.processes)],
-  restart: [container.restart ?? "always"],
-});
-type Setting = keyof ReturnType<typeof settingsOf>;
 /** These come from the image if the statement leaves them empty. */
 const FROM_IMAGE: Setting[] = ["command", "environment", "user", "workdir"];
 
@@ -78,6 +47,7 @@ function ContainerCard({ container, before }: { container: Container; before: Co
         {(Object.entries(settingsOf(container)) as [Setting, string[]][]).map(([setting, lines]) => {
           const was = earlier && settingsOf(earlier)[setting];
           const isChanged = was && JSON.stringify(was) !== JSON.stringify(lines);
+          if (lines.length === 0 && !isChanged && setting in optionsOf(container)) return null;
           return (
             <div key={setting}>
               <dt>{t.settings[setting]}</dt>
