@@ -122,7 +122,7 @@ build: deps
 everything: deps
 	$(call FIRST,release,19)
 	cmake --preset release
-	cmake --build --preset release --target all more_tests
+	cmake --build --preset release --target all more_tests mutants
 
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
@@ -163,7 +163,7 @@ test-release: deps-more build/release/build.ninja $(SLOW_SYNC)
 
 # clang's builds leave four warnings to g++. An object that is up to date prints none, so each one is fetched from the cache again.
 test-warnings: deps-more build/release/build.ninja
-	tests/no_warnings.sh build/warnings.log cmake --build --preset release --clean-first --target all more_tests unit_tests
+	tests/no_warnings.sh build/warnings.log cmake --build --preset release --clean-first --target all more_tests mutants unit_tests
 
 # The tests' harness uses the quick build unless it is told otherwise.
 ON_RELEASE := test-kubernetes test-image demo-workload demo-kubernetes demo-cluster soak soak-cluster
@@ -260,7 +260,7 @@ demo-workload: build
 
 deps-gitea: quick
 	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver curl ffmpeg python3-aiosmtpd)
-	@PYTHONPATH=examples/workload $(PYTHON) -B examples/gitea/gitea_images.py build/quick/bin/holdfast
+	@PYTHONPATH=examples/workload $(PYTHON) -B examples/gitea/gitea_images.py
 
 demo-gitea: deps-gitea
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' CLEAN_UP='$(CLEAN_UP)' PYTHONPATH=examples/workload \

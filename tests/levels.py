@@ -114,6 +114,7 @@ def select(options: argparse.Namespace, suites: list[Suite], failures: pathlib.P
 def targets_of(suites: list[Suite], level: str) -> list[str]:
     """Unit tests need only their own programs."""
     targets = {f"{suite.area}_test" if suite.is_unit else "all" for suite in suites}
+    targets |= {"mutants" for suite in suites if suite.name == "negative"}
     return sorted(targets | {"more_tests"} if "all" in targets and level != "quick" else targets)
 
 

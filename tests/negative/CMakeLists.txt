@@ -1,6 +1,7 @@
 # Programs with one bug each, which the tests must find: the true source with a patch, so that it holds no switches.
 find_program(HOLDFAST_PATCH NAMES patch REQUIRED)
 
+add_custom_target(mutants)
 add_library(negative_main OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/cli/main.cc)
 target_link_libraries(negative_main PRIVATE cli)
 holdfast_use_precompiled(cli negative_main)
@@ -24,7 +25,7 @@ function(holdfast_mutant name room)
   target_link_options(holdfast_${name} PRIVATE -Wl,--strip-all)  # That is most of the file, which each start hashes.
   set_target_properties(holdfast_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
   holdfast_use_precompiled(plan holdfast_${name})
-  add_dependencies(more_tests holdfast_${name})
+  add_dependencies(mutants holdfast_${name})
   set_property(GLOBAL APPEND PROPERTY HOLDFAST_MUTANTS ${name})
 endfunction()
 
