@@ -73,7 +73,7 @@ set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS "adduser, procps")
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_RECOMMENDS "chrony | time-daemon")
 # Only a machine that runs workloads needs these.
 file(STRINGS workload-packages.txt workload_packages REGEX "^[a-z]")
-list(APPEND workload_packages skopeo)  # for the deployer of a Kubernetes cluster
+list(APPEND workload_packages skopeo)  # for Compose projects, and the deployer of a Kubernetes cluster
 list(JOIN workload_packages ", " CPACK_DEBIAN_UNSPECIFIED_PACKAGE_SUGGESTS)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst

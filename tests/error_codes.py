@@ -23,6 +23,7 @@ NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(bucket\.vpce-|subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|resources\.(limits|requests)|service\.(name|port\.name|port\.number)"
+                            r"|(docker|podman)\.sock|loadbalancer\.server\.port|(fullchain|privkey)\.pem|state\.db|toc\.dat|workload\.yaml"
                             r"|border\.failed|cgroup\.(events|freeze)|freezer\.state|changes\.trustee|escrow\.lock|next\.signed)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to

@@ -9,7 +9,11 @@
 #include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "base/of_file.h"
+#include "workload/client/compose_draft.h"
+#include "workload/client/compose_release.h"
+#include "workload/client/confined_mirror.h"
 #include "workload/client/container_terms.h"
+#include "workload/client/own_image.h"
 #include "workload/client/postgres_volume.h"
 
 namespace holdfast::cli {
@@ -22,16 +26,9 @@ class WorkloadFileReader {
   WorkloadFileReader(const std::string& path, agreement::Findings& findings, std::function<void(std::string_view)> warn)
       : folder_(std::filesystem::path(path).parent_path()), findings_(findings), warn_(std::move(warn)) {}
 
-  WorkloadFile read(const Node& root) {
+  Result<WorkloadFile> read(const Node& root, const PullOptions& pull) {
     const bool has_manifests = root.find("manifests") != nullptr;
-    const agreement::Terms terms =
-        has_manifests
-            ? agreement::Terms(root, "a workload file with manifests",
-                               {"workload", "version", "manifests", "images", "services", "secrets", "omit", "volumes"},
-                               findings_)
-            : agreement::Terms(root, "a workload file",
-                               {"workload", "version", "containers", "manifests", "volumes", "network", "ports"},
-                               findings_);
+    const agreement::Terms terms = top_terms(root);
     if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
       out_.name = text(*node, "a name");
       if (!sealed::is_release_name(out_.name)) expected(*node, "a name with a-z, 0-9 and '-'");
@@ -41,6 +38,10 @@ class WorkloadFileReader {
     }
     if (has_manifests) {
       read_cluster(terms);
+    } else if (const Node::Member* compose = root.find("compose")) {
+      HF_CHECK(read_compose(terms, compose->value, pull));
+      if (!findings_.empty()) return std::move(out_);
+      read_ports(terms);
     } else if (const Node* node = terms.required("containers", "the containers, by name")) {
       if (node->members.empty() || node->members.size() > sealed::kContainersMax) {
         findings_.add("workload.file", node->at, "expected a mapping of 1 to 64 containers by name");
@@ -53,10 +54,31 @@ class WorkloadFileReader {
       if (node->kind != Node::Kind::map) expected(*node, "a mapping such as {uploads: files}");
       for (const Node::Member& member : node->members) read_volume(member);
     }
+    if (const Node::Member* line = root.find("mirror"); line && !pull.omits_mirror)
+      HF_CHECK(read_mirror(line->value, pull));
     return std::move(out_);
   }
 
  private:
+  agreement::Terms top_terms(const Node& root) {
+    if (root.find("manifests")) {
+      return {root,
+              "a workload file with manifests",
+              {"workload", "version", "manifests", "images", "services", "secrets", "omit", "volumes"},
+              findings_};
+    }
+    if (root.find("compose")) {
+      return {root,
+              "a workload file with 'compose'",
+              {"workload", "version", "compose", "secrets", "files", "ports", "volumes", "mirror"},
+              findings_};
+    }
+    return {root,
+            "a workload file",
+            {"workload", "version", "containers", "compose", "manifests", "volumes", "network", "ports", "mirror"},
+            findings_};
+  }
+
   void expected(const Node& node, std::string_view what) {
     agreement::add_expected("workload.file", node, what, findings_);
   }
@@ -68,6 +90,12 @@ class WorkloadFileReader {
 
   std::uint64_t number(const Node& node) {
     return agreement::number_of(node, "a whole number above 0", 1'000'000'000, findings_).value_or(1);
+  }
+
+  std::uint64_t memory(const Node& node) {
+    const std::uint64_t bytes = agreement::parse_bytes(node.text).value_or(0);
+    if (bytes == 0) expected(node, "a size such as 512MiB or 2GiB");
+    return bytes;
   }
 
   std::vector<std::string> list(const Node* node, std::string_view what) {
@@ -109,6 +137,11 @@ class WorkloadFileReader {
       if (node->text != "bridge" && node->text != "shared") expected(*node, "'bridge' or 'shared'");
       for (sealed::ContainerSpec& each : containers) each.network.is_bridged = node->text == "bridge";
     }
+    read_ports(terms);
+  }
+
+  void read_ports(const agreement::Terms& terms) {
+    std::vector<sealed::ContainerSpec>& containers = out_.spec.containers;
     const Node* const ports = terms.optional("ports");
     if (!ports) return;
     if (ports->kind != Node::Kind::map)
@@ -116,12 +149,95 @@ class WorkloadFileReader {
     for (const Node::Member& port : ports->members) {
       const auto found = std::ranges::find(containers, port.value.text, &sealed::ContainerSpec::name);
       if (found == containers.end()) {
-        expected(port.value, "the name of a container in this file");
+        expected(port.value,
+                 out_.is_from_compose ? "the name of a service that runs" : "the name of a container in this file");
       } else {
         found->network.ports.push_back(port.key);
         std::ranges::sort(found->network.ports);
       }
     }
+  }
+
+  ComposeChoices read_compose_choices(const agreement::Terms& terms) {
+    ComposeChoices out;
+    out.images_folder = compose_path(folder_ / kImagesFolder);
+    if (const Node* node = terms.optional("secrets")) {
+      // The finding quotes nothing, because somebody may have written a value here.
+      bool is_valid = node->kind == Node::Kind::list;
+      for (const Node& item : node->items) {
+        if (item.text.starts_with('.') || (mentions(item.text, {"/"}) && !mentions(item.text, {"="}))) {
+          out.secret_paths.insert(compose_path(folder_ / item.text));
+        } else {
+          is_valid = is_valid && sealed::is_secret_name(item.text);
+          out.secret_variables.insert(item.text);
+        }
+      }
+      if (!is_valid)
+        findings_.add("workload.file", node->at,
+                      "expected a list of variables' names and paths, such as [DB_PASSWORD, ./app.conf]");
+    }
+    for (const std::string& path : list(terms.optional("files"), "a list of paths, such as [./nginx.conf]"))
+      out.public_paths.insert(compose_path(folder_ / path));
+    for (const auto& port :
+         mapping(terms.optional("ports"), "the service for each port of the agreement, such as {web: app}"))
+      out.ports.insert(port.second);
+    if (const Node* node = terms.optional("volumes")) {
+      for (const Node::Member& member : node->members) out.volumes.insert(member.key);
+    }
+    return out;
+  }
+
+  Result<void> read_compose(const agreement::Terms& terms, const Node& listed, const PullOptions& pull) {
+    std::vector<std::string> files;
+    agreement::each_text(listed, "paths", true, findings_,
+                         [&](const Node& item) { files.push_back(folder_ / item.text); });
+    if (files.empty() && findings_.empty()) expected(listed, "the paths of Compose files");
+    const ComposeChoices choices = read_compose_choices(terms);
+    if (!findings_.empty()) return {};
+    HF_TRY(const ComposeProject project, read_compose_project(files, choices.secret_variables));
+    HF_TRY(ComposeRelease release, resolve_compose(project, choices, pull));
+    for (const std::string& line : release.notes.lines()) warn_(line);
+    for (const sealed::ContainerSpec& each : release.spec.containers)
+      out_.images.push_back({release.images.at(each.name).path, release.images.at(each.name).id});
+    out_.is_from_compose = true;
+    out_.spec = std::move(release.spec);
+    out_.secret_values = std::move(release.secret_values);
+    out_.host_folders = std::move(release.host_folders);
+    out_.inputs = project.inputs;
+    for (const auto& each : release.file_sources) out_.inputs.push_back(each.second);
+    return {};
+  }
+
+  Result<void> read_mirror(const Node& line, const PullOptions& pull) {
+    MirrorTerms given;
+    const Node* path = &line;
+    if (line.kind == Node::Kind::map) {
+      const agreement::Terms terms(line, "the mirror", {"mapping", "user", "memory"}, findings_);
+      path = terms.required("mapping", "the mapping file");
+      if (const Node* node = terms.optional("user")) given.user = text(*node, "a user's number");
+      if (const Node* node = terms.optional("memory")) given.memory_bytes = memory(*node);
+    }
+    if (path) given.path = folder_ / text(*path, "the mapping file, such as mirror.yaml");
+    if (std::ranges::count(out_.spec.volumes, "mirror", &sealed::VolumeSpec::name) > 0)
+      findings_.add("workload.file", line.at, "Holdfast saves the volume 'mirror'; remove it from 'volumes'");
+    if (!findings_.empty()) return {};
+    Result<std::string> content = read_file(given.path, agreement::kDocumentBytesMax);
+    if (!content && content.error().code == Code::not_found)
+      content.error().what += "; 'holdfast agreement new URL --into agreement.yaml' drafts a mapping";
+    HF_TRY(given.text, std::move(content));
+    agreement::normalise_saved_text(given.text);
+    given.warn = warn_;
+    given.image_of = [&](std::size_t container) -> Result<workload::ImageConfig> {
+      const WorkloadFile::ImageSource& source = out_.images.at(container);
+      std::error_code ignored;
+      HF_TRY(const auto opened,
+             workload::ImageArchive::open(source.path, std::filesystem::temp_directory_path(ignored), pull.bytes_max));
+      HF_TRY(const workload::Image* const image, opened.choose(source.digest));
+      return image->config;
+    };
+    HF_CHECK(add_confined_mirror(given, out_));
+    out_.images.emplace_back().path = compose_path(folder_ / kImagesFolder / "holdfast-mirror");
+    return export_own_image(out_.images.back().path, pull.refreshes, warn_);
   }
 
   void read_cluster(const agreement::Terms& terms) {
@@ -265,10 +381,7 @@ class WorkloadFileReader {
     if (const Node* node = terms.optional("workdir")) container.workdir = text(*node, "a path");
     if (const Node* node = terms.optional("processes")) container.processes = number(*node);
     read_container_terms(terms, folder_, findings_, container);
-    if (const Node* node = terms.optional("memory")) {
-      container.memory_bytes = agreement::parse_bytes(node->text).value_or(0);
-      if (container.memory_bytes == 0) expected(*node, "a size such as 512MiB or 2GiB");
-    }
+    if (const Node* node = terms.optional("memory")) container.memory_bytes = memory(*node);
   }
 
   std::filesystem::path folder_;
@@ -292,13 +405,19 @@ void warn_about_unsaved_results(const sealed::WorkloadSpec& spec, const std::fun
 
 }  // namespace
 
-Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn) {
+Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn,
+                                         const PullOptions& pull) {
   HF_TRY(std::string document, read_input(path, agreement::kDocumentBytesMax));
   // The statement is signed, and not this file, so the way in which an editor saved it does not matter.
   agreement::normalise_saved_text(document);
   agreement::Findings findings;
   const std::optional<Node> root = agreement::read_yaml(document, findings);
-  WorkloadFile out = root ? WorkloadFileReader(path, findings, warn).read(*root) : WorkloadFile{};
+  HF_TRY(WorkloadFile out, root ? WorkloadFileReader(path, findings, warn).read(*root, pull) : Result<WorkloadFile>());
+  if (!findings.empty() && is_compose_file(path)) {
+    return fail(Code::invalid, "workload.file", path,
+                "this is a Compose file. Pass the workload file that names it under 'compose'; 'sudo holdfast dev' "
+                "drafts one from it");
+  }
   if (!findings.empty()) {
     const std::vector<agreement::Finding> all = findings.take(document);
     std::string message = all.front().message;

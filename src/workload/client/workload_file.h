@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "sealed/provenance/workload_spec.h"
+#include "workload/client/compose_images.h"
 
 namespace holdfast::cli {
 
 /// A volume's `container` until the manifests show which one mounts its claim.
 inline constexpr std::string_view kMountingContainer = "-";
+/// The folder beside the workload file that has its pinned images.
+inline constexpr const char* kImagesFolder = "holdfast-images";
 
 struct WorkloadFile {
   struct ImageSource {
@@ -31,10 +34,17 @@ struct WorkloadFile {
   std::map<std::string, ImageSource> named_images{};
   std::map<std::string, std::string> services{};
   std::map<std::string, std::set<std::string>> signed_keys{};  ///< by Secret
+
+  // ---- of a release from a Compose project
+  bool is_from_compose = false;
+  std::map<std::string, std::string> secret_values{};  ///< the secrets that the project has, by name
+  std::map<std::string, std::string> host_folders{};   ///< by volume: the folder with files that it replaces
+  std::vector<std::string> inputs{};                   ///< the files that were read, or would be if they existed
 };
 
 /// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;
-/// "workload.spec.malformed"; those of read_input.
-Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn);
+/// "workload.spec.malformed"; those of read_input, read_compose_project and resolve_compose.
+Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn,
+                                         const PullOptions& pull = {});
 
 }  // namespace holdfast::cli

@@ -53,12 +53,17 @@ Result<void> check_public_values(Client& client, const WorkloadFile& file, const
     }
   }
   if (places.empty()) return {};
-  return fail(Code::invalid, "workload.secret.public", fmt::format("{}", fmt::join(places, ", ")),
-              "this looks like a password or key, and the public log would show it permanently. Nothing was submitted. "
-              "Write {secret: NAME} in place of the value or file, or {template: \"postgres://app:${NAME:url}@db\"} "
-              "for a part of a value, "
-              "and give the secret to the trustee. To publish it on purpose, pass --public " +
-                  fmt::format("{}", fmt::join(places, " --public ")));
+  const char* const remedy =
+      file.is_from_compose
+          ? "List the variable or the file's source under 'secrets'. In a command, write ${NAME} with such a variable"
+          : "Write {secret: NAME} in place of the value or file, or {template: \"postgres://app:${NAME:url}@db\"} for "
+            "a part of a value, and give the secret to the trustee";
+  return fail(
+      Code::invalid, "workload.secret.public", fmt::format("{}", fmt::join(places, ", ")),
+      fmt::format(
+          "this looks like a password or key, and the public log would show it permanently. Nothing was submitted. "
+          "{}. To publish it on purpose, pass --public {}",
+          remedy, fmt::join(places, " --public ")));
 }
 
 }  // namespace holdfast::cli

@@ -4,6 +4,7 @@
 
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
+#include "cli/commands/dev/dev_folder.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/modules/withdrawal.h"
 #include "sealed/provenance/workload_spec.h"
@@ -24,6 +25,13 @@ void add_workload(CLI::App& program, Session& session) {
   add_workload_snapshot(*group, session);
 }
 
+std::string choose_state_folder(const std::string& given, const ClientOptions& client) {
+  if (!given.empty()) return given;
+  const WorkDir dir(client.dir);
+  const std::string own = dev_state_folder(dir);
+  return is_dev_folder(dir) && access(own.c_str(), F_OK) == 0 ? own : kWorkloadStateDefault;
+}
+
 void add_image_limit(CLI::App& command, std::string& limit) {
   limit = "10GiB";
   command.add_option("--image-limit", limit, "Refuse an image that unpacks to more than this (default: 10GiB)");
@@ -40,9 +48,9 @@ Result<void> check_workload_name(const std::string& name) {
               "expected a workload's name, as listed in the agreement under 'workloads'");
 }
 
-Result<WorkloadFile> read_workload_file(const std::string& path) {
+Result<WorkloadFile> read_workload_file(const std::string& path, const PullOptions& pull) {
   HF_CHECK(require_input(path));
-  return parse_workload_file(path, print_warning);
+  return parse_workload_file(path, print_warning, pull);
 }
 
 Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {
@@ -51,6 +59,7 @@ Result<void> check_against_image(const sealed::ContainerSpec& container, const w
   writable.insert(writable.end(), {"/tmp", "/run", "/var/run"});
   for (const auto& volume : container.volumes) writable.push_back(volume.first);
   for (const std::string& path : image.volumes) {
+    if (container.files.contains(path)) continue;
     const auto overlaps = [&path](const std::string& each) {
       return (path + "/").starts_with(each + "/") || each.starts_with(path + "/");
     };

@@ -32,6 +32,9 @@ std::string preparation_text(const boost::json::value& machine);
 Result<boost::json::array> examine_workload(const ClientOptions& options, const std::string& name,
                                             const std::string& listener);
 
+/// The value of --state; without one, the state folder of `holdfast dev` if `client` uses its folder, or the default.
+std::string choose_state_folder(const std::string& given, const ClientOptions& client);
+
 /// Declares --image-limit.
 void add_image_limit(CLI::App& command, std::string& limit);
 /// Errors: invalid "cli.usage".
@@ -40,7 +43,7 @@ Result<std::uint64_t> parse_image_limit(const std::string& limit);
 Result<void> check_workload_name(const std::string& name);
 
 /// Prints the warnings of parse_workload_file.
-Result<WorkloadFile> read_workload_file(const std::string& path);
+Result<WorkloadFile> read_workload_file(const std::string& path, const PullOptions& pull = {});
 /// Warns about each path at which the image expects a volume and the container has nothing writable. Errors: invalid
 /// "workload.image.signal".
 Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image);

@@ -3,9 +3,11 @@
 
 #include <boost/json.hpp>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <sstream>
 
+#include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
@@ -28,10 +30,10 @@ namespace holdfast::cli {
 namespace {
 
 struct ApprovalOptions {
-  std::string file, name, key, out, image_limit;
+  std::string file, name, key, out, image_limit, secrets_folder;
   std::vector<std::string> public_values;
   std::uint32_t version = 0;
-  bool prints_manifests = false;
+  bool prints_manifests = false, pulls = false, is_dry_run = false, is_confirmed = false, signs = false;
   unsigned wait_s = 0;
   ClientOptions client;
 };
@@ -204,18 +206,18 @@ Result<boost::json::array> fetch_objects_in_force(Client& client, const std::str
   return json_items(manifests, "objects");
 }
 
-Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options) {
+Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options, WorkloadFile file) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
-  HF_TRY(WorkloadFile file, read_workload_file(options.file));
   HF_CHECK(check_public_values(client, file, options.public_values));
   std::error_code ignored;
   const std::string scratch = std::filesystem::temp_directory_path(ignored);
+  std::set<std::pair<std::string, Hash>> verified;
   for (std::size_t i = 0; i < file.images.size(); ++i) {
     fmt::print(stderr, "checking {}\n", file.images[i].path);
     HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, bytes_max));
     HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
     HF_CHECK(check_against_image(file.spec.containers[i], image->config));
-    HF_CHECK(archive.verify_layers(*image));
+    if (verified.emplace(file.images[i].path, image->id).second) HF_CHECK(archive.verify_layers(*image));
     file.spec.containers[i].image = image->id;
   }
   std::string manifests;
@@ -254,14 +256,72 @@ Result<boost::json::array> fetch_release_jobs(Client& client, const WorkloadSubm
   return json_items(shown, "jobs");
 }
 
+std::set<std::string> secrets_of_release(const sealed::WorkloadSpec& spec) {
+  std::set<std::string> out;
+  for (const sealed::ContainerSpec& each : spec.containers) out.merge(each.all_secrets());
+  return out;
+}
+
+/// A file in the folder may hold production's value, so it is never replaced.
+Result<void> export_secrets(const WorkloadFile& file, const std::string& folder) {
+  if (folder.empty()) return {};
+  if (access(folder.c_str(), F_OK) != 0) HF_CHECK(workload::make_folder(folder));
+  for (const std::string& name : secrets_of_release(file.spec)) {
+    const std::string path = std::filesystem::path(folder) / name;
+    const auto value = file.secret_values.find(name);
+    const bool exists = access(path.c_str(), F_OK) == 0;
+    if (value == file.secret_values.end()) {
+      if (!exists) print_warning(path + " was not written, because the project has no value for it");
+    } else if (!exists) {
+      HF_CHECK(write_file(path, value->second, 0600));
+    } else if (read_file(path).value_or("") != value->second) {
+      print_warning(path + " differs from the project's value, and was kept");
+    }
+  }
+  return {};
+}
+
+bool signer_agrees(std::string_view question) {
+  fmt::print(stderr, "{} [y/N] ", question);
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer == "y" || answer == "Y" || answer == "yes";
+}
+
+/// A Compose project takes values from files that its author may never have read. Scripts are not asked.
+Result<void> preview_submission(const WorkloadSubmission& submission, const ApprovalOptions& options) {
+  if (submission.manifests.empty()) print_line("The following will be public, permanently:");
+  HF_CHECK(print_release(submission.statement, submission.manifests, {}));
+  if (const auto secrets = secrets_of_release(submission.statement.workload.value_or(sealed::WorkloadSpec{}));
+      !secrets.empty())
+    print_line(fmt::format("not public    the values of {}", fmt::join(secrets, ", ")));
+  std::fflush(stdout);
+  if (options.is_dry_run || options.is_confirmed || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return {};
+  if (signer_agrees("Publish this?")) return {};
+  return fail(Code::invalid, "workload.submit.unconfirmed", options.file,
+              "nothing was submitted; list each private variable or file under 'secrets'");
+}
+
+int finish_dry_run(const sealed::ModuleStatement& statement, const std::string& payload, bool as_json) {
+  if (as_json) {
+    print_release_json(statement, {{"submitted", false}, {"statement", boost::json::parse(payload)}});
+  } else {
+    print_line("Nothing was submitted.");
+  }
+  return exit_ok;
+}
+
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
-  HF_TRY(const WorkloadSubmission submission, make_submission(client, options));
+  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  HF_TRY(const WorkloadFile file, read_workload_file(options.file, {options.pulls, bytes_max}));
+  HF_TRY(const WorkloadSubmission submission, make_submission(client, options, file));
   const auto& [statement, manifests] = submission;
   const std::string out =
       options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
   HF_CHECK(require_output(out, {options.file}));
+  HF_CHECK(require_output(out, file.inputs));
   sealed::Envelope envelope;
   HF_TRY(envelope.payload, sealed::to_json(statement));
   envelope.sign(key);
@@ -271,6 +331,9 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
     return fail(Code::invalid, "workload.file", options.file,
                 "the statement would exceed 1 MiB; put large files into an image");
   }
+  if (!as_json && (file.is_from_compose || options.is_dry_run)) HF_CHECK(preview_submission(submission, options));
+  HF_CHECK(export_secrets(file, options.secrets_folder));
+  if (options.is_dry_run) return finish_dry_run(statement, envelope.payload, as_json);
   if (!manifests.empty())
     body =
         boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
@@ -287,16 +350,19 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
     print_release_json(statement, std::move(more));
     return exit_ok;
   }
-  HF_CHECK(print_release(statement, manifests, {}));
+  if (!file.is_from_compose) HF_CHECK(print_release(statement, manifests, {}));
   print_release_jobs(jobs);
   print_line(fmt::format("submitted: {} version {}, log entry {}. {}.", statement.name, statement.version,
                          json_number(response, "receipt"),
                          manifests.empty() ? "These settings are public; keep passwords in secrets"
                                            : "All signers can read the manifests and the signed keys"));
   print_line(
-      fmt::format("Next: give the image files to the trustee, and have the other parties review and sign:\n"
-                  "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key",
-                  statement.name, shell_word(out)));
+      fmt::format("Next: give {} to the trustee, and have the other parties review and sign:\n"
+                  "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key\n"
+                  "Or, to review, sign and release in one step:\n  holdfast workload release {} --sign",
+                  file.is_from_compose ? fmt::format("the folder {} and the secrets (--export-secrets)", kImagesFolder)
+                                       : "the image files",
+                  statement.name, shell_word(out), statement.name));
   return exit_ok;
 }
 
@@ -329,6 +395,22 @@ std::string joined_names(const boost::json::value& object, std::string_view name
   return names.empty() ? "nobody" : fmt::format("{}", fmt::join(names, ", "));
 }
 
+Result<void> print_for_review(const sealed::ModuleStatement& statement, const boost::json::value& shown,
+                              const boost::json::array& machines) {
+  print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
+  HF_CHECK(print_release(statement, json_string(shown, "manifests"), shown));
+  print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
+                         json_text(shown, "needs"), joined_names(shown, "shown_to")));
+  if (json_text(shown, "state") == "submitted") {
+    for (const boost::json::value& each : machines) print_line("machine       " + preparation_text(each));
+    print_line(
+        json_member(shown, "in_force").is_object()
+            ? "to object     leave it unsigned; it has the same content as the version in force"
+            : fmt::format("to object     holdfast workload reject {} --release {}", statement.name, statement.version));
+  }
+  return {};
+}
+
 Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -355,17 +437,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
     print_manifests(release);
     return exit_ok;
   }
-  print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
-  HF_CHECK(print_release(statement, manifests, shown));
-  print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
-                         json_text(shown, "needs"), joined_names(shown, "shown_to")));
-  if (json_text(shown, "state") == "submitted") {
-    for (const boost::json::value& each : machines) print_line("machine       " + preparation_text(each));
-    print_line(
-        json_member(shown, "in_force").is_object()
-            ? "to object     leave it unsigned; it has the same content as the version in force"
-            : fmt::format("to object     holdfast workload reject {} --release {}", statement.name, statement.version));
-  }
+  HF_CHECK(print_for_review(statement, shown, machines));
   return exit_ok;
 }
 
@@ -387,8 +459,43 @@ Result<int> sign_workload(const ApprovalOptions& options, bool as_json) {
   return exit_ok;
 }
 
+/// Signs the statement that it has shown, even if another is submitted meanwhile. Returns the statement's file.
+Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_json) {
+  options.name = options.file;
+  if (!check_workload_name(options.name))
+    return fail(Code::invalid, "cli.usage", "--sign",
+                "give the workload's name; 'holdfast workload sign' signs a file");
+  if (options.key.empty()) {
+    HF_TRY(options.key, own_signing_key(options.client.dir));
+  }
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const std::string hash, find_submission(client, options));
+  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
+  HF_TRY(auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
+  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  if (json_text(shown, "state") != "submitted" || statement.name != options.name || !statement.workload) {
+    return fail(Code::not_found, "module.unknown", options.name,
+                "no release is waiting for signatures; 'holdfast workload submit' submits one");
+  }
+  HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
+  if (!as_json) HF_CHECK(print_for_review(statement, shown, machines_prepared(listed, hash)));
+  std::fflush(stdout);
+  if (!options.is_confirmed && (as_json || isatty(STDIN_FILENO) != 1 || !signer_agrees("Sign and release this?"))) {
+    return fail(Code::invalid, "workload.release.unconfirmed", options.name,
+                "nothing was signed; confirm on a terminal, or give --yes");
+  }
+  HF_TRY(const SigningKey key, load_key(options.key));
+  envelope.sign(key);
+  std::string out =
+      options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
+  HF_CHECK(save_shown_statement(out, envelope));
+  return out;
+}
+
 Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
-  HF_TRY(const StatementFile file, read_workload_statement(options.file));
+  HF_TRY(const std::string source,
+         options.signs ? review_and_sign_release(options, as_json) : Result<std::string>(options.file));
+  HF_TRY(const StatementFile file, read_workload_statement(source));
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const auto listed, fetch_listed_workload(client, file.statement.name));
   if (options.wait_s > 0 && !file.statement.cluster() && json_member(listed, "release_status") != true) {
@@ -400,6 +507,7 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
     released.error().what += ". Add signatures with 'holdfast workload sign'";
+    if (options.signs) released.error().what += ". Yours is in " + source + ", so give that file to the next signer";
   }
   if (!released && released.error().slug == "module.unknown") {
     released.error().what =
@@ -421,6 +529,18 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   return await_rollout(client, file.statement.name, file.statement.version, std::chrono::seconds(options.wait_s));
 }
 
+void add_release_signing(CLI::App& release, const std::shared_ptr<ApprovalOptions>& options) {
+  CLI::Option* const key = release
+                               .add_option("--sign", options->key,
+                                           "Show the newest submission, and sign it with this key or the profile's; "
+                                           "STATEMENT is then the workload's name")
+                               ->expected(0, 1);
+  release.parse_complete_callback([options, key] { options->signs = key->count() > 0; });
+  release.add_flag("--yes", options->is_confirmed, "Sign without asking")->needs(key);
+  release.add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)")
+      ->needs(key);
+}
+
 }  // namespace
 
 void add_workload_approval(CLI::App& group, Session& session) {
@@ -440,6 +560,12 @@ void add_workload_approval(CLI::App& group, Session& session) {
       ->add_option("--public", options->public_values,
                    "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
       ->allow_extra_args(false);
+  submit->add_flag("--dry-run", options->is_dry_run, "Show what would be public, and submit nothing");
+  submit->add_flag("--yes", options->is_confirmed, "Publish a Compose project's settings without asking");
+  submit->add_flag("--pull", options->pulls,
+                   "Pull a Compose project's images and export the mirror's again, in place of the pinned ones");
+  submit->add_option("--export-secrets", options->secrets_folder,
+                     "Write the project's secrets to this folder, for the trustee");
   add_image_limit(*submit, options->image_limit);
 
   CLI::App* show = add("show", "Show a submitted release and its signatures (recorded in the evidence log)",
@@ -459,8 +585,9 @@ void add_workload_approval(CLI::App& group, Session& session) {
 
   CLI::App* release = add("release", "Release a workload that has all required signatures",
                           "  holdfast workload release site-1.statement --as bytedance\n"
-                          "  holdfast workload release site.signed --as oracle --json",
+                          "  holdfast workload release site --sign treasury.key --as treasury",
                           release_workload);
+  add_release_signing(*release, options);
   release
       ->add_option("--wait", options->wait_s,
                    "Wait this many seconds for the release's status; exit with 1 unless it is ready")

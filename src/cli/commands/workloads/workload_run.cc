@@ -16,6 +16,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "base/secret.h"
+#include "cli/commands/dev/dev_gateway.h"
 #include "cli/commands/workloads/workload.h"
 #include "ledger/modules/workloads.h"
 #include "workdir/certificates.h"
@@ -30,6 +31,7 @@
 #include "workload/sandbox/output_log.h"
 #include "workload/snapshots/ahead_copy.h"
 #include "workload/snapshots/lifecycle.h"
+#include "workload/snapshots/loader.h"
 
 namespace holdfast::cli {
 namespace {
@@ -41,9 +43,9 @@ constexpr const char* kRestoredImages = "/scratch/restored";
 
 struct WorkloadRunOptions {
   std::string name, machine, secrets, image_limit, state = kWorkloadStateDefault;
-  std::string kubeconfig, network, registry, kubectl, restore, metrics;
+  std::string kubeconfig, network, registry, kubectl, restore, metrics, dev;
   bool is_gateway_only = false;
-  std::vector<std::string> images;
+  std::vector<std::string> loads, images;
   GatewayFlags gateway;
   unsigned stop_timeout_s = 10;
   ClientOptions client;
@@ -144,6 +146,19 @@ Result<Descriptor> lock_workload(const std::string& folder, bool has_volumes) {
   return lock;
 }
 
+/// A folder that is not an image itself stands for the images in it.
+void add_image_paths(const std::filesystem::path& path, std::vector<std::string>& out) {
+  const std::size_t before = out.size();
+  std::error_code ignored;
+  if (!exists(path / "index.json", ignored) && !exists(path / "manifest.json", ignored)) {
+    for (const auto& file : std::filesystem::directory_iterator(path, ignored)) {
+      const bool is_image = file.path().extension() == ".tar" || exists(file.path() / "index.json", ignored);
+      if (is_image && !file.path().filename().string().starts_with('.')) out.push_back(file.path());
+    }
+  }
+  if (out.size() == before) out.push_back(path);
+}
+
 /// The files given with --image, then those of a snapshot and in the machine's inbox, newest first.
 std::vector<std::string> image_candidates(const WorkloadRunOptions& options, const std::string& folder) {
   std::vector<std::filesystem::directory_entry> waiting;
@@ -152,8 +167,9 @@ std::vector<std::string> image_candidates(const WorkloadRunOptions& options, con
     for (const auto& file : std::filesystem::directory_iterator(folder + each, ignored)) waiting.push_back(file);
   }
   std::ranges::sort(waiting, std::greater(), [&ignored](const auto& file) { return file.last_write_time(ignored); });
-  std::vector<std::string> out = options.images;
-  for (const auto& file : waiting) out.push_back(file.path());
+  std::vector<std::string> out;
+  for (const std::string& path : options.images) add_image_paths(path, out);
+  for (const auto& file : waiting) add_image_paths(file.path(), out);
   return out;
 }
 
@@ -161,11 +177,8 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
   workload::Launch out;
   HF_TRY(out.gateway, gateway_options(options.gateway));
   out.gateway.notify = [as_json](const std::string& message) {
-    if (as_json) {
-      print_json(boost::json::object{{"message", message}});
-    } else {
-      print_line(message);
-    }
+    // Several threads notify, so the line is written with one call.
+    print_text((as_json ? boost::json::serialize(boost::json::object{{"message", message}}) : message) + "\n");
     std::fflush(stdout);
   };
   const std::string folder = state + "/workloads/" + options.name;
@@ -244,6 +257,12 @@ Result<workload::RestoreRequest> restore_request(const std::string& option, cons
                                   launch.output_folder + kRestoredImages};
 }
 
+Result<std::vector<workload::LoadOption>> load_options(const WorkloadRunOptions& options) {
+  if (!options.loads.empty() && (options.is_gateway_only || (!options.restore.empty() && options.restore != "none")))
+    return fail(Code::invalid, "cli.usage", "--load", "this excludes --gateway-only, and any --restore but 'none'");
+  return workload::parse_load_options(options.loads);
+}
+
 /// A gateway that restarts after a handover starts nothing, but the successor may still ask it to delete the volumes.
 Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, ServerControl& control, Error moved) {
   HF_TRY(const workload::VolumeState state, setup.data.read_state());
@@ -304,9 +323,11 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
       std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
   HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
   HF_TRY(const workload::RestoreRequest restore, restore_request(options.restore, launch));
+  HF_TRY(const auto loads, load_options(options));
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const ServerControl::Settings settings, control_settings(options));
+  HF_TRY(launch.gateway.dev, open_dev_access(options.dev, settings.http.cert_file));
   ServerControl control(settings);
   launch.machine = settings.machine;
   const std::string folder = state + "/workloads/" + options.name;
@@ -346,7 +367,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
-    HF_TRY(snapshots.state, workload::prepare_volumes(snapshots, spec, restore));
+    HF_TRY(snapshots.state, workload::prepare_load(snapshots, spec, restore, loads));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
     launch.snapshots = &snapshots;
   }
@@ -371,7 +392,8 @@ void add_workload_run(CLI::App& group, Session& session) {
   const auto add_list = [run](const char* name, std::vector<std::string>& values, const char* what) {
     run->add_option(name, values, what)->allow_extra_args(false);
   };
-  add_list("--image", options->images, "Image file or OCI layout to import if the release needs it; repeatable");
+  add_list("--image", options->images, "Image file, OCI layout, or folder of these, to import as needed; repeatable");
+  add_list("--load", options->loads, "Fill a new volume from a folder, tar file or dump: VOLUME=PATH; repeatable");
   add_list("--publish", options->gateway.publish,
            "Where a published port listens: NAME=ADDRESS:PORT (default: on 127.0.0.1)");
   add_list("--https-cert", options->gateway.https_certificates,
@@ -409,6 +431,7 @@ void add_workload_run(CLI::App& group, Session& session) {
       ->excludes(restore);
   run->add_option("--kubectl", options->kubectl, "Path of kubectl (default: from the system's folders)")
       ->needs(kubeconfig);
+  run->add_option("--dev", options->dev, "Internal settings from 'holdfast dev'; refused elsewhere");
   add_image_limit(*run, options->image_limit);
   add_client_options(*run, options->client);
 }

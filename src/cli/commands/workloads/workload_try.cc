@@ -7,9 +7,11 @@
 #include <set>
 
 #include "agreement/syntax/spelling.h"
+#include "base/file.h"
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/interruption.h"
+#include "workload/client/blocked_advice.h"
 #include "workload/client/evident_secrets.h"
 #include "workload/client/workload_file.h"
 #include "workload/client/workload_settings.h"
@@ -41,7 +43,10 @@ void add_declared_volumes(sealed::WorkloadSpec& spec, const workload::ImageConfi
 
 Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
   if (is_workload_file(options.image)) {
-    if (options.command.empty()) return read_workload_file(options.image);
+    HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+    // A trial has no vault for a mirror.
+    if (options.command.empty())
+      return read_workload_file(options.image, {.bytes_max = bytes_max, .omits_mirror = true});
     return fail(Code::invalid, "cli.usage", "COMMAND",
                 "a workload file has its own commands; give one only with an image");
   }
@@ -68,6 +73,26 @@ Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::s
   return {};
 }
 
+/// The folder with the trial's secrets. A file in `given` takes precedence over the project's value.
+Result<std::string> gather_trial_secrets(const WorkloadFile& file, const std::string& given,
+                                         const std::string& scratch) {
+  if (file.secret_values.empty()) return given;
+  const std::filesystem::path out = scratch + "/secrets";
+  HF_CHECK(workload::make_folder(out));
+  for (const sealed::ContainerSpec& each : file.spec.containers) {
+    for (const std::string& name : each.all_secrets()) {
+      const std::string path = std::filesystem::path(given) / name;
+      const bool is_given = access(path.c_str(), F_OK) == 0;
+      if (!is_given && !file.secret_values.contains(name))
+        return fail(Code::not_found, "workload.secret.missing", path,
+                    "the project has no value for this secret; create the file, or name its folder with --secrets");
+      HF_TRY(const std::string value, is_given ? read_file(path) : Result<std::string>(file.secret_values.at(name)));
+      HF_CHECK(write_file(out / name, value, 0600));
+    }
+  }
+  return out.string();
+}
+
 /// "8000" or "8000=127.0.0.1:18000".
 Result<std::vector<workload::EndpointRule>> trial_ports(const WorkloadTryOptions& options, GatewayFlags& flags) {
   std::vector<workload::EndpointRule> out;
@@ -85,11 +110,6 @@ Result<std::vector<workload::EndpointRule>> trial_ports(const WorkloadTryOptions
   return out;
 }
 
-std::string_view usual_protocol(std::string_view port) {
-  if (port == "25" || port == "587") return "smtp";
-  return port == "443" || port == "465" || port == "8443" || port == "993" ? "tls" : "tcp";
-}
-
 void print_attempts(const workload::Report& report) {
   if (report.blocked.empty()) return print_line("The workload did not try to reach anything outside its sandbox.");
   print_line("The workload tried to reach the following. Nothing left the sandbox.");
@@ -97,14 +117,8 @@ void print_attempts(const workload::Report& report) {
   int number = 0;
   for (const auto& [attempt, count] : report.blocked) {
     print_line(fmt::format("  {:>6} x {}", count, attempt));
-    const std::size_t colon = attempt.rfind(':');
-    if (!attempt.starts_with("tcp ") || colon == std::string::npos) continue;
-    std::string host = attempt.substr(4, colon - 4);
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-    const std::string port = attempt.substr(colon + 1);
-    suggested += fmt::format(
-        "  destination-{}: {{host: \"{}\", port: {}, protocol: {}, party: PARTY, use: USE, limit: 10MiB per day}}\n",
-        ++number, host, port, usual_protocol(port));
+    if (const std::string terms = destination_terms(attempt); !terms.empty())
+      suggested += fmt::format("  destination-{}: {}\n", ++number, terms);
   }
   const auto is_lookup = [](const auto& each) { return each.first.starts_with("dns "); };
   if (suggested.empty() && std::ranges::none_of(report.blocked, is_lookup)) return;
@@ -147,9 +161,10 @@ Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
   HF_TRY(const auto scratch,
          workload::TemporaryFolder::create(std::filesystem::absolute(temporary ? temporary : "/var/tmp", ignored)));
   HF_CHECK(unpack_trial_images(options, scratch.path(), file));
+  HF_TRY(const std::string secrets, gather_trial_secrets(file, options.secrets, scratch.path()));
   launch.spec = file.spec;
   launch.images_folder = scratch.path() + "/images";
-  launch.pod = {file.name, scratch.path() + "/run", scratch.path() + "/volumes", options.secrets, {}, {}};
+  launch.pod = {file.name, scratch.path() + "/run", scratch.path() + "/volumes", secrets, {}, {}};
   launch.stop_grace = std::chrono::seconds(2);
   launch.gateway.resolves_all_names = true;
   launch.gateway.notify = [](const std::string& message) { fmt::print(stderr, "{}\n", message); };

@@ -1,0 +1,23 @@
+// Turns a Compose project's mounts into volumes, signed files and secrets. It only reads the host's files.
+#pragma once
+
+#include "workload/client/compose_release.h"
+
+namespace holdfast::cli {
+
+struct HostMount {
+  std::set<std::string> services, targets;
+  bool is_writable = false;
+};
+
+/// The sources of bind mounts and configs, without the system's paths and the project's own folder.
+std::map<std::string, HostMount> host_mounts(const ComposeProject& project);
+/// The name of the volume or secret that replaces a path of the host.
+std::string name_of_host_path(const std::string& path, const ComposeProject& project);
+/// "./nginx.conf" for a path in the project's folder.
+std::string shown_host_path(const std::string& path, const ComposeProject& project);
+
+/// Adds the mounts to the containers of `release`.
+void translate_mounts(const ComposeProject& project, const ComposeChoices& choices, ComposeRelease& release);
+
+}  // namespace holdfast::cli
