@@ -24,6 +24,11 @@ Result<sealed::WorkloadSpec> spec_in(std::string_view envelope_text) {
   return statement.workload.value_or(sealed::WorkloadSpec{});
 }
 
+Result<sealed::WorkloadSpec> stored_spec(const SuccessorDir& own, const Hash& statement) {
+  HF_TRY(const auto text, own.store->get_blob(document_path(ledger::DocumentKind::statement, statement)));
+  return spec_in(text.value_or(""));
+}
+
 Result<boost::json::value> parsed_body(const Result<fetch::Response>& response) {
   HF_CHECK(response);
   return parse_shallow_json(response->body).value_or(nullptr);
@@ -37,8 +42,7 @@ Result<void> note_unsaved(const SuccessorDir& own, const std::string& workload, 
     out.insert(fmt::format("Workload '{}' has no release in force, so only its earlier snapshots move.", workload));
     return {};
   }
-  HF_TRY(const auto text, own.store->get_blob(document_path(ledger::DocumentKind::statement, release->statement)));
-  HF_TRY(const sealed::WorkloadSpec spec, spec_in(text.value_or("")));
+  HF_TRY(const sealed::WorkloadSpec spec, stored_spec(own, release->statement));
   if (const auto names = spec.unsaved_volumes(); !names.empty()) {
     out.insert(fmt::format("These volumes of workload '{}' do not move, because its release does not save them: {}.",
                            workload, fmt::join(names, ", ")));
@@ -107,6 +111,16 @@ Result<boost::json::array> warn_of_data_left_behind(const TakeoverOptions& optio
   }
   for (const std::string& note : notes) options.reporter.warn(to_plain(note));
   return boost::json::array(notes.begin(), notes.end());
+}
+
+std::map<std::string, sealed::WorkloadSpec> released_specs(const SuccessorDir& own) {
+  std::map<std::string, sealed::WorkloadSpec> out;
+  for (const agreement::Workload& workload : own.plan->workloads) {
+    const auto* release = own.log->ledger().released_module(workload.name);
+    if (!release) continue;
+    if (auto spec = stored_spec(own, release->statement)) out[workload.name] = *std::move(spec);
+  }
+  return out;
 }
 
 Result<std::vector<OldVolumes>> list_old_volumes(const ClientOptions& own_server) {

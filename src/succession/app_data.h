@@ -1,12 +1,16 @@
 // What becomes of the app's own data in a takeover.
 #pragma once
 
+#include "sealed/provenance/workload_spec.h"
 #include "succession/takeover.h"
 
 namespace holdfast::succession {
 
 /// Warns of each part of that data which does not move, and returns those sentences. The log must have been copied.
 Result<boost::json::array> warn_of_data_left_behind(const TakeoverOptions& options, const SuccessorDir& own);
+
+/// The release in force of each workload, as far as the copied store has it.
+std::map<std::string, sealed::WorkloadSpec> released_specs(const SuccessorDir& own);
 
 /// Volumes that the old trustee still has after a handover.
 struct OldVolumes {

@@ -192,6 +192,14 @@ Result<CheckedCopy> check_copy(const std::string& folder, const escrow::Manifest
   return out;
 }
 
+Result<std::string> agreement_in_copy(const std::string& folder, const Reporter& reporter) {
+  HF_TRY(const escrow::Manifest manifest, read_manifest(folder));
+  HF_TRY(const Evidence log, open_public_log(folder, manifest));
+  HF_TRY(const ledger::Ledger replayed, replay_log(log, manifest, reporter));
+  if (replayed.adoptions().empty()) return escrow::damaged(log.place);
+  return verify::documents_of(*log.source)(ledger::DocumentKind::agreement, replayed.adoptions().back().document);
+}
+
 Result<std::uint64_t> key_id_of_copy(const std::string& folder) {
   HF_TRY(const Evidence log, open_mirror(folder, std::nullopt));
   HF_CHECK(log.require(0));

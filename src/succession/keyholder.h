@@ -28,6 +28,8 @@ Result<log_copy::Evidence> open_public_log(const std::string& folder, const escr
 /// Checks that `log` is the backup's, and that its entries follow the rules. The result borrows `log`.
 Result<ledger::Ledger> replay_log(const log_copy::Evidence& log, const escrow::Manifest& manifest,
                                   const Reporter& reporter);
+/// The signed text of the last version that the copy's log has adopted.
+Result<std::string> agreement_in_copy(const std::string& folder, const Reporter& reporter);
 /// The id of the transfer key that encrypts the private parts of a copy's log.
 Result<std::uint64_t> key_id_of_copy(const std::string& folder);
 

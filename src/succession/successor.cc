@@ -52,15 +52,24 @@ Result<void> try_server_keys(SuccessorDir& own, const KeyLoader& load_key) {
 
 }  // namespace
 
-Result<SuccessorDir> SuccessorDir::open(const std::string& dir, Note version, const SigningKey& key,
-                                        const KeyLoader& load_key) {
+Result<SuccessorDir> SuccessorDir::read(const std::string& dir, Note version) {
   SuccessorDir out;
   HF_TRY(out.config, server::load_config(WorkDir(dir).config()));
   out.version = std::move(version);
   HF_TRY(out.plan,
          of_file(agreement::compile(out.version.text, server::packs_in(out.config.rules)), "the signed version"));
-  HF_CHECK(try_server_keys(out, load_key));
-  HF_CHECK(check_successor_keys(out, key));
+  return out;
+}
+
+Result<void> SuccessorDir::check_keys(const SigningKey& key, const KeyLoader& load_key) {
+  HF_CHECK(try_server_keys(*this, load_key));
+  return check_successor_keys(*this, key);
+}
+
+Result<SuccessorDir> SuccessorDir::open(const std::string& dir, Note version, const SigningKey& key,
+                                        const KeyLoader& load_key) {
+  HF_TRY(SuccessorDir out, read(dir, std::move(version)));
+  HF_CHECK(out.check_keys(key, load_key));
   HF_CHECK(find_store(out.config));
   HF_CHECK(require_owner(out.config.data, "holdfast takeover …"));
   HF_TRY(out.store, open_unfinished_store(out.config));
@@ -77,6 +86,7 @@ Result<SuccessorDir> SuccessorDir::open(const std::string& dir, Note version, co
 }
 
 bool SuccessorDir::has_adopted() const {
+  if (!log) return false;
   const auto& adoptions = log->ledger().adoptions();
   return adoptions.size() > 1 && adoptions.back().document == plan->hash;
 }

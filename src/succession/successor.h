@@ -23,6 +23,10 @@ struct SuccessorDir {
   /// Checks that the version names this directory's keys, and that its server could start.
   static Result<SuccessorDir> open(const std::string& dir, Note version, const SigningKey& key,
                                    const KeyLoader& load_key);
+  /// Sets only `config`, `version` and `plan`, and writes nothing.
+  static Result<SuccessorDir> read(const std::string& dir, Note version);
+  /// The checks of open() that need no store.
+  Result<void> check_keys(const SigningKey& key, const KeyLoader& load_key);
   bool has_adopted() const;
   /// Checks that the copied log leads to the version, and that the manifest belongs to that log.
   Result<void> check(const escrow::Manifest& manifest) const;

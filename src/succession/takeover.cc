@@ -54,9 +54,11 @@ class PlannedTakeover {
   Result<json::object> run() {
     HF_CHECK(copy());
     HF_TRY(json::array left_behind, warn_of_data_left_behind(options_, own_));
+    options_.on_copied(snapshot_bytes_);
     if (!options_.is_copy_only && !manifest_.is_final) {
       HF_CHECK(own_.check_tls());
       if (!options_.skips_witness_check) HF_CHECK(own_.check_witnesses(options_.reporter));
+      options_.before_stop();
       auto finished = stop_and_copy();
       if (!finished && !finished.error().slug.starts_with("workload.snapshot."))
         finished.error().what += ". The service may be stopped now; run this command again to finish";
@@ -86,6 +88,8 @@ class PlannedTakeover {
     HF_TRY(const auto vault, vault::Vault::create(*own_.store, roots, clock));
     const vault::SnapshotShelf shelf(*own_.store, *vault);
     HF_CHECK(check_copied_snapshots(options_, *own_.store, shelf, checked_pieces_));
+    HF_TRY(const std::vector<vault::SnapshotHeader> snapshots, shelf.list());
+    for (const vault::SnapshotHeader& each : snapshots) snapshot_bytes_.emplace(each.workload, each.size_bytes);
     return options_.restores_ahead.empty() ? Result<void>() : write_volumes_ahead(options_, own_, shelf);
   }
 
@@ -120,6 +124,7 @@ class PlannedTakeover {
   escrow::Receiver receiver_;
   escrow::Manifest manifest_;
   std::set<StoredFileId> checked_pieces_;  ///< While the service is stopped, only new pieces are checked.
+  std::map<std::string, std::uint64_t> snapshot_bytes_;
   std::uint64_t bytes_ = 0;
 };
 
@@ -198,6 +203,7 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   }
   HF_TRY(json::array missing, log_copy::writes_since(own.log->log(), manifest.entry));
   HF_TRY(json::array left_behind, warn_of_data_left_behind(options, own));
+  options.on_copied({});
   return json::object{{"bytes", bytes},
                       {"left_behind", std::move(left_behind)},
                       {"sha256", to_hex(manifest.digest.view())},

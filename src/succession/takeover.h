@@ -15,6 +15,9 @@ struct TakeoverOptions {
   bool is_copy_only = false, skips_witness_check = false, skips_damaged_files = false;
   std::string restores_ahead;  ///< the workload whose volumes go to `write_ahead`
   std::function<Result<void>(ByteView)> write_ahead;
+  /// Runs after the first copy, with the size of each workload's newest snapshot. A recovery gives no sizes.
+  std::function<void(std::map<std::string, std::uint64_t>)> on_copied;
+  std::function<void()> before_stop;
   ClientOptions predecessor;
   Reporter reporter;
 };

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <set>
 
+#include "audit/verify/moved.h"
 #include "audit/watch/message.h"
 #include "base/plain.h"
 
@@ -271,10 +272,23 @@ void Schedule::observe_ledger(const Assessment& assessment) {
   } else {
     clear("postdated", "This machine's clock has reached the date of the log's newest entry.");
   }
-  if (assessment.moved_to.empty()) return clear("moved", "The watcher follows the log at its present trustee.");
+}
+
+void Schedule::observe_move(const Observation& seen) {
+  std::string news;
+  if (seen.assessment && !seen.assessment->moved_to.empty()) {
+    news = "The log continues at the successor, " + quote_untrusted(seen.assessment->moved_to);
+  } else if (!seen.round && verify::has_moved(seen.round.error())) {
+    // A retired server has no log, so a watcher that has missed the stop gets only this unsigned claim.
+    news = "The server claims a handover: " + quote_untrusted(seen.round.error().what);
+  } else {
+    if (seen.assessment && seen.round) clear("moved", "The watcher follows the log at its present trustee.");
+    return;
+  }
   raise("moved", Severity::critical,
-        fmt::format("The log continues at the successor, {}. Restart the watcher with that address and the same state.",
-                    quote_untrusted(assessment.moved_to)),
+        news +
+            ". Move the watcher's profile with 'holdfast enrol FILE --successor', or give it that address and the "
+            "successor's certificates. Restart it with the same state.",
         Urgency::with_burst);
 }
 
@@ -307,6 +321,7 @@ void Schedule::observe(const Observation& seen) {
     ++state_.failed_rounds;
   }
   if (seen.assessment) observe_ledger(*seen.assessment);
+  observe_move(seen);
   std::erase_if(state_.violations, [&](const auto& each) { return now_ - each.second.last_seen > kWeek; });
   queue_digest_if_due();
 }

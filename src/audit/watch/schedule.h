@@ -66,6 +66,7 @@ class Schedule {
   void observe_violations(const std::string& code, const verify::Round::Violations& found);
   void observe_date(std::optional<UnixMillis> dated_at, UnixMillis asked_at);
   void observe_ledger(const Assessment& assessment);
+  void observe_move(const Observation& seen);
   void observe_port(const PortObservation& host);
   void queue_digest_if_due();
 

@@ -67,6 +67,13 @@ TEST_F(Scheduling, AHandoverNamesTheSuccessorOnce) {
   EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("at its present trustee")));
 }
 
+TEST_F(Scheduling, ARetiredServerIsReportedAsMoved) {
+  alter = [](Observation& seen) {
+    seen.round = fail(Code::unavailable, "verify.fetch.status", "", "go to https://next.example [handover.moved]");
+  };
+  EXPECT_THAT(pass(kMinute), ElementsAre(AllOf(HasSubstr("watch.moved"), HasSubstr("https://next.example"))));
+}
+
 TEST_F(Scheduling, MissingCosignaturesAreReportedIfTheyLast) {
   const auto unwitnessed = [](Observation& seen) { seen.round->lacks_cosignatures = true; };
   alter = unwitnessed;

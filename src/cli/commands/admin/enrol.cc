@@ -245,6 +245,11 @@ void Enrolment::print(bool as_json) const {
         "An agreement accepts only the signing key that it names. If you signed one with another key, put that key in "
         "this file's place, or use 'holdfast agreement replace-key'.");
   }
+  if (options_.is_successor) {
+    print_line(
+        "Restart each watcher, mirror and app that uses this profile. An escrow timer follows by itself. Any of them "
+        "with another profile needs its own invitation.");
+  }
   print_line(WorkDir().path() == dir_.path()
                  ? fmt::format("Later commands use the profile in {}.", dir_.path())
                  : fmt::format("To use this profile, add --dir {} or set HOLDFAST_DIR.", shell_word(dir_.path())));

@@ -26,6 +26,7 @@
 #include "base/hash.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/abroad.h"
+#include "cli/commands/agreement/agreement_fetch.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/agreement_new.h"
 #include "cli/commands/agreement/agreement_sign.h"
@@ -548,6 +549,7 @@ void add_agreement(CLI::App& program, Session& session) {
                       "Output file for --html, --svg or --md (default: standard output)");
 
   add_agreement_adopt(*group, session);
+  add_agreement_fetch(*group, session);
   add_agreement_proposals(*group, session);
   add_agreement_terms(*group, session);
   add_agreement_key(*group, session);

@@ -5,6 +5,7 @@
 
 #include "base/plain.h"
 #include "cli/commands/custody/log_copy.h"
+#include "cli/commands/custody/moved.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
 #include "cli/evidence/evidence_place.h"
@@ -29,8 +30,12 @@ struct EscrowOptions {
 };
 
 Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
-  HF_TRY(const auto fetched,
-         succession::fetch_copy(options.folder, options.client, options.is_log_only, terminal_reporter()));
+  const auto done = succession::fetch_copy(options.folder, options.client, options.is_log_only, terminal_reporter());
+  if (!done) {
+    return tl::unexpected(
+        with_move_advice(done.error(), options.client, "until then, no fetch or timer updates this escrow copy"));
+  }
+  const succession::Fetched& fetched = *done;
   boost::json::object out{{"directory", options.folder}};
   if (fetched.backup) out["backup"] = *fetched.backup;
   out["entries"] = fetched.entries;

@@ -8,8 +8,11 @@
 
 #include "agreement/signing/succession.h"
 #include "base/json_access.h"
+#include "base/plain.h"
 #include "base/process.h"
+#include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/custody/log_copy.h"
+#include "cli/commands/custody/site_review.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -17,6 +20,7 @@
 #include "cli/frame/signing_key.h"
 #include "ledger/governance/custody.h"
 #include "succession/app_data.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {
@@ -26,7 +30,8 @@ using succession::SuccessorDir;
 
 struct TakeoverArguments : succession::TakeoverOptions {
   std::string version, signing_key;
-  bool confirms = false, deletes_volumes = false;
+  bool confirms = false, deletes_volumes = false, is_check_only = false;
+  SiteFlags site;
 };
 
 /// A directory without the trustee's profile can still confirm.
@@ -106,7 +111,59 @@ void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, c
   }
 }
 
-Result<int> run_takeover(const TakeoverArguments& options, bool as_json) {
+Result<SigningKey> load_server_key(const std::string& path) { return load_key(path); }
+
+Result<SigningKey> load_successor_key(const TakeoverArguments& options) {
+  HF_TRY(const std::string path,
+         options.signing_key.empty() ? own_signing_key(options.predecessor.dir) : options.signing_key);
+  return load_key(path);
+}
+
+Result<void> check_keys_and_witnesses(const TakeoverArguments& options, SuccessorDir& own) {
+  HF_TRY(const SigningKey key, load_successor_key(options));
+  HF_CHECK(own.check_keys(key, load_server_key));
+  const Result<void> witnessed = own.check_witnesses(options.reporter);
+  return options.copy.empty() && !options.skips_witness_check ? witnessed : Result<void>();
+}
+
+Result<void> check_against_old_server(const TakeoverArguments& options, const SuccessorDir& own) {
+  HF_TRY(Client client, Client::create(options.predecessor));
+  HF_TRY(const agreement::PlanPtr in_force, read_in_force(client, own.config.rules));
+  HF_CHECK(agreement::check_succession(*in_force, *own.plan, own.version));
+  return {};
+}
+
+/// It opens no store, so root may run it, and the empty server may be running.
+Result<int> run_takeover_check(const TakeoverArguments& options, bool as_json) {
+  HF_TRY(Note version, read_signed_note(options.version));
+  HF_TRY(SuccessorDir own, SuccessorDir::read(options.predecessor.dir, std::move(version)));
+  HF_TRY(SiteReview review, SiteReview::create(options.site, options, own, as_json));
+  review.examine();
+  const auto require = [&review](const char* topic, const char* text, const Result<void>& checked) {
+    if (!checked) review.add({topic, text, to_plain(checked.error().text())});
+  };
+  if (options.copy.empty())
+    require("version", "The old server would not hand over", check_against_old_server(options, own));
+  // Opening the keys can create files, which the server's user must own.
+  if (require_owner(own.config.data, "")) {
+    require("keys", "Your keys or witnesses are not ready", check_keys_and_witnesses(options, own));
+  } else {
+    review.add(
+        {"keys", "Only the server's user can examine its keys and witnesses", "Run --check as that user too", false});
+  }
+  if (as_json) {
+    json::object result;
+    review.add_to(result, false);
+    print_json(result);
+  } else {
+    print_line(
+        fmt::format("Found {} missing. Nothing was copied or stopped.", counted(review.missing(), "thing", "things")));
+    review.print_callers();
+  }
+  return review.missing() == 0 ? exit_ok : exit_error;
+}
+
+Result<int> run_takeover(TakeoverArguments options, bool as_json) {
   const bool is_planned = options.copy.empty();
   if (is_planned == options.predecessor.server.empty() ||
       (is_planned && options.address.empty() && !options.confirms)) {
@@ -124,16 +181,26 @@ Result<int> run_takeover(const TakeoverArguments& options, bool as_json) {
                 "--restore ahead'");
   }
   static_cast<void>(harden_process().has_value());  // The server warns if this machine does not allow it.
-  HF_TRY(const std::string key_path,
-         options.signing_key.empty() ? own_signing_key(options.predecessor.dir) : options.signing_key);
-  HF_TRY(const SigningKey key, load_key(key_path));
+  if (options.is_check_only) return run_takeover_check(options, as_json);
+  HF_TRY(const SigningKey key, load_successor_key(options));
   HF_TRY(Note version, read_signed_note(options.version));
-  const auto load = [](const std::string& path) { return load_key(path); };
-  HF_TRY(const SuccessorDir own, SuccessorDir::open(options.predecessor.dir, std::move(version), key, load));
-  HF_TRY(const json::object result, succession::take_over(options, own, key));
+  HF_TRY(const SuccessorDir own, SuccessorDir::open(options.predecessor.dir, std::move(version), key, load_server_key));
+  HF_TRY(SiteReview review, SiteReview::create(options.site, options, own, as_json));
+  review.examine();
+  options.on_copied = [&](auto snapshot_bytes) { review.examine_copy(own, std::move(snapshot_bytes)); };
+  options.before_stop = [&] { review.pause_if_lacking(); };
+  HF_TRY(json::object result, succession::take_over(options, own, key));
   const ledger::Custody& custody = own.log->ledger().custody();
   if (!custody.gaps.empty() && custody.gaps.back().version == own.plan->version) warn_of_gap(custody.gaps.back().gap);
-  if (options.restores_ahead.empty()) as_json ? print_json(result) : print_takeover(options, own, result);
+  if (!options.restores_ahead.empty()) return exit_ok;
+  if (as_json) {
+    review.add_to(result, own.has_adopted());
+    print_json(result);
+    return exit_ok;
+  }
+  print_takeover(options, own, result);
+  review.print_callers();
+  if (own.has_adopted()) review.print_commands();
   return exit_ok;
 }
 
@@ -178,7 +245,12 @@ void add_takeover(CLI::App& program, Session& session) {
       ->excludes(copy);
   command->add_flag("--skip-damaged-files", options->skips_damaged_files,
                     "Take over without the files or snapshots that are damaged in the copy, and list them");
+  command
+      ->add_flag("--check", options->is_check_only, "Only name what you lack, and exit with 1 if anything is missing")
+      ->excludes(copy_only)
+      ->excludes("--confirm");
   add_client_options(*command, options->predecessor);
+  add_site_flags(*command, options->site);
 }
 
 }  // namespace holdfast::cli
