@@ -96,6 +96,17 @@ bool seems_private_file(const std::string& source, const std::string& content) {
          mentions(ascii_lower(content), {"insert into", "from stdin"});
 }
 
+/// A URL can be a credential as a whole. `submit` does not refuse these, but a draft can afford to be cautious.
+bool seems_private_variable(const std::string& name, const std::string& value) {
+  const std::string lower = ascii_lower(name);
+  const std::size_t host = value.find("://");
+  if (mentions(value, {"${"})) return false;
+  if (host == std::string::npos) return lower.ends_with("_auth") && mentions(value, {"/", ":"}) && value.front() != '/';
+  const std::size_t path = value.find('/', host + 3);
+  return value.starts_with("http") &&
+         (value.find('@') < path || (mentions(lower, {"webhook"}) && path < value.size() - 1));
+}
+
 /// The variables that Compose interpolates come first, because they leave the rest of a URL or command readable.
 void choose_interpolated_secrets(const ComposeProject& project, ComposeChoices& choices) {
   sealed::ContainerSpec variables;
@@ -117,7 +128,7 @@ bool choose_remaining_secrets(const ComposeRelease& release, ComposeChoices& cho
   bool has_more = false;
   for (const sealed::ContainerSpec& each : release.spec.containers) {
     for (const auto& variable : each.environment) {
-      if (places.contains({each.name, variable.first}))
+      if (places.contains({each.name, variable.first}) || seems_private_variable(variable.first, variable.second))
         has_more |= choices.secret_variables.insert(variable.first).second;
     }
     for (const auto& [path, file] : each.files) {

@@ -65,6 +65,10 @@ class ServiceKeyChecker {
   void check() {
     if (!service_.is_object()) return;
     for (const auto& each : service_.get_object()) check_key(std::string(each.key()), each.value());
+    if (mentions(boost::json::serialize(json_member(service_, "labels")), {"\"traefik.", "\"caddy", "\"ofelia."}))
+      ignore("labels",
+             "no proxy or scheduler reads them, so their routes, logins, allow lists and jobs are gone. Move those "
+             "into a configuration file");
     check_privileges();
     check_deployment();
     for (const auto& port : json_items(service_, "ports")) {

@@ -69,17 +69,19 @@ class ServiceTranslator {
 
   void set_environment() {
     const std::vector<std::string> inherited = words_under(image_, "Env");
+    std::vector<std::string> unset;
     for (const auto& each : json_object(service_, "environment")) {
       const std::string name(each.key());
       if (each.value().is_string()) {
         out_.environment[name] = json_string(each.value());
-      } else if (std::getenv(name.c_str()) != nullptr) {
-        note(name + " is not taken from the shell; set it in .env");
       } else if (std::ranges::any_of(inherited,
                                      [&name](const std::string& line) { return line.starts_with(name + "="); })) {
         note(name + " has no value, so it keeps the image's");
+      } else {
+        unset.push_back(name);
       }
     }
+    if (!unset.empty()) note(fmt::format("not set in .env, and not taken from the shell: {}", fmt::join(unset, ", ")));
   }
 
   void set_command() {

@@ -91,7 +91,8 @@ TEST(Compose, NoSettingIsDroppedInSilence) {
         "'volumes': [{'type': 'volume', 'source': 'v', 'volume': {'subpath': 's'}}]"})
     EXPECT_EQ(translated("'a': {" + setting + "}").problems.lines().size(), 1U) << setting;
   for (const std::string setting :
-       {"'ulimits': {'nproc': 1}", "'tty': true", "'networks': {'a': null, 'b': null}", "'tmpfs': ['/a:size=1m']"})
+       {"'ulimits': {'nproc': 1}", "'tty': true", "'labels': {'traefik.enable': 'true'}",
+        "'environment': {'A': null, 'B': null}", "'networks': {'a': null, 'b': null}", "'tmpfs': ['/a:size=1m']"})
     EXPECT_EQ(translated("'a': {" + setting + "}").notes.lines().size(), 1U) << setting;
 }
 

@@ -225,10 +225,15 @@ Result<ComposeProject> read_compose_project(const std::vector<std::string>& file
   }
   const std::filesystem::path first = paths.at(0);
   ComposeProject out{nullptr, first.parent_path(), {}, paths};
-  for (const char* ending : {".override.yml", ".override.yaml"}) {
-    if (paths.size() > 1) break;
-    out.inputs.push_back(std::filesystem::path(first).replace_extension(ending));
-    if (access(out.inputs.back().c_str(), F_OK) == 0) paths.push_back(out.inputs.back());
+  std::vector<std::string> stems{first.stem()};
+  // Compose pairs either default name with either override file.
+  if (stems.front() == "compose" || stems.front() == "docker-compose") stems = {"compose", "docker-compose"};
+  for (const std::string& stem : stems) {
+    for (const char* ending : {".override.yml", ".override.yaml"}) {
+      if (paths.size() > 1) break;
+      out.inputs.push_back(out.folder / (stem + ending));
+      if (access(out.inputs.back().c_str(), F_OK) == 0) paths.push_back(out.inputs.back());
+    }
   }
   out.inputs.push_back(out.folder / ".env");
   ComposeProgram compose(first);

@@ -24,9 +24,10 @@ constexpr const char* kMysqlCommands = R"yaml(
         names=$({3} -Ne "SELECT schema_name FROM information_schema.schemata
           WHERE schema_name NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')")
         $(command -v mariadb-dump || echo mysqldump) -h 127.0.0.1 -u "{2}" \
-          --single-transaction --no-tablespaces --routines --events --hex-blob --databases $names
+          --default-character-set=utf8mb4 --max-allowed-packet=1G \
+          --single-transaction --no-tablespaces --routines --events --databases $names
     restore-when: [sh, -c, 'MYSQL_PWD="{1}" {3} -e "SELECT 1"']
-    restore: [sh, -c, 'MYSQL_PWD="{1}" {3} {4}'])yaml";
+    restore: [sh, -c, 'MYSQL_PWD="{1}" {3} --max-allowed-packet=1G --binary-mode {4}'])yaml";
 
 class DatabaseFinder {
  public:
@@ -106,8 +107,13 @@ class DatabaseFinder {
       return {volume, " files",
               fmt::format("PostgreSQL {} is too old for Holdfast's commands, and erasure does not reach it. {}", major,
                           kNeedsBtrfs)};
+    const bool has_own_port =
+        mentions(fmt::format("{}", fmt::join(container_.command, " ")), {" -p ", " port=", "--port="});
+    const std::string port_advice = has_own_port && variables_["PGPORT"].empty()
+                                        ? ". Set PGPORT to the port in its command, or it cannot be saved or loaded"
+                                        : "";
     return {volume, fmt::format(" {{save: postgresql, container: {}}}", drafted_scalar(container_.name)),
-            "erasure does not reach this PostgreSQL until the workload file has a 'mirror'"};
+            "erasure does not reach this PostgreSQL until the workload file has a 'mirror'" + port_advice};
   }
 
   /// How a shell in the container gets one of the stock image's settings. Empty if it is not set.

@@ -265,7 +265,10 @@ std::set<std::string> secrets_of_release(const sealed::WorkloadSpec& spec) {
 /// A file in the folder may hold production's value, so it is never replaced.
 Result<void> export_secrets(const WorkloadFile& file, const std::string& folder) {
   if (folder.empty()) return {};
-  if (access(folder.c_str(), F_OK) != 0) HF_CHECK(workload::make_folder(folder));
+  if (access(folder.c_str(), F_OK) != 0) {
+    HF_CHECK(workload::make_folder(folder));
+    HF_CHECK(write_file(folder + "/.gitignore", "*\n", 0600));
+  }
   for (const std::string& name : secrets_of_release(file.spec)) {
     const std::string path = std::filesystem::path(folder) / name;
     const auto value = file.secret_values.find(name);
