@@ -185,9 +185,12 @@ holdfast_room(workload_cluster DIR workload/cluster
 holdfast_room(workload_https DIR workload/https
   USES workload_sandbox workload_host agreement base
   LIBS OpenSSL::Crypto fmt::fmt)
+holdfast_room(workload_load DIR workload/load
+  USES workload_filter workload_host provenance base
+  LIBS PkgConfig::archive ZLIB::ZLIB Boost::json fmt::fmt)
 holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
-    ledger agreement provenance base
+    workload_load ledger agreement provenance base
   LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
@@ -197,8 +200,8 @@ holdfast_room(workdir_store DIR workdir/store
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client
   USES workload workload_cluster workload_manifests workload_image workload_host workdir config fetch agreement
-    provenance base
-  LIBS Boost::headers Boost::json fmt::fmt)
+    mirror importer_postgres provenance base
+  LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
   USES server trustee workdir_store workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
@@ -217,8 +220,8 @@ holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.
 holdfast_room(succession
   USES provenance workload_host log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
-    evidence evidence_formats agreement storage_rocksdb storage base
-  LIBS Boost::headers Boost::json fmt::fmt)
+    server openid workload_https evidence evidence_formats agreement storage_rocksdb storage base
+  LIBS Boost::headers Boost::json Boost::url OpenSSL::SSL OpenSSL::Crypto fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence
   USES cli_frame workdir log_copy verify ledger agreement evidence_formats base

@@ -1,13 +1,16 @@
-"""Claims are saved, handed over, deleted and restored. The one cluster is emptied, and then serves as the successor's."""
+"""Claims are loaded, saved, handed over, deleted and restored. The one cluster is emptied, and then serves as the successor's."""
 import contextlib
+import gzip
+import hashlib
 import json
+import os
 import re
 import shutil
 
 import oci_image
 from kube_cluster import KUBECTL, REGISTRY, WITH_OWN_VAR_LIB, Cluster, write_busybox_image
 from kube_site import CLAIM, MOUNT, hook, job, manifest, server, service, with_uploads
-from snapshot_rig import Machine, SnapshotTrustee
+from snapshot_rig import Machine, SnapshotTrustee, put
 from workload_api import KUBERNETES
 from workload_rig import descendants, program_of, wait_until
 
@@ -61,8 +64,17 @@ def hand_over(cluster, old):
 
     image = write_busybox_image(old.folder / "app", "true")
     old.release(manifests=["objects.yaml"], images={"app": "app"}, volumes=VOLUMES)
-    one = deployer(old, "one", "--image", image, "--secrets", old.folder / "secrets").says("rollout: ready")
-    digest = in_database("head -c 5000000 /dev/urandom >/data/rows; touch /tmp/accepts; md5sum /data/rows")
+    rows = b"rows" + os.urandom(5_000_000)
+    (old.folder / "dump.gz").write_bytes(gzip.compress(rows))
+    put(old.folder, {"uploads/photo": "existing"})
+    one = deployer(old, "one", "--image", image, "--secrets", old.folder / "secrets",
+                   "--load", f"data-db-0={old.folder}/dump.gz", "--load", f"uploads={old.folder}/uploads")
+    one.says("loading volume 'uploads'").says("loading volume 'data-db-0'")
+    assert wait_until(running, one.printed) == ["pod/db-0"] and one.page() is None
+    in_database("touch /tmp/accepts")
+    one.says("port 'web' is open again").says("rollout: ready")
+    digest = in_database("md5sum /data/rows")
+    assert digest.startswith(hashlib.md5(rows).hexdigest()) and one.page("/data/photo") == "existing"
     assert old.snapshot(), one.printed() + one.logged()
     # The cluster refuses to change a claim's template, so the first release is the one that is saved.
     changed = json.loads(json.dumps(OBJECTS))

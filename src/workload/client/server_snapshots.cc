@@ -218,6 +218,12 @@ Result<std::uint64_t> ServerSnapshots::log_restored(std::uint64_t snapshot) {
   return report({{"result", "restored"}, {"snapshot", snapshot}});
 }
 
+Result<std::uint64_t> ServerSnapshots::log_load(const std::string& machine, const Hash& digest) {
+  HF_TRY(const auto response,
+         post("/accesses", {{"operation", "load"}, {"machine", machine}, {"digest", to_hex(digest.view())}}));
+  return json_number(response, "receipt");
+}
+
 Result<void> ServerSnapshots::log_tested(const workload::SnapshotTest& test) {
   HF_CHECK(report({{"result", "tested"},
                    {"snapshot", test.snapshot},

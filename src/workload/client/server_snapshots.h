@@ -21,6 +21,7 @@ class ServerSnapshots final : public workload::SnapshotStore {
                     workload::PieceRange range) override;
   Result<std::unique_ptr<workload::SnapshotWriter>> begin(workload::ByteSink on_piece, bool is_urgent) override;
   Result<std::uint64_t> log_restored(std::uint64_t snapshot) override;
+  Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) override;
   Result<void> log_tested(const workload::SnapshotTest& test) override;
   Result<std::uint64_t> replaced_at(const std::string& machine) override;
   Result<bool> is_deletion_asked(std::uint64_t snapshot) override;

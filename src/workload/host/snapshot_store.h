@@ -82,8 +82,9 @@ class SnapshotStore {
                             PieceRange range = {}) = 0;
   /// `on_piece` sees each piece that is staged. With `is_urgent`, the server reuses pieces without checking them.
   virtual Result<std::unique_ptr<SnapshotWriter>> begin(ByteSink on_piece, bool is_urgent) = 0;
-  /// Returns the entry's index.
+  /// Both return the entry's index.
   virtual Result<std::uint64_t> log_restored(std::uint64_t snapshot) = 0;
+  virtual Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) = 0;
   virtual Result<void> log_tested(const SnapshotTest& test) = 0;
   /// The entry of the last restore that replaced this machine's volumes, or 0.
   virtual Result<std::uint64_t> replaced_at(const std::string& machine) = 0;

@@ -4,6 +4,7 @@
 
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
+#include "workload/snapshots/loader.h"
 #include "workload/snapshots/restore_trial.h"
 
 namespace holdfast::workload {
@@ -86,6 +87,7 @@ void SnapshotAgent::set_moved() {
 
 std::string_view SnapshotAgent::closed_reason() const {
   const std::lock_guard lock(mutex_);
+  if (state_.is_restoring() && !state_.loaded.empty()) return "existing data is being loaded";
   return state_.is_restoring() ? kClosedForRestore : state_.is_handing_over() ? kClosedForHandover : "";
 }
 
@@ -216,16 +218,31 @@ Result<void> SnapshotAgent::load(const Work& work) {
     written.insert(volume);
     return enter(Phase::loading, written);
   };
-  VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
-  HF_CHECK(copier.load(work.spec, state_.restored, before_writing,
-                       [&](const std::set<std::string>& containers) { return run_only(containers, work.stop); }));
+  const auto run_these = [&](const std::set<std::string>& containers) { return run_only(containers, work.stop); };
+  if (state_.loaded.empty()) {
+    VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
+    HF_CHECK(copier.load(work.spec, state_.restored, before_writing, run_these));
+  } else if (work.spec == launch_.spec) {
+    HF_CHECK(load_existing_data(launch_, runtime_, work.stop, before_writing, run_these));
+  } else {
+    return fail(Code::conflict, "workload.load.unfinished", "", "the release changed during the load; run this again");
+  }
   return enter(Phase::checking);
 }
 
 Result<void> SnapshotAgent::finish_restore(const Work& work) {
   HF_CHECK(run_all(work.stop));
   VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
-  for (const sealed::VolumeSpec& volume : work.spec.volumes) HF_CHECK(copier.await_ready(volume));
+  for (const sealed::VolumeSpec& volume : work.spec.volumes) {
+    if (state_.loaded.empty() || state_.loaded.contains(volume.name)) HF_CHECK(copier.await_ready(volume));
+  }
+  if (!state_.loaded.empty()) {
+    HF_CHECK(enter(Phase::serving));
+    std::vector<std::string> names;
+    for (const auto& each : state_.loaded) names.push_back(each.first);
+    setup_.notify(fmt::format("loaded the existing data into: {}", fmt::join(names, ", ")));
+    return {};
+  }
   const Result<std::uint64_t> logged = setup_.store.log_restored(state_.restored);
   // A version that ends the snapshots meanwhile must not keep the ports closed.
   if (!logged && logged.error().slug != "workload.snapshot.undeclared") HF_CHECK(logged);

@@ -14,6 +14,7 @@ namespace holdfast::workload {
 
 class AheadCopy;
 struct Launch;
+struct LoadPlan;
 struct ClusterSetup;
 
 /// All calls block, and one thread at a time makes them.
@@ -66,6 +67,7 @@ struct SnapshotSetup {
   std::function<void(const std::string&)> notify;  ///< gets nothing that the workload chose
   VolumeState state{};                             ///< with which the instance starts
   const AheadCopy* ahead = nullptr;
+  std::vector<std::shared_ptr<const LoadPlan>> loads{};  ///< take the place of a snapshot
 };
 
 }  // namespace holdfast::workload

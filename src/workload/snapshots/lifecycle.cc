@@ -170,6 +170,11 @@ Result<void> leave_out_provided(const SnapshotSetup& setup, const sealed::Worklo
 
 }  // namespace
 
+Result<void> discard_unfinished(const SnapshotSetup& setup, const VolumeState& state) {
+  setup.notify(fmt::format("discarding what an interrupted {} wrote", state.loaded.empty() ? "restore" : "load"));
+  return remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse);
+}
+
 Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                   const SnapshotInfo& snapshot, const RestoreRequest& request) {
   HF_TRY(const boost::json::value contents, read_json_part(setup.store, snapshot.id, kContentsPart));
@@ -218,15 +223,20 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   if (request.is_declined) state.confirmed = std::max(state.confirmed, replaced_at);
   if (state.is_restoring() && request.is_declined) {
     setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
+    if (state.phase == Phase::loading) state.loaded.clear();
     state.phase = Phase::starting;
     HF_CHECK(setup.data.write_state(state));
     return state;
   }
   if (state.phase == Phase::loading) {
+    if (!state.loaded.empty() && request.snapshot == 0) {
+      return fail(Code::conflict, "workload.load.unfinished", "",
+                  "a load into these volumes has not finished. Repeat it with --load, or pass --restore none to start "
+                  "with what it has written");
+    }
     HF_TRY(const SnapshotInfo snapshot,
            choose_snapshot(all, request.snapshot != 0 ? request.snapshot : state.restored));
-    setup.notify("discarding what an interrupted restore wrote");
-    HF_CHECK(remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse));
+    HF_CHECK(discard_unfinished(setup, state));
     return begin_restore(setup, spec, snapshot, request);
   }
   VolumeNames wanted;

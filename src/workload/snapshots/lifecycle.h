@@ -17,6 +17,9 @@ struct RestoreRequest {
 Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                     const RestoreRequest& request);
 
+/// Deletes what an interrupted restore or load wrote.
+Result<void> discard_unfinished(const SnapshotSetup& setup, const VolumeState& state);
+
 /// Checks that `spec` can restore the snapshot, and fetches the missing images and secrets.
 Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                   const SnapshotInfo& snapshot, const RestoreRequest& request);

@@ -72,6 +72,7 @@ std::string VolumeState::encode() const {
                           {"applied", encode_release(applied)},
                           {"replaced", encode_release(replaced)},
                           {"saved_before", saved_before},
+                          {"loaded", boost::json::value_from(loaded)},
                           {"volumes", boost::json::value_from(volumes)},
                           {"finished_jobs", boost::json::value_from(finished_jobs)}});
 }
@@ -92,6 +93,7 @@ Result<VolumeState> VolumeState::parse(const std::string& text) {
   out.applied = decode_release(json_member(stored, "applied"));
   out.replaced = decode_release(json_member(stored, "replaced"));
   out.saved_before = json_string(stored, "saved_before");
+  for (const auto& each : json_object(stored, "loaded")) out.loaded[each.key()] = json_string(each.value());
   for (const auto& each : json_items(stored, "volumes")) out.volumes.insert(json_string(each));
   for (const auto& each : json_items(stored, "finished_jobs")) out.finished_jobs.insert(json_string(each));
   return out;

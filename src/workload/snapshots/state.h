@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -14,7 +15,7 @@ struct VolumeState {
     unknown,   ///< No state is stored.
     starting,  ///< The workload has not started completely on these volumes yet.
     serving,
-    loading,   ///< A restore writes to `volumes`. After an interruption, they are discarded.
+    loading,   ///< A restore or a load writes to `volumes`. After an interruption, they are discarded.
     checking,  ///< The data is restored, and the `ready` commands have not passed yet.
     freezing,  ///< A handover waits for the last snapshot.
     frozen,    ///< `volumes` have not changed since the snapshot `last`.
@@ -27,6 +28,8 @@ struct VolumeState {
   std::optional<sealed::WorkloadSpec> applied{};   ///< the release that uses the volumes
   std::optional<sealed::WorkloadSpec> replaced{};  ///< In a cluster, it serves too until `applied` is ready.
   std::string saved_before{};                      ///< the next release's hash, once its snapshot has been attempted
+  /// The options of `--load` by their volumes, if the data stems from them and not from a snapshot.
+  std::map<std::string, std::string> loaded{};
   bool operator==(const VolumeState&) const = default;
 
   /// Those of `applied`, and the others of `replaced`.

@@ -85,29 +85,35 @@ Result<void> VolumeCopier::restore(const sealed::VolumeSpec& volume, std::uint64
       HF_CHECK(setup_.store.read(snapshot, volume_part(volume.name), pass, range));
     return {};
   };
-  const auto run_script = [&](const char* step, const char* script, const ByteSource& input) {
-    return check(volume, step,
-                 setup_.data.run_tool(volume.name, {"sh", "-ec", script, volume.restore_to}, {input, {}, stop_}));
-  };
-  if (difference) {
-    HF_CHECK(run_script("delete", "xargs -0r rm -f", [&](const ByteSink& sink) { return sink(difference->files); }));
-    HF_CHECK(run_script("delete", "xargs -0r rmdir --ignore-fail-on-non-empty",
-                        [&](const ByteSink& sink) { return sink(difference->folders); }));
-    HF_CHECK(run_script("extract", kExtractScript, part));
-  } else if (volume.restore.empty()) {
-    if (volume.restore_to.empty()) HF_CHECK(run_script("delete", kEmptyScript, {}));
-    HF_CHECK(run_script("extract", volume.restore_to.empty() ? kExtractScript : kWriteFileScript, part));
+  if (!difference) return write(volume, part);
+  HF_CHECK(
+      run_script(volume, "delete", "xargs -0r rm -f", [&](const ByteSink& sink) { return sink(difference->files); }));
+  HF_CHECK(run_script(volume, "delete", "xargs -0r rmdir --ignore-fail-on-non-empty",
+                      [&](const ByteSink& sink) { return sink(difference->folders); }));
+  HF_CHECK(run_script(volume, "extract", kExtractScript, part));
+  return run_script(volume, "sync", "sync -f .");
+}
+
+Result<void> VolumeCopier::run_script(const sealed::VolumeSpec& volume, const char* step, const char* script,
+                                      const ByteSource& input) {
+  return check(volume, step,
+               setup_.data.run_tool(volume.name, {"sh", "-ec", script, volume.restore_to}, {input, {}, stop_}));
+}
+
+Result<void> VolumeCopier::write(const sealed::VolumeSpec& volume, const ByteSource& data) {
+  if (volume.restore.empty()) {
+    if (volume.restore_to.empty()) HF_CHECK(run_script(volume, "delete", kEmptyScript));
+    HF_CHECK(run_script(volume, "extract", volume.restore_to.empty() ? kExtractScript : kWriteFileScript, data));
   } else {
     HF_CHECK(repeat(volume, "restore-when", volume.restore_when, steady_now() + timeout_of(volume)));
     HF_CHECK(check(volume, "restore",
-                   runtime_.execute(volume.container, volume.restore, {part, {}, stop_, timeout_of(volume)})));
+                   runtime_.execute(volume.container, volume.restore, {data, {}, stop_, timeout_of(volume)})));
   }
-  return run_script("sync", "sync -f .", {});
+  return run_script(volume, "sync", "sync -f .");
 }
 
 Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot,
-                                const std::function<Result<void>(const std::string&)>& before_writing,
-                                const std::function<Result<void>(const std::set<std::string>&)>& run_only) {
+                                const BeforeWriting& before_writing, const RunOnly& run_only) {
   HF_TRY(const boost::json::value contents, read_json_part(setup_.store, snapshot, kContentsPart));
   if (!unrestorable_volume(contents, spec).empty())
     return fail(Code::conflict, "workload.restore.release", "",
@@ -116,12 +122,19 @@ Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t 
   std::erase_if(volumes, [&](const auto& each) {
     return json_string(json_member(contents, "volumes"), each.name) != form_of(each);
   });
+  const auto restore_one = [&](const sealed::VolumeSpec& volume) { return restore(volume, snapshot); };
+  return fill(std::move(volumes), restore_one, before_writing, run_only);
+}
+
+Result<void> VolumeCopier::fill(std::vector<sealed::VolumeSpec> volumes,
+                                const std::function<Result<void>(const sealed::VolumeSpec&)>& write_one,
+                                const BeforeWriting& before_writing, const RunOnly& run_only) {
   std::ranges::stable_partition(volumes, [](const auto& each) { return each.restore.empty(); });
   HF_CHECK(run_only({}));
   for (const sealed::VolumeSpec& volume : volumes) {
     HF_CHECK(setup_.data.require_unused(volume.name, stop_));
     HF_CHECK(before_writing(volume.name));
-    if (volume.restore.empty()) HF_CHECK(restore(volume, snapshot));
+    if (volume.restore.empty()) HF_CHECK(write_one(volume));
   }
   setup_.data.detach();
   std::set<std::string> running, to_restart;
@@ -131,7 +144,7 @@ Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t 
     used.insert(volume.container);
     running.insert(used.begin(), used.end());
     HF_CHECK(run_only(running));
-    HF_CHECK(restore(volume, snapshot));
+    HF_CHECK(write_one(volume));
     // PostgreSQL applies a restored wal_level only at its start. Another database may keep its data in memory.
     if (fmt::format("{}", fmt::join(volume.restore, " ")).find("psql") != std::string::npos) to_restart.merge(used);
   }

@@ -16,20 +16,29 @@ class VolumeCopier {
   ~VolumeCopier() { setup_.data.detach(); }
 
   Result<void> save_by_command(const sealed::VolumeSpec& volume, const ByteSink& sink);
-  /// Restores the snapshot's volumes. It calls `before_writing` for each, and starts the containers that the `restore`
-  /// commands need through `run_only`.
-  Result<void> load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot,
-                    const std::function<Result<void>(const std::string&)>& before_writing,
-                    const std::function<Result<void>(const std::set<std::string>&)>& run_only);
+  using BeforeWriting = std::function<Result<void>(const std::string&)>;
+  using RunOnly = std::function<Result<void>(const std::set<std::string>&)>;
+  /// Restores the snapshot's volumes through fill().
+  Result<void> load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot, const BeforeWriting& before_writing,
+                    const RunOnly& run_only);
+  /// Calls `before_writing` and `write_one` for each volume. It starts the containers that the `restore` commands need
+  /// through `run_only`.
+  Result<void> fill(std::vector<sealed::VolumeSpec> volumes,
+                    const std::function<Result<void>(const sealed::VolumeSpec&)>& write_one,
+                    const BeforeWriting& before_writing, const RunOnly& run_only);
+  /// Passes `data` to the volume's `restore` or `restore-to`, or extracts it.
+  Result<void> write(const sealed::VolumeSpec& volume, const ByteSource& data);
   /// Repeats the `ready` command until it succeeds.
   Result<void> await_ready(const sealed::VolumeSpec& volume, Moment until = Moment::max());
   void record(const sealed::VolumeSpec& volume, const char* step, const std::string& messages);
-
- private:
-  Result<void> restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot);
   Result<void> repeat(const sealed::VolumeSpec& volume, const char* step, const std::vector<std::string>& words,
                       Moment until);
   Result<void> check(const sealed::VolumeSpec& volume, const char* step, Result<CommandEnd> end);
+
+ private:
+  Result<void> restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot);
+  Result<void> run_script(const sealed::VolumeSpec& volume, const char* step, const char* script,
+                          const ByteSource& input = {});
 
   const SnapshotSetup& setup_;
   const Runtime& runtime_;
