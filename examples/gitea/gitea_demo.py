@@ -1,4 +1,4 @@
-"""Two people leave an unmodified, confined Gitea, and a search shows what stays of them. `make demo-gitea` calls this, as root.
+"""An unmodified Gitea moves in with its users. Two of them leave, and a search shows what stays. `make demo-gitea` calls this, as root.
 
     gitea_demo.py build/quick/bin/holdfast     CLEAN_UP=0 only reports what Gitea leaves. KEEP=1 keeps everything running until Ctrl-C
 """
@@ -14,7 +14,7 @@ from deployment import OPERATOR, OVERSEER, TRUSTEE
 from gitea_images import build_images
 from gitea_people import Person
 from gitea_search import search
-from gitea_site import MIRROR_STATE, WORKLOAD, Site
+from gitea_site import WORKLOAD, Site
 from site_demo import erase_in_my_data, expect, heading, main, webdriver
 
 
@@ -25,7 +25,7 @@ class Demo:
         self.browser = cleanup.enter_context(contextlib.closing(webdriver.Browser(folder)))
 
     def show_search(self) -> Any:
-        results = search(self.site, self.mira, self.noah)
+        *results, self.traces_of_priya = search(self.site, self.mira, self.noah, self.priya)
         for person, found in zip((self.mira, self.noah), results):
             print(f"The search finds {'these traces' if found else 'nothing'} of {person.name}{':' if found else '.'}")
             for place, markers in sorted(found.items()):
@@ -33,18 +33,24 @@ class Demo:
         return results
 
     def set_up(self, cleans_up: bool) -> None:
-        heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them with one HTTPS port and no other network")
-        self.site.serve()
-        self.site.start()
-        self.holdfast("doctor", "--workload", WORKLOAD, *self.site.port.doctor_options(), "--as", OVERSEER)
-        self.mira, self.noah, self.priya = people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
-        for person in people:
-            person.move_in()
-        print("mira, noah and priya each have an avatar, a repository, and an issue with videos.")
+        heading("2. Gitea, PostgreSQL and MinIO run without Holdfast, and have users")
+        self.mira, self.noah, self.priya = people = self.site.use_former_host("mira", "noah", "priya")
+        print("mira, noah and priya each have an avatar, a repository, and an issue with videos.\n"
+              "The administrator has stopped Gitea, and put a pg_dump and three volumes into the folder 'existing'.")
 
-        heading("3. The second release adds the mirror" + ("" if cleans_up else ", with its clean-up switched off"))
-        self.site.start_mirror(cleans_up)
-        self.site.wait_for_mirror()
+        heading("3. The parties release compose.yaml with the mirror. The trustee loads the data, and opens one HTTPS port and no other network")
+        print("$ cat workload.yaml", (self.site.folder / "workload.yaml").read_text(), sep="\n", end="")
+        if not cleans_up:
+            self.site.switch_clean_up_off()
+            print("The mapping's clean-up is switched off.")
+        self.site.serve()
+        self.site.start_with_existing_data()
+        print(*re.findall(r".*\bload(?:ing|ed)? .*", self.site.messages()), sep="\n")
+        self.site.show_mirror("compare")
+        self.holdfast("doctor", "--workload", WORKLOAD, *self.site.port.doctor_options(), "--as", OVERSEER)
+        for person in people:
+            person.check_pages_and_files()
+        print("All three find their pages and files at the same address.")
         for person in (self.mira, self.noah):
             person.visit(self.priya)
         for person in people:
@@ -57,7 +63,7 @@ class Demo:
         for person, found in zip((self.mira, self.noah), self.show_search()):
             missed = set(person.markers).difference(*found.values())
             expect(missed == {"name of deleted video"}, f"the search to find all that {person.name} has stored, but it missed {missed}")
-        self.traces_of_priya = search(self.site, self.priya)
+        self.earlier_traces_of_priya = self.traces_of_priya
 
     def sign_in(self, person: Person) -> None:
         self.browser.open(self.site.deployment.started["console_url"] + "#/sign-in")
@@ -110,24 +116,25 @@ class Demo:
     def expect_nothing_left(self) -> None:
         heading("7. The mirror cleans up after Gitea, and checks. The search is repeated")
         self.wait_for_outcomes("checked")
-        self.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE)
+        self.site.show_mirror("status", "--wait")
         expect(not any(self.show_search()), "no trace of either")
         self.check_receipt("Says that it has deleted your data, and that a search found no more")
 
     def expect_leftovers_reported(self) -> None:
         heading("7. The mirror reports what Gitea has left, and acknowledges neither erasure. The search is repeated")
         self.wait_for_outcomes("incomplete")
-        self.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE, exit_code=1)
+        self.site.show_mirror("status", "--wait", exit_code=1)
         expect(all(self.show_search()), "traces of both")
         self.check_receipt("Not finished yet: some of your records or files remain")
 
     def verify(self) -> None:
         heading("9. priya has lost nothing, and the overseer verifies the evidence")
         self.priya.check_pages_and_files()
-        expect(search(self.site, self.priya) == self.traces_of_priya, "priya's data in the same places as before")
+        expect(self.earlier_traces_of_priya == self.traces_of_priya, "priya's data in the same places as before")
         print(f"Gitea still serves priya's {len(self.priya.pages)} texts and {len(self.priya.files)} files.")
         expect(not (blocked := self.site.deployment.blocked(WORKLOAD)), f"no attempt to leave the sandbox, but got {blocked}")
         expect("GOOD" in self.site.deployment.verify(), "the verdict GOOD")
+        print("The overseer is told of the load and of each `workload exec`, including those of the demo's searches.")
 
     def keep_running(self) -> None:
         heading("Everything is still running")
@@ -136,7 +143,7 @@ class Demo:
             for account in (self.priya, self.site.administrator):
                 print(f"           as {account.name} with the password {account.password}")
             print(f"Commands   as root: cd {self.site.folder}; export HOLDFAST_DIR=hf PATH={self.site.deployment.binary.parent}:$PATH\n"
-                  f"           holdfast mirror status --state {MIRROR_STATE}\n"
+                  f"           holdfast {' '.join(self.site.exec_words('mirror'))} holdfast mirror status\n"
                   f"           holdfast console --subject {self.priya.id} --as {TRUSTEE}\n"
                   f"           holdfast console --as {OVERSEER}\n"
                   "Ctrl-C stops everything and removes the folder.")
@@ -157,4 +164,4 @@ class Demo:
 
 
 if __name__ == "__main__":
-    main(Demo, "demo-gitea", __doc__, "1. Images from conda-forge's and Debian's packages, with no registry", build_images)
+    main(Demo, "demo-gitea", __doc__, "1. Images from conda-forge's and Debian's packages, with no registry", lambda _: build_images())

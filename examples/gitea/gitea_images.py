@@ -3,17 +3,17 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import tarfile
+from typing import Any
 
-import yaml  # type: ignore[import]
-
-from images import build_database_image, build_mirror_image
+from compose_tools import compose_environment
+from images import postgres_layer
 from oci_image import ROOT, file_layer, package_layer, write_layout
 
 HERE = pathlib.Path(__file__).resolve().parent
 IMAGES = ROOT / "build/gitea"
 # The mapping describes this version's tables.
 GITEA, MINIO = "gitea=1.25", "minio-server=2025.01"
-REPORT_ONLY_MAPPING = "report-only.yaml"
 
 
 def program_layer(package: str, program: str) -> pathlib.Path:
@@ -31,35 +31,27 @@ def program_layer(package: str, program: str) -> pathlib.Path:
     return pathlib.Path(cached.resolve())
 
 
-def write_mappings(folder: pathlib.Path) -> pathlib.Path:
-    """Writes the example's mapping, and a variant that removes nothing after Gitea's own deletion."""
-    folder.mkdir(parents=True, exist_ok=True)
-    shutil.copy(HERE / "mirror.yaml", folder)
-    # This loader keeps every scalar as text. YAML 1.1 would turn the key `on` into a Boolean.
-    mapping = yaml.load((HERE / "mirror.yaml").read_text(), yaml.BaseLoader)
-    mapping["mirror"] = int(mapping["mirror"])
-    for collection in mapping["collections"].values():
-        collection.get("people", {}).pop("clean-up", None)
-        for files in collection.get("files", {}).values():
-            files["report-only"] = True
-    (folder / REPORT_ONLY_MAPPING).write_text(yaml.safe_dump(mapping, sort_keys=False))
-    return folder
+def describe_images() -> dict[str, tuple[list[pathlib.Path], dict[str, Any]]]:
+    """The layers and the configuration of each service's image."""
+    def script(name: str) -> pathlib.Path:
+        return pathlib.Path(file_layer({HERE / "images" / name: f"/usr/bin/{name}"}))
+
+    tools, usual = package_layer(["git", "bash", "dash", "coreutils", "curl"]), ["PATH=/usr/bin", "HOME=/tmp", "USER=app"]
+    with tarfile.open(postgres_layer()) as layer:
+        programs = next(each.name.removesuffix("/initdb") for each in layer if each.name.endswith("/bin/initdb"))
+    return {"app": ([tools, program_layer(GITEA, "gitea"), script("gitea-entrypoint.sh")],
+                    {"Entrypoint": ["gitea-entrypoint.sh"], "Cmd": ["gitea", "web"], "Env": [*usual, "GITEA_WORK_DIR=/var/lib/gitea"]}),
+            "storage": ([tools, program_layer(MINIO, "minio"), script("s3.sh")], {"Entrypoint": ["minio"], "Cmd": [], "Env": usual}),
+            "database": ([postgres_layer(), script("postgres-entrypoint.sh")],
+                         {"Entrypoint": ["postgres-entrypoint.sh"], "Cmd": ["postgres"], "StopSignal": "SIGINT",
+                          "Env": [f"PATH=/{programs}:/usr/bin", "PGDATA=/var/lib/postgresql/data", "PGHOST=/tmp"]})}
 
 
-def build_program_image(out: pathlib.Path, package: str, program: str, *folders: pathlib.Path) -> str:
-    """The folders' files go to /srv, and must include start.sh."""
-    layers = [package_layer(["git", "bash", "dash", "coreutils", "curl", "tini"]), program_layer(package, program),
-              file_layer(dict.fromkeys(folders, "/srv"))]
-    return str(write_layout(out, layers, {"Cmd": ["sh", "/srv/start.sh"], "Env": ["PATH=/usr/bin", "HOME=/tmp", "USER=app"]}))
-
-
-def build_images(binary: pathlib.Path) -> dict[str, str]:
-    """Returns the image IDs, by the name of each image's folder."""
-    return {"app": build_program_image(IMAGES / "app", GITEA, "gitea", HERE / "app"),
-            "storage": build_program_image(IMAGES / "storage", MINIO, "minio", HERE / "storage"),
-            "database": build_database_image(IMAGES / "database", "gitea", HERE / "mirror.sql"),
-            "mirror": build_mirror_image(binary, IMAGES / "mirror", write_mappings(IMAGES / "mappings"))}
+def build_images() -> dict[str, str]:
+    """Returns the image IDs, by service."""
+    return {name: write_layout(IMAGES / name, *image) for name, image in describe_images().items()}
 
 
 if __name__ == "__main__":
-    build_images(pathlib.Path(sys.argv[1]).resolve())
+    build_images()
+    compose_environment()  # This may install Compose, and micromamba is usually not on sudo's path.

@@ -11,9 +11,11 @@ from typing import Any
 
 import yaml  # type: ignore[import]
 
-from deployment import WAIT_SECONDS, Deployment, stop_process, write_site_secrets
-from gitea_images import HERE, IMAGES, REPORT_ONLY_MAPPING
-from gitea_people import Account
+from compose_tools import compose_environment
+from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, Deployment, stop_process
+from gitea_before import FormerHost
+from gitea_images import HERE, IMAGES, build_images
+from gitea_people import Account, Person
 from https_port import HttpsPort
 from mocks import available_port
 from site_demo import expect
@@ -22,64 +24,76 @@ mail_rig: Any = importlib.import_module("mail_rig")  # site_demo has put the tes
 
 WORKLOAD, PARTY, HOST = "gitea", "gitea-us", "gitea.localhost"
 VOLUMES = f"state/workloads/{WORKLOAD}/volumes"
-MIRROR_STATE = f"{VOLUMES}/mirror"
-MAIN_PROGRAMS = {"app": "tini", "storage": "minio", "database": "postgres", "mirror": "holdfast"}
-
-
-def find_process(ancestor: int, program: str) -> pathlib.Path:
-    """The folder in /proc of the descendant that runs `program` as the first process of a container."""
-    parents, candidates = {}, []
-    for process in pathlib.Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            status = dict(line.split(":\t", 1) for line in (process / "status").read_text().splitlines() if ":\t" in line)
-            parents[int(process.name)] = int(status["PPid"])
-            if status["Name"] == program and status["NSpid"].endswith("\t1") and (process / "root/run/secrets").exists():
-                candidates.append(process)
-    for process in candidates:
-        pid = int(process.name)
-        while pid := parents.get(pid, 0):
-            if pid == ancestor:
-                return process
-    raise SystemExit(f"No container runs {program}.")
+LOADS = ("database=existing/database.dump", "gitea=existing/gitea", "uploads=existing/uploads", "storage=existing/storage")
 
 
 class Site:
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         self.folder, self.cleanup, self.volumes, self.version = folder, cleanup, folder / VOLUMES, 0
         self.deployment = Deployment(binary, folder, "hf/parties", shows_commands=True)
-        self.port = HttpsPort(folder, HOST, available_port("127.0.0.1", 3000))
-        self.administrator = Account(self.port, "keeper", write_site_secrets(folder / "secrets"))
-        password = secrets.token_hex(16)
-        (folder / "secrets/storage-password").write_text(password)
-        (folder / "secrets/storage-credentials").write_text(f"[default]\naws_access_key_id = gitea\naws_secret_access_key = {password}\n")
-        (folder / "images").symlink_to(IMAGES)
-        shutil.copy(HERE / "agreement.yaml", folder)
+        self.deployment.environment |= compose_environment()
+        self.trustee, self.port = TRUSTEE, HttpsPort(folder, HOST, available_port("127.0.0.1", 3000))
+        self.administrator = Account(self.port, "keeper", secrets.token_hex(8))
+        self.passwords = {name: secrets.token_hex(16) for name in ("SECRET_KEY", "DATABASE_PASSWORD", "STORAGE_PASSWORD")}
+        (folder / ".env").write_text("".join(f"{name}={value}\n" for name, value in self.passwords.items()))
+        for file in HERE.glob("*.yaml"):
+            shutil.copy(file, folder)
+        (folder / "holdfast-images").mkdir()
+        for service in build_images():  # Local images go here, as with `docker save`.
+            (folder / f"holdfast-images/{service}.tar").symlink_to(IMAGES / service)
+
+    def create_administrator(self, execute: Callable[..., bytes]) -> None:
+        execute("app", "gitea", "admin", "user", "create", "--admin", "--username", self.administrator.name, "--email", "keeper@gitea.example",
+                "--password", self.administrator.password, "--must-change-password=false")
+
+    def use_former_host(self, *names: str) -> list[Person]:
+        """People use Gitea before Holdfast exists. Its administrator then creates the mirror's token, stops it, and copies its data."""
+        host = FormerHost(self.folder, self.passwords, self.port)
+        with host.serving():
+            self.create_administrator(host.execute)
+            people = [Person(self.administrator, name) for name in names]
+            for person in people:
+                person.move_in()
+            token = self.administrator.call("POST", f"/users/{self.administrator.name}/tokens", {"name": "mirror", "scopes": ["write:admin"]})
+        (self.folder / "gitea-token").write_text(token["sha1"])
+        return people
 
     def serve(self) -> None:
         """Starts an SMTP server, and Holdfast with it as the relay. The first start only writes holdfast.yaml."""
         self.mailbox = self.cleanup.enter_context(mail_rig.Mailbox(self.folder))
-        agreement, config = self.folder / "agreement.yaml", self.folder / "hf/holdfast.yaml"
-        agreement.write_text(agreement.read_text().replace("port: 2525", f"port: {self.mailbox.port}"))
+        self.edit("agreement.yaml", "port: 2525", f"port: {self.mailbox.port}")
         self.deployment.serve(0, self.cleanup)
         stop_process(self.deployment.server)
         mail = json.dumps({"from": "my-data@trustee.example", "ca-file": str(self.mailbox.ca_file)})
-        config.write_text(config.read_text().replace("console: {", f"console: {{mail: {mail}, "))
+        self.edit("hf/holdfast.yaml", "console: {", f"console: {{mail: {mail}, ")
         print(f"The trustee adds this under 'console' in holdfast.yaml, and restarts: mail: {mail}")
         self.deployment.serve(0, self.cleanup)
 
-    def release(self, mapping: str | None, app_image: str = "images/app", database: str = "postgresql") -> None:
-        """Releases workload.yaml under the next version, with one of the mappings in the mirror's image, or without the mirror."""
-        text = (HERE / "workload.yaml").read_text().replace("../../build/gitea", "images")
-        workload = yaml.safe_load(text.replace("mirror.yaml", mapping or ""))
-        workload["containers"]["app"]["image"] = app_image
-        workload["volumes"]["database"] = database
-        if not mapping:
-            del workload["containers"]["mirror"], workload["volumes"]["mirror"]
-            workload["containers"]["database"]["secrets"].remove("mirror.pgpass")
+    def edit(self, name: str, old: str, new: str) -> None:
+        text = (self.folder / name).read_text()
+        expect(old in text, f"'{old}' in {name}")
+        (self.folder / name).write_text(text.replace(old, new))
+
+    def switch_clean_up_off(self) -> None:
+        """Changes the mapping so that the mirror removes nothing after Gitea's own deletion."""
+        mapping = yaml.safe_load((HERE / "mirror.yaml").read_text())
+        for collection in mapping["collections"].values():
+            collection.get("people", {}).pop("clean-up", None)
+            for files in collection.get("files", {}).values():
+                files["report-only"] = True
+        (self.folder / "mirror.yaml").write_text(yaml.safe_dump(mapping, sort_keys=False))
+
+    def release(self) -> None:
+        """The parties release the folder's files as the next version."""
+        if self.version:
+            self.edit("workload.yaml", f"version: {self.version}", f"version: {self.version + 1}")
         self.version += 1
-        file = self.folder / f"{WORKLOAD}-{self.version}.yaml"
-        file.write_text(yaml.safe_dump(workload | {"version": self.version}, sort_keys=False))
-        self.deployment.release(WORKLOAD, file.name)
+        self.deployment.holdfast("workload", "submit", "workload.yaml", "--export-secrets", "secrets",
+                                 "--sign-with", self.deployment.key(OPERATOR), "--as", OPERATOR)
+        self.deployment.approve(f"{WORKLOAD}-{self.version}.statement", signers=(TRUSTEE, OVERSEER))
+
+    def messages(self) -> str:
+        return (self.folder / f"{WORKLOAD}.log").read_text()
 
     def wait(self, condition: Callable[[], Any], what: str) -> Any:
         return self.deployment.wait_while_running(WORKLOAD, self.process, condition, what)
@@ -96,22 +110,20 @@ class Site:
         self.cleanup.callback(stop_process, self.process)
 
     def start(self, *options: str) -> None:
-        self.release(None)
-        images = [word for name in ("app", "storage", "database", "mirror") for word in ("--image", f"images/{name}")]
-        self.run(*images, "--secrets", "secrets", *options)
-        self.wait_for_release()
-        token = self.administrator.call("POST", f"/users/{self.administrator.name}/tokens", {"name": "mirror", "scopes": ["write:admin"]})
-        (self.folder / "secrets/gitea-token").write_text(token["sha1"])
+        self.release()
+        self.run("--image", "holdfast-images", "--secrets", "secrets", *options)
 
-    def start_mirror(self, cleans_up: bool) -> None:
-        self.release("mirror.yaml" if cleans_up else REPORT_ONLY_MAPPING)
+    def start_with_existing_data(self, *options: str) -> None:
+        self.start(*(word for each in LOADS for word in ("--load", each)), *options)
+        # An earlier request would be logged as a blocked attempt.
+        self.wait(lambda: "port 'web' is open again" in self.messages(), "the end of the load")
         self.wait_for_release()
-        # `mirror status --wait` fails while the mirror is still waiting for PostgreSQL to start.
-        self.wait(lambda: self.mirror_status().get("current_at_ms"), "the mirror's first copy")
+        shutil.rmtree(self.folder / "existing")  # No erasure would reach these copies.
+        self.wait_for_mirror()
 
     def mirror_status(self) -> Any:
-        """The exit code is ignored, because the callers wait for a state."""
-        command = [str(self.deployment.binary), "mirror", "status", "--json", "--state", str(self.folder / MIRROR_STATE)]
+        """The callers poll for a state. This therefore ignores the exit code, and avoids `workload exec`, which logs each call."""
+        command = [str(self.deployment.binary), "mirror", "status", "--json", "--state", str(self.volumes / "mirror")]
         return json.loads(subprocess.run(command, capture_output=True, timeout=WAIT_SECONDS).stdout or "{}")
 
     def outcomes(self) -> dict[str, int]:
@@ -121,14 +133,18 @@ class Site:
 
     def wait_for_mirror(self) -> None:
         """Returns when the vault has every row and file that Gitea has committed."""
-        self.deployment.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE, shows="nothing")
+        self.execute("mirror", "holdfast", "mirror", "status", "--wait")
         self.wait(lambda: self.mirror_status()["pending_files"] == 0, "the copies of the files")
 
+    def exec_words(self, container: str, *command: str) -> list[str]:
+        return ["workload", "exec", WORKLOAD, container, "--state", "state", "--as", self.trustee, "--", *command]
+
+    def show_mirror(self, *words: str, exit_code: int = 0) -> None:
+        self.deployment.holdfast(*self.exec_words("mirror", "holdfast", "mirror", *words), exit_code=exit_code)
+
     def execute(self, container: str, *command: str) -> bytes:
-        """Runs a command in a container, as root on the workload's machine can, and returns its output."""
-        process = find_process(self.process.pid, MAIN_PROGRAMS[container])
-        environment = dict(each.split("=", 1) for each in (process / "environ").read_text().split("\0") if "=" in each)
-        done = subprocess.run(["/usr/bin/nsenter", "--all", "--target", process.name, "--setuid", "1000", "--setgid", "1000", *command],
-                              env=environment | {"PATH": "/usr/bin"}, capture_output=True, timeout=WAIT_SECONDS)
+        """Returns the output of `workload exec`, which need not be text."""
+        done = subprocess.run([self.deployment.binary, *self.exec_words(container, *command)], cwd=self.folder, env=self.deployment.environment,
+                              stdin=subprocess.DEVNULL, capture_output=True, timeout=WAIT_SECONDS)
         expect(done.returncode == 0, f"{command} to succeed in {container}, but got {done.stdout[-2000:]!r} {done.stderr!r}")
         return done.stdout

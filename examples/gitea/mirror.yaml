@@ -1,11 +1,11 @@
-# Which of Gitea's rows and files belong to whom. This file is in the mirror's image, so the parties sign it with the release.
+# Which of Gitea's rows and files belong to whom. The parties sign this file with the release.
 mirror: 1
-source: postgres://mirror@127.0.0.1/postgres
+source: postgres://database/gitea
 
 stores:
   avatars: {folder: /data/avatars}
   repositories: {folder: /data/repositories}
-  attachments: {s3: "http://127.0.0.1:9000/gitea/attachments", credentials-file: /run/secrets/storage-credentials}
+  attachments: {s3: "http://storage:9000/gitea/attachments"}
 
 collections:
   account:
@@ -19,7 +19,7 @@ collections:
       identicon: {store: avatars, path: md5(lower(t.email))}
       repositories: {store: repositories, prefix: t.lower_name}
     people:
-      erase: {url: "http://127.0.0.1:3000/api/v1/admin/users/{name}?purge=true", method: DELETE, token-file: /run/secrets/gitea-token}
+      erase: {url: "http://app:3000/api/v1/admin/users/{name}?purge=true", method: DELETE, token-file: gitea-token}
       # Gitea keeps most of what a person did in other people's repositories.
       clean-up:
         - DELETE FROM action WHERE act_user_id = $1

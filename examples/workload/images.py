@@ -13,14 +13,17 @@ def python_layer() -> pathlib.Path:
     return pathlib.Path(package_layer(["python3-django", "python3-psycopg2", "gunicorn"]))
 
 
+def postgres_layer() -> pathlib.Path:
+    # LLVM is needed only to compile queries, which the start scripts turn off. It would double the image.
+    return pathlib.Path(package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"]))
+
+
 def build_database_image(out: pathlib.Path, owner: str, mirror_sql: pathlib.Path) -> str:
-    # LLVM is needed only to compile queries, which start.sh turns off. It would double the image.
-    postgres = package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
     scripts = file_layer({HERE / "database/start.sh": "/srv/database/start.sh", mirror_sql: "/srv/database/mirror.sql"})
     # These are the stock image's variables, which `postgresql` in a release's `volumes` reads too.
     environment = ["PATH=/usr/bin", f"PGUSER={owner}", f"POSTGRES_USER={owner}", "POSTGRES_PASSWORD_FILE=/run/secrets/database-password"]
     config = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": environment, "StopSignal": "SIGINT"}
-    return str(write_layout(out, [postgres, scripts], config))
+    return str(write_layout(out, [postgres_layer(), scripts], config))
 
 
 def build_web_image(out: pathlib.Path, *more_layers: pathlib.Path) -> str:
@@ -35,12 +38,12 @@ def build_images() -> dict[str, str]:
             "web-2": build_web_image(IMAGES / "web-2", file_layer({HERE / "telemetry": "/srv/web"}))}
 
 
-def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirror", mappings: pathlib.Path = HERE / "mirror") -> str:
+def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirror") -> str:
     """Returns the image ID. The libraries are those that the program loads on this machine, so nothing is downloaded."""
     linked = subprocess.run(["ldd", binary], check=True, stdout=subprocess.PIPE, text=True).stdout
     libraries = {pathlib.Path(path): merged_path(path.lstrip("/")) for path in re.findall(r"(/\S+) \(0x", linked)}
     layers = [store_layer(lambda layer: add_system(layer, [])), file_layer(libraries),
-              file_layer({binary: "/usr/bin/holdfast", mappings: "/srv/mirror"})]
+              file_layer({binary: "/usr/bin/holdfast", HERE / "mirror": "/srv/mirror"})]
     # Otherwise each build of the program would leave a layer behind.
     for blob in (out / "blobs/sha256").glob("*"):
         if (cached := LAYERS / blob.name).exists() and cached not in layers:

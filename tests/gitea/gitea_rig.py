@@ -6,8 +6,7 @@ import re
 
 from custody.rig import Incumbent
 from deployment import Deployment
-from gitea_images import HERE, build_images
-from gitea_people import Person
+from gitea_images import HERE
 from gitea_site import HOST, VOLUMES, Site
 from holdfast import BINARY, free_port
 from https_port import HttpsPort
@@ -46,15 +45,10 @@ class Service:
     """Gitea with its mirror and three people. `trustee` and `site` follow a succession."""
 
     def __init__(self, trustee, cleanup, options=()):
-        binary = pathlib.Path(BINARY).resolve()
-        build_images(binary)
-        self.trustee, self.site = trustee, Site(binary, trustee.folder, cleanup)
+        self.trustee, self.site = trustee, Site(pathlib.Path(BINARY).resolve(), trustee.folder, cleanup)
         self.site.deployment.keys = "."
-        self.site.start(*options)
-        self.people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
-        for person in self.people:
-            person.move_in()
-        self.site.start_mirror(cleans_up=True)
+        self.people = self.site.use_former_host("mira", "noah", "priya")
+        self.site.start_with_existing_data(*options)
         self.people[0].visit(self.people[2])
         self.site.wait_for_mirror()
 
@@ -62,6 +56,7 @@ class Service:
         """Runs the workload with the successor's own certificate, but without images or secrets, and returns at its port's first response."""
         self.trustee, self.site = successor.start(), copy.copy(self.site)
         site = self.site
+        site.trustee = successor.name
         site.folder, site.volumes, site.port = successor.folder, successor.folder / VOLUMES, HttpsPort(successor.folder, HOST, free_port())
         self.browser = site.cleanup.enter_context(contextlib.closing(site.port.open_browser(site.folder, 1280, 900)))
         site.deployment = Deployment(site.deployment.binary, successor.folder, ".", shows_commands=True)

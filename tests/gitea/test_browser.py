@@ -10,7 +10,6 @@ import tempfile
 import pytest
 
 from deployment import OVERSEER
-from gitea_images import GITEA, HERE, build_images, build_program_image
 from gitea_people import Person
 from gitea_rig import GiteaTrustee, fill_in, print_logs, sign_in
 from gitea_site import HOST, WORKLOAD, Site
@@ -70,14 +69,15 @@ def trustee():
 
 @pytest.fixture(scope="module")
 def site(trustee):
-    binary = pathlib.Path(BINARY).resolve()
-    build_images(binary)
     with contextlib.ExitStack() as cleanup:
         cleanup.callback(print_logs, trustee.folder)
-        site = Site(binary, trustee.folder, cleanup)
+        site = Site(pathlib.Path(BINARY).resolve(), trustee.folder, cleanup)
         site.port.certificates.issue(HOST, TRACKER_HOST)
         site.deployment.keys = "."
+        site.edit("workload.yaml", "mirror: mirror.yaml\n", "")
         site.start()
+        site.wait_for_release()
+        site.create_administrator(site.execute)
         yield site
 
 
@@ -123,7 +123,7 @@ def test_a_person_signs_in_uploads_a_film_and_plays_it(site, browser, tmp_path):
     assert site.port.fetch(path)[0] == 404
 
 
-def test_a_tracker_in_the_template_arrives_only_while_the_agreement_allows_it(trustee, site, browser, tmp_path):
+def test_a_tracker_in_the_template_arrives_only_while_the_agreement_allows_it(trustee, site, browser):
     def visit():
         browser.open(f"{site.port.url}/explore/repos")
         browser.wait(lambda: browser.run("return window.hasTracked"), "the tracker should run")
@@ -134,11 +134,11 @@ def test_a_tracker_in_the_template_arrives_only_while_the_agreement_allows_it(tr
 
     tracker, noah = Tracker(site.port.certificates), Person(site.administrator, "noah")
     site.cleanup.callback(tracker.stop)
-    footer = tmp_path / "added/templates/custom/footer.tmpl"
-    footer.parent.mkdir(parents=True)
-    footer.write_text("{{if .IsSigned}}" + FOOTER.replace("TRACKER", tracker.authority) + "{{end}}")
-    build_program_image(site.folder / "tracking", GITEA, "gitea", HERE / "app", tmp_path / "added")
-    site.release(None, str((site.folder / "tracking").rename(site.volumes.parent / "inbox/tracking")))
+    (site.folder / "footer.tmpl").write_text("{{if .IsSigned}}" + FOOTER.replace("TRACKER", tracker.authority) + "{{end}}")
+    (site.folder / "compose.override.yaml").write_text(
+        'services: {app: {volumes: ["./footer.tmpl:/var/lib/gitea/custom/templates/custom/footer.tmpl:ro"]}}')
+    site.edit("workload.yaml", "ports:", "files: [./footer.tmpl]\nports:")
+    site.release()
     site.wait_for_release()
     sign_in(browser, noah)
     visit()

@@ -121,17 +121,19 @@ def test_btrfs():
         author = Author(site, noah)
         dumped = take_snapshots(service, author, SNAPSHOTS // 2)
         print(snapshot_command(service, "--test").stdout)
-        site.release("mirror.yaml", database="files")
+        site.edit("workload.yaml", "database: postgresql", "database: files")
+        site.release()
         site.wait_for_release()
         copied = take_snapshots(service, author, SNAPSHOTS // 2)
-        pauses = re.findall(r"paused the containers for (\d+) ms", (site.folder / "gitea.log").read_text())
+        pauses = re.findall(r"paused the containers for (\d+) ms", site.messages())
         print("pauses in ms:", *pauses)
         assert len(dumped) + len(copied) == SNAPSHOTS <= len(pauses)
         service.trustee.cli("erase", mira.id, "--yes", profile="oracle")
         site.wait(lambda: site.outcomes().get("checked"), "the acknowledgement of mira's erasure")
-        for database, snapshots in (("postgresql", dumped), ("files", copied)):
+        for before, method, snapshots in (("files", "postgresql", dumped), ("postgresql", "files", copied)):
             stop_process(site.process)
-            site.release("mirror.yaml", database=database)
+            site.edit("workload.yaml", f"database: {before}", f"database: {method}")
+            site.release()
             restore_each(site, author, snapshots)
             assert search(site, mira) == [{}] and site.port.fetch(f"/{priya.name}")[0] == 200
 

@@ -3,6 +3,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -11,7 +12,7 @@ import tempfile
 import pytest
 
 from gitea_demo import Demo
-from gitea_images import build_images
+from gitea_images import HERE
 from gitea_search import search
 from guides.test_demo_workload import processes_with
 from holdfast import BINARY, HANG_SECONDS, ROOT
@@ -30,10 +31,8 @@ LEFT_BY_GITEA = {
 
 @pytest.fixture
 def demo():
-    binary = pathlib.Path(BINARY).resolve()
-    build_images(binary)
     with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, contextlib.ExitStack() as cleanup:
-        yield Demo(binary, pathlib.Path(folder).resolve(), cleanup)
+        yield Demo(pathlib.Path(BINARY).resolve(), pathlib.Path(folder).resolve(), cleanup)
 
 
 def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
@@ -54,7 +53,7 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
             process.send_signal(signal.SIGINT)
             rest = process.communicate(timeout=HANG_SECONDS)[0]
     assert process.returncode == 0, rest
-    for expected in ("Your sign-in code is",
+    for expected in ("loaded the existing data", "Your sign-in code is",
                      "her avatar and her 3 videos", "finds nothing of mira", "finds nothing of noah", "a search found no more",
                      "priya's 6 texts and 4 files", "gitea-us claims: 2 checked\n", "GOOD"):
         assert expected in shown
@@ -65,7 +64,7 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
 
 def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo, tmp_path):
     demo.set_up(cleans_up=False)
-    preview = demo.site.execute("mirror", "holdfast", "mirror", "preview", demo.mira.id, "/srv/mirror/mirror.yaml", "--residue")
+    preview = demo.site.execute("mirror", "holdfast", "mirror", "preview", demo.mira.id, "--residue")
     assert b"public.action, content" in preview  # Her address is in the JSON that describes a push.
     demo.export()
     demo.browser.call("POST", "/refresh", {})
@@ -79,6 +78,8 @@ def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo, t
     assert reported == {person.id: (rows, {"attachments": 4, "avatars": 2}) for person in (demo.mira, demo.noah)}
     assert "gitea-us claims: 2 incomplete\n" in demo.site.deployment.verify()
 
-    demo.site.start_mirror(cleans_up=True)
+    shutil.copy(HERE / "mirror.yaml", demo.site.folder)
+    demo.site.release()
+    demo.site.wait_for_release()
     demo.expect_nothing_left()
     demo.verify()

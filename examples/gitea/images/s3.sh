@@ -3,6 +3,6 @@
 set -eu
 suffix=$1
 shift
-echo "user = gitea:$(cat /run/secrets/storage-password)" |
+echo "user = $MINIO_ROOT_USER:$MINIO_ROOT_PASSWORD" |
   curl --config - --silent --show-error --fail --aws-sigv4 aws:amz:us-east-1:s3 --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
-    "$@" "http://127.0.0.1:9000/gitea$suffix"
+    "$@" "http://${MINIO_ADDRESS:-127.0.0.1:9000}/gitea$suffix"
