@@ -54,6 +54,7 @@ class Instance {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
       start_task(sandbox_.loop().get_executor(), write_metrics());
+      if (launch_.gateway.dev.on_status) start_task(sandbox_.loop().get_executor(), report_dev_status());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
       start_containers();
       sandbox_.loop().run();
@@ -389,6 +390,29 @@ class Instance {
       };
       co_await run_blocking(sandbox_.pools().output, write);
       co_await pause_for(kMetricsEvery);
+    }
+  }
+
+  std::string awaited_containers() const {
+    if (upgrade_ != Upgrade::none || has_containers_to_start_) return "the new release is being prepared";
+    if (was_closed_) return "the data is being loaded";
+    const std::vector<ContainerState> containers = sandbox_.runtime().state().containers;
+    std::string out = containers.empty() ? "the containers have not started" : "";
+    for (const ContainerState& each : containers) {
+      if (each.state == "finished" || (each.state == "running" && each.has_process)) continue;
+      out.append(out.empty() ? "" : ", ").append("container '" + each.name + "' is ").append(each.state);
+    }
+    return out;
+  }
+
+  /// The app sees each probe of its ports, so a ready one is probed again only after a change.
+  Async<void> report_dev_status() {
+    for (DevAccess::Status last; !gateway_.is_shut_down();) {
+      DevAccess::Status now{to_hex(started_.view()), unstartable_ ? to_hex(unstartable_->view()) : "",
+                            gateway_.agreement_version(), awaited_containers()};
+      if (now != last && now.awaited.empty()) now.awaited = co_await gateway_.find_awaited_port();
+      if (std::exchange(last, now) != now) launch_.gateway.dev.on_status(now);
+      co_await pause_for(kReportCheckEvery);
     }
   }
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "ledger/modules/workloads.h"
+#include "workload/gateway/https_port.h"
 #include "workload/gateway/vault_proxy.h"
 
 namespace holdfast::workload {
@@ -47,6 +48,18 @@ Result<Socket> bind_inside(const asio::any_io_executor& loop, const SandboxNetwo
   return Socket(loop, address.protocol(), opened.release());
 }
 
+constexpr std::uint16_t kOwnSitePort = 443;
+
+/// Apps call their own public address, as WordPress does for scheduled tasks. A port that is open to everybody serves
+/// them like any client, and nothing leaves the sandbox. Null if no such port has this host.
+std::shared_ptr<Endpoint> find_own_site(const auto& endpoints, const std::string& host) {
+  for (const auto& [name, endpoint] : endpoints) {
+    const auto nginx = endpoint->https && endpoint->rule.from.empty() ? endpoint->https->serving() : nullptr;
+    if (nginx && std::ranges::count(nginx->site().browser.hosts, host) > 0) return endpoint;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetwork& network, Control* control,
@@ -75,6 +88,7 @@ Result<void> Gateway::listen(PortTargets targets, HttpRoutes routes, FindContain
     HF_TRY(vault_, VaultProxy::create(*options_.vault, *server_));
   }
   assign_addresses();
+  HF_CHECK(open_forwards());
   return listen_in(network_);
 }
 
@@ -244,6 +258,14 @@ void Gateway::dispatch(Tcp::socket socket) {
     connection->inside = std::move(socket);
     return start_task(loop_, serve_outbound(std::move(connection)));
   }
+  if (const auto site = find_own_site(endpoints_, host);
+      site && target->port == kOwnSitePort && !network_.is_attached()) {
+    if (!site->closed.empty()) return count_blocked("closed " + site->rule.name);
+    auto connection = std::make_shared<Connection>(loop_, site);
+    connection->outside = std::move(socket);
+    connection->client = IpAddress::parse(kOutsideClient).value_or(IpAddress{});
+    return start_task(loop_, serve_inbound(std::move(connection)));
+  }
   std::string attempt =
       "tcp " + (!named ? target->address.text(target->port) : fmt::format("{}:{}", host, target->port));
   boost::system::error_code unknown;
@@ -276,7 +298,8 @@ Bytes Gateway::answer(const DnsQuery& query) {
   if (!network_.is_attached() && is_reverse_name_inside(name)) return dns_response(query, std::nullopt);
   const bool answers_all = answers_all_names_ || options_.resolves_all_names;
   const DnsRecords records = answers_all ? DnsRecords::address_and_mail : DnsRecords::address;
-  if (hosts_.is_agreed(name)) return dns_response(query, hosts_.address_for(name), records);
+  if (hosts_.is_agreed(name) || (!network_.is_attached() && find_own_site(endpoints_, name)))
+    return dns_response(query, hosts_.address_for(name), records);
   if (answers_all_names_) {
     ++other_lookups_;
   } else {

@@ -64,6 +64,9 @@ class Gateway {
   /// Keeps attempts for the next report, without counting them in the metrics.
   void keep_blocked(const std::string& attempt, std::uint64_t count);
   void add_metrics(Exposition& out) const;
+  std::uint64_t agreement_version() const { return agreement_; }
+  /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
+  Async<std::string> find_awaited_port();
 
  private:
   using ConnectionPtr = std::shared_ptr<Connection>;
@@ -101,6 +104,10 @@ class Gateway {
   Async<bool> connect_inside(Connection& connection);
   static Async<bool> send_proxy_header(Connection& connection);
 
+  // ---- dev_access.cc
+  Result<void> open_forwards();
+  Async<void> accept_forwarded(std::shared_ptr<Endpoint> endpoint);
+
   // ---- drain.cc
   bool has_open_requests(Moment drain_start) const;
 
@@ -135,6 +142,7 @@ class Gateway {
   HttpRoutes routes_;
   std::optional<PrivateTmpfs> nginx_files_;
   std::map<std::string, std::shared_ptr<Endpoint>> endpoints_;
+  std::vector<std::shared_ptr<Endpoint>> forwards_;
   FindContainer find_container_;
   HostAddresses hosts_{network_.is_attached() ? kFirstClusterAddress : kFirstSandboxAddress};
   bool answers_all_names_ = false;

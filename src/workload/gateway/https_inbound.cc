@@ -37,6 +37,7 @@ Result<void> Gateway::start_https(const std::shared_ptr<Endpoint>& endpoint) {
   callbacks.fill_targets = [this, &port](HttpsSite& site) {
     site.routes = routes_();
     site.port = port.rule.port;
+    site.reports_origins = static_cast<bool>(options_.dev.on_blocked);
     if (const std::vector<IpAddress> addresses = targets_(port.rule.name); !addresses.empty())
       site.address = addresses.front();
   };
@@ -48,6 +49,9 @@ Result<void> Gateway::start_https(const std::shared_ptr<Endpoint>& endpoint) {
   };
   callbacks.on_refusal = [this, &port](NginxRefusal refusal) {
     count_blocked(refusal == NginxRefusal::redirect ? "redirect " + port.rule.name : "too many connections");
+  };
+  callbacks.on_origin = [this, &port](std::string_view line) {
+    if (options_.dev.on_blocked) options_.dev.on_blocked(fmt::format("{} at {}", line, port.rule.name));
   };
   callbacks.on_fallback = [this, &port](Descriptor socket) {
     if (!has_room(true)) return count_blocked("too many connections");

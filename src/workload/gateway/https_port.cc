@@ -109,6 +109,7 @@ Async<void> HttpsPort::count_refusals(std::shared_ptr<HttpsPort> self) {
       continue;
     }
     if (const auto refusal = parse_nginx_event({lines.data(), size - 1})) callbacks_.on_refusal(*refusal);
+    if (lines.starts_with("origin ")) callbacks_.on_origin({lines.data(), size - 1});
     lines.erase(0, size);
   }
 }

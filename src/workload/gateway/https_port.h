@@ -22,6 +22,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
     std::function<void(const std::string&)> notify;
     std::function<void()> on_failure;
     std::function<void(NginxRefusal)> on_refusal;
+    std::function<void(std::string_view)> on_origin;  ///< gets the lines of HttpsSite::reports_origins
     /// Gets a connection that nginx could not make to the app.
     std::function<void(Descriptor)> on_fallback;
   };
@@ -37,6 +38,10 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
   void hold_requests(bool holds) const;
   /// Null while none listens. A replaced nginx runs for as long as a connection holds this pointer.
   std::shared_ptr<const Nginx> serving() const { return serving_; }
+  /// True if new connections get the latest policy, for all of its hosts.
+  bool is_current() const {
+    return serving_ && !starting_ && serving_->site().browser == policy_ && in_use_.size() == policy_.hosts.size();
+  }
   /// Why the port must be closed; empty if nginx serves, or starts without having failed.
   const std::string& failure() const { return failure_; }
 

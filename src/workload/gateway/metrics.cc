@@ -35,6 +35,7 @@ void add_https_metrics(Exposition& out, const std::map<std::string, std::shared_
 
 void Gateway::count_blocked(const std::string& attempt) {
   keep_blocked(attempt, 1);
+  if (options_.dev.on_blocked) options_.dev.on_blocked(attempt);
   const auto* const found =
       std::ranges::find_if(kBlockedReasons, [&](std::string_view each) { return attempt.starts_with(each); });
   const std::string_view reason = found == kBlockedReasons.end() ? kBlockedReasons.back() : *found;

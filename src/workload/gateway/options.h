@@ -30,7 +30,26 @@ struct ListenAddress {
   std::uint16_t port = 0;
 };
 
-/// The trustee's settings for one machine. None of them opens anything that the agreement does not.
+/// What `holdfast dev` gets beyond the agreement. It is empty everywhere else. The gateway's loop calls the functions.
+struct DevAccess {
+  /// Leads from `local_port` on the machine's 127.0.0.1 to a container.
+  struct Forward {
+    std::string host;
+    std::uint16_t port = 0, local_port = 0;
+  };
+  struct Status {
+    std::string release, unstartable;  ///< in hex: the started release, and a newer one that cannot start
+    std::uint64_t agreement = 0;
+    std::string awaited{};  ///< why the app is not ready; empty if it is
+    bool operator==(const Status&) const = default;
+  };
+  std::vector<Forward> forwards;
+  /// Also gets what browsers block, and the targets of refused redirects, as "origin SCHEME://AUTHORITY at PORT".
+  std::function<void(const std::string& attempt)> on_blocked;
+  std::function<void(const Status&)> on_status;
+};
+
+/// The trustee's settings for one machine. Except for `dev`, none opens anything that the agreement does not.
 struct GatewayOptions {
   AddressGuard guard;
   std::map<std::string, IpAddress> fixed_addresses;  ///< by host name; used instead of the system's resolver
@@ -40,6 +59,7 @@ struct GatewayOptions {
   std::string nginx_folder;                    ///< where the gateway mounts a private file system in memory
   /// True: every name resolves inside the sandbox, so that the attempts show ports too. Nothing is forwarded.
   bool resolves_all_names = false;
+  DevAccess dev;
   /// Gets messages for the trustee. They contain nothing that the workload chose.
   std::function<void(const std::string&)> notify = [](const std::string&) {};
 };

@@ -151,12 +151,13 @@ std::string regex_literal(std::string_view text) {
   return out;
 }
 
-std::string border_directives(const agreement::BrowserPolicy& policy) {
+std::string border_directives(const agreement::BrowserPolicy& policy, std::string_view report_path) {
   std::string out, header_lines;
   int number = 0;
   for (const auto& [name, value] : agreement::border_headers(policy)) {
     const std::string variable = fmt::format("border_{}", ++number);
-    out += define_text(variable, value);
+    const bool reports = !report_path.empty() && name.starts_with("Content-Security-Policy");
+    out += define_text(variable, reports ? fmt::format("{}; report-uri {}", value, report_path) : value);
     out += fmt::format("proxy_hide_header {0};\nadd_header {0} ${1} always;\n", name, variable);
     header_lines += fmt::format(R"({}: ${}\r\n)", name, variable);
   }

@@ -13,7 +13,8 @@ std::string regex_literal(std::string_view text);
 
 /// For the http block, which must define $port_suffix and $websocket. No inner block may have an add_header,
 /// proxy_hide_header or sub_filter, because it would not inherit these. They define $is_refused_redirect.
-std::string border_directives(const agreement::BrowserPolicy& policy);
+/// Browsers report what they block to `report_path`, unless it is empty.
+std::string border_directives(const agreement::BrowserPolicy& policy, std::string_view report_path = {});
 
 /// For each server block.
 std::string border_refusals(const agreement::BrowserPolicy& policy);

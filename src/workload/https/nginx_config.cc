@@ -125,6 +125,30 @@ constexpr std::string_view kServer = R"(server {{
 }}
 )";
 
+/// Only the scheme and the authority are passed on, because the rest of a URL can be personal.
+constexpr std::string_view kOriginReports = R"conf(map $request_body $reported_url {{
+  "~-directive\x22: ?\x22frame-ancestors" "";
+  "~\x22blocked-uri\x22: ?\x22(?<blocked_uri>[^\x22]*)" $blocked_uri;
+}}
+map $is_refused_redirect:$uri $blocked_url {{ "~^1" $upstream_http_location; :{2} $reported_url; }}
+map $blocked_url $blocked_origin {{
+  "~^(?:(?<blocked_scheme>[\w.+-]{{1,100}}):|/)/+(?:[^/?#]*@)?(?<blocked_host>[\w.:\[\]-]{{0,260}})" $blocked_scheme://$blocked_host;
+}}
+log_format origin "origin $blocked_origin";
+access_log {0}{1} origin if=$blocked_origin;
+upstream nowhere {{ server unix:{0}/nowhere down; }}
+)conf";
+
+/// nginx reads a request's body only to pass it on, so a report goes to an upstream that is down.
+constexpr std::string_view kReportPath = "/.holdfast/report", kReportLocations = R"(
+  location = {} {{
+    client_max_body_size 64k;
+    proxy_request_buffering on;
+    proxy_pass http://nowhere;
+    error_page 502 = @reported;
+  }}
+  location @reported {{ return 204; }})";
+
 bool is_plain_origin(const std::string& origin) {
   constexpr std::string_view kScheme = "https://";
   return origin.starts_with(kScheme) &&
@@ -207,7 +231,12 @@ Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::u
                   fmt::arg("workers", workers), fmt::arg("folder", kExposedFolder), fmt::arg("pid", nginx_file::kPid));
   out += kRequestHeaders;
   for (const std::string_view name : kForgeableHeaders) out += fmt::format("proxy_set_header {} \"\";\n", name);
-  out += border_directives(site.browser) + upstreams(site);
+  out += border_directives(site.browser, site.reports_origins ? kReportPath : "") + upstreams(site);
+  std::string refusals = border_refusals(site.browser);
+  if (site.reports_origins) {
+    out += fmt::format(kOriginReports, kExposedFolder, nginx_file::kEvents, kReportPath);
+    refusals += fmt::format(kReportLocations, kReportPath);
+  }
   // nginx 1.25 deprecates this way to turn on HTTP/2, but 1.22 has no other.
   out += fmt::format(
       "server {{\n  listen unix:{}{} default_server ssl http2 proxy_protocol backlog=4096;\n  {}\n  return 421;\n}}\n",
@@ -217,7 +246,7 @@ Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::u
     out += route_map(routes_of_host(site.routes, host), ++number);
     out += fmt::format(kServer, fmt::arg("folder", kExposedFolder), fmt::arg("listener", nginx_file::kListener),
                        fmt::arg("host", host), fmt::arg("certificate", certificate_lines(host)),
-                       fmt::arg("refusals", border_refusals(site.browser)), fmt::arg("number", number),
+                       fmt::arg("refusals", refusals), fmt::arg("number", number),
                        fmt::arg("draining", nginx_file::kDraining), fmt::arg("holding", nginx_file::kHolding));
   }
   return out + "}\n";

@@ -35,6 +35,9 @@ struct HttpsSite {
   std::optional<IpAddress> address;  ///< of the app, for hosts without routes
   std::uint16_t port = 0;
   std::int64_t program = 0;  ///< changes when nginx's package is updated
+  /// Only for `holdfast dev`: kEvents gets "origin SCHEME://AUTHORITY" for each request that a browser blocks, and for
+  /// each refused redirect.
+  bool reports_origins = false;
   bool operator==(const HttpsSite&) const = default;
 };
 

@@ -47,6 +47,13 @@ TEST(NginxConfig, OnlyAHostWithoutRoutesLeadsToTheApp) {
   EXPECT_TRUE(has(site, R"x("~^/api(?:/|\z)" service_10.0.0.1_80;)x"));
 }
 
+TEST(NginxConfig, BrowsersReportOnlyOnRequest) {
+  HttpsSite site = example_site();
+  EXPECT_FALSE(has(site, "/.holdfast/report") || has(site, "$blocked_origin"));
+  site.reports_origins = true;
+  EXPECT_TRUE(has(site, "; report-uri /.holdfast/report"));
+}
+
 TEST(NginxConfig, APathStaysText) {
   HttpsSite site = example_site();
   site.routes = {route("", "/a\";}\n$b\\.*\xff", 80, true)};

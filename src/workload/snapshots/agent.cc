@@ -152,8 +152,9 @@ Result<void> SnapshotAgent::follow_release(const Work& work) {
   const sealed::WorkloadSpec& release = work.announced ? *work.announced : work.spec;
   const std::string hash = to_hex(release.hash(setup_.workload).view());
   Result<void> noted;
-  if (work.demand != SnapshotDemand::off && state_.phase == Phase::serving && state_.applied &&
-      state_.applied != release && state_.saved_before != hash) {
+  // Under `holdfast dev`, each saved file is a release that the developer waits for.
+  if (!launch_.gateway.dev.on_status && work.demand != SnapshotDemand::off && state_.phase == Phase::serving &&
+      state_.applied && state_.applied != release && state_.saved_before != hash) {
     const Rollout rollout = work.announced ? Rollout::awaits_snapshot : runtime_.rollout();
     if (rollout == Rollout::earlier_serves) return {};
     if (const Result<void> saved = save_before_release(work, rollout); !saved)

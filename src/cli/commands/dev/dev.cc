@@ -24,6 +24,7 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/dev/dev_app.h"
 #include "cli/commands/dev/dev_data.h"
 #include "cli/commands/dev/dev_example.h"
 #include "cli/commands/dev/dev_folder.h"
@@ -37,6 +38,7 @@
 #include "workdir/config/config.h"
 #include "workdir/config/rules_folder.h"
 #include "workdir/certificates.h"
+#include "workload/sandbox/pod.h"
 
 namespace holdfast::cli {
 namespace {
@@ -50,6 +52,7 @@ struct DevOptions {
   std::string file;
   std::vector<std::string> data, modules;
   std::string subject = "subject", encoding, listen, keep, rules;
+  DevAppOptions app;
 };
 
 /// A descriptor that can be polled: readable once somebody wants this process to end.
@@ -81,16 +84,7 @@ Came wait_for(const EndSignals& signals, const OwnProcess& process, int millisec
 
 /// Can a server listen there now? It may where connections of one before are still being forgotten.
 bool is_free(in_addr host, std::uint16_t port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int yes = 1;
-  ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr = host;
-  const bool free = ::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return free;
+  return is_port_free(IpAddress::from_v4(ntohl(host.s_addr)), port);
 }
 
 /// Where nothing is asked for: the ports of `holdfast init`, or any where those are taken.
@@ -180,17 +174,20 @@ struct WatchedFiles {
 class Trial {
  public:
   Trial(DevOptions options, DevModules modules, DevFolder& folder, DevServer& server, const EndSignals& signals,
-        bool as_json)
+        DevApp* app, bool as_json)
       : options_(std::move(options)),
         modules_(std::move(modules)),
         folder_(folder),
         server_(server),
         signals_(signals),
+        app_(app),
         as_json_(as_json) {}
 
   /// Brings the document into force, in a copy under the trial's keys. Answers whether it was not so already.
   Result<bool> adopt(const std::string& document, const PlanPtr& plan) {
+    if (app_) HF_CHECK(app_->check(*plan));
     HF_CHECK(server_.serve());
+    if (app_) server_.hide_requests();
     HF_TRY(Client client, Client::create(as_trustee(in_force_ ? *in_force_ : *plan)));
     const auto there = client.call("GET", "/v1/agreement");
     if (!there && !agreement::is_without_agreement(there.error())) return tl::unexpected<Error>(there.error());
@@ -276,6 +273,11 @@ class Trial {
 
   /// What there is to do now.
   void tell_ready(bool anew) {
+    if (app_) {
+      for (const std::string& each : modules_.news()) notes_.emplace_back(each);
+      for (const auto& each : std::exchange(notes_, {})) DevOutput(as_json_).say(std::string(each.as_string()));
+      return app_->set_agreement(in_force_, version_);
+    }
     const agreement::Plan& plan = *in_force_;
     const DevLines lines(folder_, server_.ready().url);
     const std::string subject = subject_.empty() ? "u-1" : subject_;
@@ -345,6 +347,9 @@ class Trial {
       bool built = false;
       for (auto& [module, file] : module_files_) built = file.changed() || built;
       if (built) tell_trouble(take_changed_modules());
+      if (!app_) continue;
+      HF_TRY(const std::optional<int> exit_code, app_->step());
+      if (exit_code) return *exit_code;
     }
   }
 
@@ -354,7 +359,7 @@ class Trial {
     if (as_json) {
       json::array list;
       for (const auto& finding : findings) list.push_back(finding_as_json(finding));
-      print_json(json::object{{"ok", false}, {"file", path}, {"findings", std::move(list)}});
+      print_json(json::object{{"ok", false}, {"event", "problem"}, {"file", path}, {"findings", std::move(list)}});
     } else {
       for (const auto& finding : findings) print_line(path + ":" + finding.text());
       print_line(fmt::format("{}: {} to fix{}", path, counted(findings.size(), "problem", "problems"),
@@ -421,7 +426,7 @@ class Trial {
   }
 
   void tell_trouble(const Result<void>& done) const {
-    if (!done) print_error(done.error(), as_json_);
+    if (!done) app_ ? DevOutput(as_json_).problem(done.error().text()) : print_error(done.error(), as_json_);
   }
 
   Result<void> take_changed_document() {
@@ -500,6 +505,7 @@ class Trial {
   DevFolder& folder_;
   DevServer& server_;
   const EndSignals& signals_;
+  DevApp* app_;  ///< null if only an agreement is served
   const bool as_json_;
   PlanPtr in_force_;
   bool is_new_ = true;  ///< nothing was in force when this began
@@ -511,7 +517,8 @@ class Trial {
   std::set<std::string> told_;  ///< flows and witnesses, as they were shown
 };
 
-Result<int> dev(DevOptions options, bool as_json) {
+/// Sets `is_reading` as DevApp::is_reading.
+Result<int> run_dev(DevOptions options, const std::optional<DevProject>& project, bool as_json, bool& is_reading) {
   HF_TRY(InitOptions places, places_of(options));
   HF_CHECK(choose_files(options, as_json));
   WatchedFiles watched(options);
@@ -520,7 +527,7 @@ Result<int> dev(DevOptions options, bool as_json) {
   if (!parties.empty() && check_party(parties.front()))
     places.trustee = parties.front();  // one that gets a certificate
   const EndSignals signals;
-  HF_TRY(DevFolder folder, DevFolder::open(places));
+  HF_TRY(DevFolder folder, DevFolder::open(places, project.has_value()));
   HF_CHECK(folder.add_keys(document));
   const auto checked = agreement::check_trial(document, server::packs_in(options.rules), folder.keys());
   if (!checked.plan) {
@@ -530,14 +537,50 @@ Result<int> dev(DevOptions options, bool as_json) {
   HF_TRY(const auto files, place_trial_data(*checked.plan, options.data, {options.subject, options.encoding}));
   HF_TRY(DevModules modules, DevModules::create(options.modules, options.file));
   DevServer server(folder, std::move(places), !options.listen.empty(), options.rules, as_json);
-  Trial trial(std::move(options), std::move(modules), folder, server, signals, as_json);
+  const auto app = project ? std::make_unique<DevApp>(*project, options.app, folder, server, as_json) : nullptr;
+  is_reading = app != nullptr;
+  Trial trial(std::move(options), std::move(modules), folder, server, signals, app.get(), as_json);
   HF_CHECK(trial.adopt(document, checked.plan));
   HF_TRY(const bool goes_on, trial.import_all(files));
   if (!goes_on) return exit_ok;
   HF_TRY(const bool runs, trial.start_modules());
   if (!runs) return exit_ok;
   trial.tell_ready(false);
-  return trial.watch(std::move(watched));
+  Result<int> ended = trial.watch(std::move(watched));
+  is_reading = app && app->is_reading();
+  return ended;
+}
+
+Result<int> dev(DevOptions options, bool as_json) {
+  const std::optional<DevProject> project = find_dev_project(options.file, options.app.secrets);
+  if (project) {
+    HF_CHECK(workload::prepare_host());
+    HF_CHECK(draft_dev_project(*project, as_json));
+    options.file = project->agreement;
+  } else if (options.app != DevAppOptions()) {
+    if (!options.file.empty()) HF_CHECK(require_input(options.file));
+    return fail(Code::invalid, "cli.usage", "FILE", "the options for an app need its Compose file or workload file");
+  }
+  bool is_reading = false;
+  Result<int> ended = run_dev(std::move(options), project, as_json, is_reading);
+  if (!is_reading) return ended;
+  // Everything is cleaned up, and the libraries must not be shut down under the reading thread.
+  if (!ended) print_error(ended.error(), as_json);
+  std::fflush(nullptr);
+  std::_Exit(ended ? *ended : exit_code_of(ended.error()));
+}
+
+void add_dev_app_options(CLI::App& command, DevAppOptions& options) {
+  const auto add_list = [&command](const char* name, std::vector<std::string>& values, const std::string& what) {
+    command.add_option(name, values, "For an app: " + what)->allow_extra_args(false);
+  };
+  add_list("--load", options.load, "fill a new volume from a folder, tar file or dump: VOLUME=PATH");
+  add_list("--publish", options.publish, "where a port listens: NAME=127.0.0.1:PORT (default for HTTPS: 443)");
+  add_list("--allow-address", options.allowed, "private or local range that destinations may resolve to");
+  add_list("--resolve", options.resolve, "use a fixed address for a destination's host: HOST=ADDRESS");
+  add_list("--public", options.public_values, "sign this variable's value although it looks like a password");
+  command.add_option("--secrets", options.secrets,
+                     "For an app: folder with the secrets that have no value in the project (default: secrets)");
 }
 
 }  // namespace
@@ -545,13 +588,13 @@ Result<int> dev(DevOptions options, bool as_json) {
 void add_dev(CLI::App& program, Session& session) {
   const auto options = std::make_shared<DevOptions>();
   CLI::App* command =
-      add_command(program, session, "dev", "Try out an agreement on a local server with temporary keys for all parties",
-                  "  holdfast dev\n"
+      add_command(program, session, "dev", "Try out an agreement or a Compose app locally, with temporary keys",
+                  "  sudo holdfast dev compose.yaml\n"
                   "  holdfast dev agreement.yaml --data people.csv --data views=events.ndjson",
                   [&session, options] { return dev(*options, session.json); });
   command->add_option(
       "FILE", options->file,
-      "Agreement file; a copy with temporary keys is served (default: agreement.yaml, created if it does not exist)");
+      "Agreement, Compose file or workload file (default: agreement.yaml, created if it does not exist)");
   command->add_option("--data", options->data, "Data to import, as FILE or COLLECTION=FILE; may be repeated")
       ->allow_extra_args(false);
   command
@@ -567,6 +610,7 @@ void add_dev(CLI::App& program, Session& session) {
       "Keep keys and data in this directory and reuse them on the next run (default: delete them on exit)");
   command->add_option("--listen", options->listen,
                       "Loopback address to listen on (default: 127.0.0.1:8443, or any free port)");
+  add_dev_app_options(*command, options->app);
   add_rules_option(*command, options->rules);
 }
 

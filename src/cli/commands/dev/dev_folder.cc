@@ -21,15 +21,15 @@ namespace holdfast::cli {
 namespace {
 
 constexpr int kTrialDays = 365;
-/// Of the log of every such directory, whoever the trustee is in its agreement.
-constexpr const char* kTrialOrigin = "holdfast-dev.example/evidence";
 
 /// Tells such a directory from a real one, to programs and to people.
 std::string trial_mark(const WorkDir& dir) { return dir.path() + "/ONLY-FOR-TRYING-OUT"; }
 
-Result<std::string> make_temporary() {
+Result<std::string> make_temporary(bool is_large) {
   std::error_code ignored;
-  std::string path = (std::filesystem::temp_directory_path(ignored) / "holdfast-dev-XXXXXX").string();
+  const std::filesystem::path parent =
+      is_large && !std::getenv("TMPDIR") ? "/var/tmp" : std::filesystem::temp_directory_path(ignored);
+  std::string path = (parent / "holdfast-dev-XXXXXX").string();
   if (::mkdtemp(path.data())) return path;
   return fail(Code::unavailable, "cli.dev.folder", path,
               fmt::format("cannot create this folder: {}; choose another with --keep", std::strerror(errno)));
@@ -55,17 +55,22 @@ Result<void> require_loopback(const std::string& host, const std::string& where)
               "or set up a real server with 'holdfast init'");
 }
 
-Result<DevFolder> DevFolder::open(InitOptions wish) {
+bool is_dev_folder(const WorkDir& dir) {
+  std::error_code ignored;
+  return std::filesystem::exists(trial_mark(dir), ignored);
+}
+
+Result<DevFolder> DevFolder::open(InitOptions wish, bool is_large) {
   const bool temporary = wish.dir.empty();
   if (temporary) {
-    HF_TRY(wish.dir, make_temporary());
+    HF_TRY(wish.dir, make_temporary(is_large));
   }
   wish.origin = kTrialOrigin;
   DevFolder out(WorkDir(wish.dir), temporary);
   const WorkDir& dir = out.dir_;
   std::error_code ignored;
   const bool there = std::filesystem::exists(dir.config(), ignored);
-  if (there && !std::filesystem::exists(trial_mark(dir), ignored)) {
+  if (there && !is_dev_folder(dir)) {
     return fail(
         Code::conflict, "cli.dev.folder", dir.path(),
         "this is a real working directory, which must not be used for testing; choose another folder with --keep");

@@ -17,13 +17,21 @@ namespace holdfast::cli {
 /// invalid "cli.dev.loopback", at `where`, if other machines could reach `host`.
 Result<void> require_loopback(const std::string& host, const std::string& where);
 
+/// Of the log of every folder of `dev`, whoever the trustee is in its agreement.
+inline constexpr const char* kTrialOrigin = "holdfast-dev.example/evidence";
+
+bool is_dev_folder(const WorkDir& dir);
+/// The --state of the app that `dev` runs.
+inline std::string dev_state_folder(const WorkDir& dir) { return dir.path() + "/state"; }
+
 /// A working directory that holds the keys of all parties, which no real one may: for trying out on one machine.
 class DevFolder {
  public:
   /// Where `wish.dir` is empty: one in the folder for temporary files, which goes with this object. Otherwise it is
   /// made there, or goes on if one like this is there.
   /// Errors: those of make_workdir; conflict "cli.dev.folder": it is a real working directory.
-  static Result<DevFolder> open(InitOptions wish);
+  /// With `is_large`, the default for temporary files is /var/tmp, because /tmp may be in memory.
+  static Result<DevFolder> open(InitOptions wish, bool is_large = false);
   DevFolder(DevFolder&& from) noexcept;
   DevFolder& operator=(DevFolder&&) = delete;
   ~DevFolder();

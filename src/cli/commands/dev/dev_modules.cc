@@ -21,24 +21,6 @@ namespace json = boost::json;
 
 const std::pair<std::string, std::string> kJson{"Content-Type", "application/json"};
 
-/// What the server has under a module's name.
-struct Known {
-  std::string in_force;       ///< the hash of what flows run; empty: they run nothing
-  std::uint32_t version = 0;  ///< the highest
-};
-Result<Known> known_of(Client& client, const std::string& name) {
-  HF_TRY(const auto answer, client.call("GET", "/v1/modules"));
-  boost::system::error_code wrong;
-  const json::value all = json::parse(answer.body, wrong);
-  Known out;
-  for (const json::value& each : wrong ? json::array() : all.at("modules").as_array()) {
-    if (each.at("module").as_string() != name) continue;
-    if (each.as_object().contains("in_force")) out.in_force = std::string(each.at("hash").as_string());
-    out.version = std::max(out.version, each.at("version").to_number<std::uint32_t>());
-  }
-  return out;
-}
-
 /// What nobody has committed to the source of: a tree of the module's file alone.
 Result<std::string> statement_of(const std::string& name, const std::string& file, const Hash& hash,
                                  std::uint32_t version) {
@@ -55,7 +37,7 @@ Result<std::string> release_one(const std::string& name, const std::string& file
   HF_TRY(const std::string module, read_input(file, sealed::ModuleBounds{}.file_bytes_max));
   const Hash hash = sha256(module);
   HF_TRY(Client client, Client::create(as_trustee));
-  HF_TRY(const Known known, known_of(client, name));
+  HF_TRY(const KnownReleases known, known_releases(client, name));
   if (known.in_force == hex(hash)) return hex(hash);
   sealed::Envelope envelope;
   HF_TRY(envelope.payload, statement_of(name, file, hash, known.version + 1));
@@ -63,17 +45,37 @@ Result<std::string> release_one(const std::string& name, const std::string& file
   HF_CHECK(client.call("POST", "/v1/modules",
                        fmt::format(R"({{"envelope":{},"module":"{}"}})", envelope.encode(), to_base64(module)),
                        {kJson}));
-  for (const agreement::PartyIndex party : plan.module_seen_by) {
+  HF_CHECK(show_and_release(name, hash, envelope, plan, as_trustee));
+  return hex(hash);
+}
+
+}  // namespace
+
+Result<KnownReleases> known_releases(Client& client, const std::string& name) {
+  HF_TRY(const auto answer, client.call("GET", "/v1/modules"));
+  boost::system::error_code wrong;
+  const json::value all = json::parse(answer.body, wrong);
+  KnownReleases out;
+  for (const json::value& each : wrong ? json::array() : all.at("modules").as_array()) {
+    if (each.at("module").as_string() != name) continue;
+    if (each.as_object().contains("in_force")) out.in_force = std::string(each.at("hash").as_string());
+    out.version = std::max(out.version, each.at("version").to_number<std::uint32_t>());
+  }
+  return out;
+}
+
+Result<void> show_and_release(const std::string& name, const Hash& hash, const sealed::Envelope& envelope,
+                              const agreement::Plan& plan, const ClientOptions& as_trustee) {
+  HF_TRY(Client client, Client::create(as_trustee));
+  for (const agreement::PartyIndex party : plan.release_seen_by(name)) {
     ClientOptions as_party = as_trustee;
     as_party.as = plan.parties[party].name;
     HF_TRY(Client sees, Client::create(as_party));
     HF_CHECK(sees.call("GET", "/v1/modules/" + hex(hash)));
   }
   HF_CHECK(client.call("POST", "/v1/modules/" + hex(hash) + "/release", envelope.encode(), {kJson}));
-  return hex(hash);
+  return {};
 }
-
-}  // namespace
 
 Result<DevModules> DevModules::create(const std::vector<std::string>& given, const std::string& agreement) {
   DevModules out;
@@ -127,7 +129,7 @@ void DevModules::release(const agreement::Plan& plan, const DevFolder& folder, c
 
 void DevModules::keep_older(const std::string& name, const ClientOptions& as_trustee) {
   auto client = Client::create(as_trustee);
-  const auto known = client ? known_of(*client, name) : Result<Known>(tl::unexpected(client.error()));
+  const auto known = client ? known_releases(*client, name) : Result<KnownReleases>(tl::unexpected(client.error()));
   if (!known || known->in_force.empty()) return;
   in_force_[name] = known->in_force;
   news_.push_back(fmt::format("module '{}': the previous version stays in force; {}", name, why_not_.extract(name).mapped()));

@@ -12,6 +12,16 @@
 
 namespace holdfast::cli {
 
+/// What the server has under the name of a module or workload.
+struct KnownReleases {
+  std::string in_force;       ///< the hash of what flows run; empty: they run nothing
+  std::uint32_t version = 0;  ///< the highest
+};
+Result<KnownReleases> known_releases(Client& client, const std::string& name);
+/// Has the required parties view a submitted statement, and releases it.
+Result<void> show_and_release(const std::string& name, const Hash& hash, const sealed::Envelope& envelope,
+                              const agreement::Plan& plan, const ClientOptions& as_trustee);
+
 /// The sealed modules of a trial: those that the agreement's flows name are submitted, tried, shown, signed with the
 /// keys of all parties, and released. A module's file is NAME.wasm beside the agreement, unless another was given.
 class DevModules {

@@ -40,6 +40,7 @@ void ServerLog::tell(std::string_view line) {
   const json::value* error = entry ? entry->if_contains("error") : nullptr;
   // `dev` is never for production, and says so itself.
   if (entry && json_string(*entry, "event") == "unoptimised-build") return;
+  if (entry && hides_requests_ && json_string(*entry, "event") == "request") return;
   if (!ready_) {
     const bool whole = error && error->is_object();
     last_ = whole ? LastWords{json_string(error, "where"), json_string(error, "detail")}

@@ -23,6 +23,7 @@ class ServerLog {
  public:
   ServerLog(int fd, bool as_json) : as_json_(as_json), reader_([this, fd] { read(fd); }) {}
   void set_ready() { ready_ = true; }
+  void hide_requests() { hides_requests_ = true; }
   /// Once the server has ended: the last that it said.
   struct LastWords {
     std::string where, what;
@@ -34,7 +35,7 @@ class ServerLog {
   void tell(std::string_view line);
 
   const bool as_json_;
-  std::atomic<bool> ready_ = false;
+  std::atomic<bool> ready_ = false, hides_requests_ = false;
   LastWords last_;
   std::jthread reader_;
 };
@@ -52,6 +53,7 @@ class DevProcess {
 
   const Ready& ready() const { return ready_; }
   const OwnProcess& process() const { return process_; }
+  void hide_requests() { log_.hide_requests(); }
 
  private:
   DevProcess(OwnProcess process, int output, int errors, bool as_json)
@@ -86,6 +88,8 @@ class DevServer {
   bool runs() const { return server_ != nullptr; }
   const Ready& ready() const { return server_->ready(); }
   const OwnProcess& process() const { return server_->process(); }
+  /// A gateway calls several times a second. This lasts until the server starts again.
+  void hide_requests() { server_->hide_requests(); }
   const Witnesses& witnesses() const { return witnesses_; }
 
  private:

@@ -20,7 +20,7 @@ namespace {
 using ExecKind = workload::ExecFrame::Kind;
 
 struct WorkloadExecOptions {
-  std::string name, container, state = kWorkloadStateDefault;
+  std::string name, container, state;
   std::vector<std::string> before_dashes;
   ClientOptions client;
 };
@@ -84,7 +84,8 @@ Result<int> exec_in_workload(const WorkloadExecOptions& options, const Session& 
   const bool has_input = has_standard_input();
   signal(SIGPIPE, SIG_IGN);
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const Descriptor gateway, workload::connect_for_exec(options.state + "/workloads/" + options.name));
+  const std::string state = choose_state_folder(options.state, options.client);
+  HF_TRY(const Descriptor gateway, workload::connect_for_exec(state + "/workloads/" + options.name));
   Bytes request = options.container + '\0';
   for (const std::string& word : session.passed_on) request += word + '\0';
   HF_CHECK(workload::send_exec_frame(gateway.get(), ExecKind::request, request));

@@ -64,8 +64,7 @@ Result<int> print_workload_logs(const WorkloadLogsOptions& options, bool as_json
   HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
   HF_TRY(const auto declared, find_listed_workload(listed, options.name));
   const bool is_cluster = json_text(declared, "runs_on") == "kubernetes";
-  const std::string folder =
-      (options.state.empty() ? kWorkloadStateDefault : options.state) + "/workloads/" + options.name;
+  const std::string folder = choose_state_folder(options.state, options.client) + "/workloads/" + options.name;
   const bool is_local = !is_cluster && !options.ticket && options.machine.empty() && options.pod.empty() &&
                         !options.is_previous && (!options.state.empty() || access(folder.c_str(), R_OK) == 0);
   HF_TRY(const auto read,

@@ -327,7 +327,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const ServerControl::Settings settings, control_settings(options));
-  HF_TRY(launch.gateway.dev, open_dev_access(options.dev, settings.http.cert_file));
+  HF_TRY(launch.gateway.dev, open_dev_access(options.dev, options.client));
   ServerControl control(settings);
   launch.machine = settings.machine;
   const std::string folder = state + "/workloads/" + options.name;

@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/progress.h"
+#include "workload/client/blocked_advice.h"
 
 namespace holdfast::cli {
 namespace {
@@ -17,27 +18,6 @@ struct WorkloadStatusOptions {
   std::string name, machine;
   ClientOptions client;
 };
-
-/// What an attempt's first word means, for a reader who is no programmer.
-std::string_view explain_attempt(std::string_view attempt) {
-  static constexpr std::pair<std::string_view, std::string_view> kMeanings[] = {
-      {"dns", "the name is not agreed; one request often makes two lookups, for IPv4 and IPv6"},
-      {"tcp", "connected to an address that is not agreed"},
-      {"udp", "sent a datagram; only TCP can be agreed"},
-      {"server-name", "asked an agreed server for another site"},
-      {"not-tls", "did not use TLS, which the agreement requires"},
-      {"redirect", "the app redirected to a target that is not under 'origins' or 'app-redirects'"},
-      {"limit", "the byte limit was used up"},
-      {"closed", "a connection arrived while it was suspended, expired or without contact to the server"},
-      {"range", "a client outside the agreed address ranges"},
-      {"address", "the trustee has not allowed this address (--allow-address)"},
-      {"unresolved", "the agreed name has no address"},
-      {"unreachable", "the agreed server did not accept the connection"}};
-  for (const auto& [word, meaning] : kMeanings) {
-    if (attempt.substr(0, attempt.find(' ')) == word) return meaning;
-  }
-  return "";
-}
 
 std::string explain_rollout(const std::string& word, bool is_cluster) {
   if (!is_cluster && word == "pending") return "pending (the release has not started on every machine yet)";

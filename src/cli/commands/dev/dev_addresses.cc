@@ -1,0 +1,164 @@
+#include "cli/commands/dev/dev_addresses.h"
+
+#include <fmt/format.h>
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <cstring>
+
+#include "agreement/syntax/spelling.h"
+#include "base/file.h"
+#include "base/process.h"
+#include "cli/commands/dev/dev_folder.h"
+#include "cli/commands/dev/dev_gateway.h"
+#include "workload/client/confined_mirror.h"
+#include "workload/client/postgres_volume.h"
+#include "workload/client/workload_settings.h"
+#include "workload/sandbox/substitution.h"
+
+namespace holdfast::cli {
+namespace {
+
+constexpr std::uint16_t kDevHttpsPort = 443, kDevOtherPortsFrom = 9443, kDevDatabasePortsFrom = 15432;
+constexpr UnixMillis kDevRenewBeforeMs = 86'400'000;
+
+/// A browser remembers its exception for one certificate, so a fitting one is kept.
+Result<void> issue_site_certificate(const WorkDir& dir, const std::string& stem, const std::set<std::string>& hosts) {
+  if (hosts.empty()) return {};
+  HF_CHECK(workload::find_program("nginx", "nginx"));
+  const auto old = read_certificate(read_file(stem + ".crt").value_or(""));
+  if (old && old->not_after > SystemClock().now() + kDevRenewBeforeMs &&
+      std::ranges::all_of(hosts, [&old](const auto& host) { return std::ranges::count(old->names, host) > 0; }))
+    return {};
+  HF_TRY(const Authority authority, open_authority(dir));
+  HF_TRY(const PemPair pair, authority.issue({"holdfast dev", "", {hosts.begin(), hosts.end()}}));
+  return replace_pair(stem + ".crt", stem + ".key", pair);
+}
+
+/// As in the stock image, NAME_FILE stands for NAME.
+Result<std::map<std::string, std::string>> database_settings(const sealed::ContainerSpec& container,
+                                                             const std::map<std::string, std::string>& secrets) {
+  HF_TRY(workload::Substituted out, workload::substitute_secrets(container, secrets));
+  for (const std::string name : {"POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB"}) {
+    const std::string path = out.environment[name + "_FILE"];
+    const auto file = container.files.find(path);
+    const auto secret =
+        secrets.find(file == container.files.end() ? path.substr(path.rfind('/') + 1) : file->second.data);
+    if (secret != secrets.end())
+      out.environment[name] = secret->second.substr(0, secret->second.find_last_not_of('\n') + 1);
+  }
+  if (const std::string port = port_in_postgres_command(out.command); !port.empty()) out.environment["PGPORT"] = port;
+  std::erase_if(out.environment, [](const auto& each) { return each.second.empty(); });
+  out.environment.emplace("POSTGRES_USER", "postgres");
+  out.environment.emplace("POSTGRES_DB", out.environment.at("POSTGRES_USER"));
+  return out.environment;
+}
+
+/// `dev` waits for each server to listen, so a backup tool that mounts the data must not count.
+bool is_postgres_server(const sealed::ContainerSpec& container, const sealed::WorkloadSpec& spec) {
+  const auto is_its_dump = [&container](const sealed::VolumeSpec& volume) {
+    return volume.container == container.name && volume == with_postgres_commands(volume);
+  };
+  const auto has = [&container](const char* name) { return container.environment.contains(name); };
+  return std::ranges::any_of(spec.volumes, is_its_dump) ||
+         (std::ranges::count(postgres_containers(spec), container.name) > 0 && container.depends_on.empty() &&
+          (has("POSTGRES_PASSWORD") || has("POSTGRES_PASSWORD_FILE")));
+}
+
+std::string password_file_field(std::string_view text) {
+  std::string out;
+  for (const char each : text) out.append(each == ':' || each == '\\' ? 1 : 0, '\\') += each;
+  return out;
+}
+
+std::string path_in_query(std::string_view path) {
+  std::string out;
+  for (const char each : path) out += each == '/' ? "/" : percent_encode(std::string_view(&each, 1));
+  return out;
+}
+
+}  // namespace
+
+bool is_port_free(const IpAddress& address, std::uint16_t port) {
+  const Descriptor probe(socket(address.is_v4() ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int enabled = 1;
+  setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
+  sockaddr_in narrow{AF_INET, htons(port), {}, {}};
+  sockaddr_in6 wide{AF_INET6, htons(port), 0, {}, 0};
+  std::memcpy(&narrow.sin_addr, &address.bytes[12], sizeof narrow.sin_addr);
+  std::memcpy(&wide.sin6_addr, address.bytes.data(), sizeof wide.sin6_addr);
+  if (address.is_v4()) return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&narrow), sizeof narrow) == 0;
+  return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&wide), sizeof wide) == 0;
+}
+
+Result<DevAddresses> DevAddresses::create(const std::vector<std::string>& publish,
+                                          const agreement::Workload& declared) {
+  GatewayFlags flags;
+  flags.publish = publish;
+  HF_TRY(const workload::GatewayOptions options, gateway_options(flags));
+  DevAddresses out;
+  for (const auto& [name, where] : options.listen) {
+    if (std::ranges::count(declared.ports, name, &agreement::PublishedPort::name) == 0)
+      return fail(Code::invalid, "cli.usage", "--publish", fmt::format("the agreement has no port '{}'", name));
+    HF_CHECK(require_loopback(where.address.text(), "--publish"));
+    if (!is_port_free(where.address, where.port)) {
+      return fail(Code::unavailable, "cli.dev.port", where.address.text(where.port),
+                  "this port is in use; stop the process that uses it, or omit --publish to use a free port");
+    }
+    if (where.port != 0) out.chosen_[name] = where;
+  }
+  return out;
+}
+
+workload::ListenAddress DevAddresses::choose(const std::string& name, std::uint16_t preferred,
+                                             std::uint16_t others_from) {
+  if (chosen_.contains(name)) return chosen_.at(name);
+  workload::ListenAddress out{IpAddress::from_v4(INADDR_LOOPBACK), preferred};
+  const auto has_it = [&out](const auto& each) { return each.second.port == out.port; };
+  while (others_from != 0 && (std::ranges::any_of(chosen_, has_it) || !is_port_free(out.address, out.port)))
+    out.port = others_from++;
+  return chosen_[name] = out;
+}
+
+Result<void> DevAddresses::assign_databases(const WorkDir& dir, const WorkloadFile& file, Layout& out) {
+  const std::string password_file = dir.path() + "/pgpass";
+  std::string passwords;
+  std::vector<workload::DevAccess::Forward> forwards;
+  for (const sealed::ContainerSpec& container : file.spec.containers) {
+    if (!is_postgres_server(container, file.spec)) continue;
+    HF_TRY(auto settings, database_settings(container, file.secret_values));
+    const std::uint16_t local = choose("database " + container.name, kDevDatabasePortsFrom, kDevDatabasePortsFrom).port;
+    forwards.push_back({sealed::dns_name(container.name),
+                        static_cast<std::uint16_t>(agreement::parse_count(settings["PGPORT"]).value_or(5432)), local});
+    passwords += fmt::format("*:{}:*:*:{}\n", local, password_file_field(settings["POSTGRES_PASSWORD"]));
+    out.databases[container.name] =
+        fmt::format("postgres://{}@127.0.0.1:{}/{}?passfile={}", percent_encode(settings["POSTGRES_USER"]), local,
+                    percent_encode(settings["POSTGRES_DB"]), path_in_query(password_file));
+  }
+  out.run_options.push_back("--dev=" + encode_dev_settings(forwards));
+  return write_file(password_file, passwords, 0600);
+}
+
+Result<DevAddresses::Layout> DevAddresses::assign(const WorkDir& dir, const agreement::Workload& declared,
+                                                  const WorkloadFile& file) {
+  const std::string stem = dir.path() + "/tls/app";
+  Layout out;
+  out.run_options = {"--https-cert=" + stem + ".crt", "--https-key=" + stem + ".key"};
+  std::set<std::string> hosts;
+  for (const agreement::PublishedPort& port : declared.ports) {
+    const workload::ListenAddress where = choose(port.name, port.https ? kDevHttpsPort : port.port, kDevOtherPortsFrom);
+    out.ports[port.name] = where.address.text(where.port);
+    out.run_options.push_back(fmt::format("--publish={}={}", port.name, out.ports[port.name]));
+    if (!port.https) continue;
+    const std::vector<std::string>& names = port.https->hosts;
+    hosts.insert(names.begin(), names.end());
+    const auto local = std::ranges::find_if(names, [](const auto& each) { return each.ends_with("localhost"); });
+    out.ports[port.name] = fmt::format("https://{}{}/", local == names.end() ? names.front() : *local,
+                                       where.port == kDevHttpsPort ? "" : fmt::format(":{}", where.port));
+  }
+  HF_CHECK(issue_site_certificate(dir, stem, hosts));
+  HF_CHECK(assign_databases(dir, file, out));
+  return out;
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,42 @@
+// Both ends of the link between `holdfast dev` and its `workload run`.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <memory>
+
+#include "base/descriptor.h"
+#include "cli/commands/dev/own_process.h"
+#include "cli/frame/client.h"
+#include "workload/gateway/options.h"
+
+namespace holdfast::cli {
+
+/// The value of `workload run --dev`.
+std::string encode_dev_settings(const std::vector<workload::DevAccess::Forward>& forwards);
+/// Makes `workload run` print {blocked} and {status} objects, unless `settings` is empty.
+/// Errors: invalid "cli.usage" unless the server has the log of a `dev`; the client's.
+Result<workload::DevAccess> open_dev_access(const std::string& settings, const ClientOptions& options);
+
+/// Returns the complete lines that have arrived, without blocking. `rest` keeps an incomplete one.
+std::vector<std::string> read_new_lines(const Descriptor& file, std::string& rest);
+
+/// A running `workload run --json`. The destructor stops it, and waits.
+class DevGateway {
+ public:
+  /// Errors: unavailable "cli.process", "workload.system".
+  static Result<std::unique_ptr<DevGateway>> start(const std::vector<std::string>& words);
+  DevGateway(OwnProcess process, Descriptor pipe) : process_(std::move(process)), pipe_(std::move(pipe)) {}
+  ~DevGateway();
+
+  /// What it has printed since the last call. Plain text becomes {message}.
+  std::vector<boost::json::value> read_events();
+  /// Nothing while it runs.
+  std::optional<int> exit_code(int wait_ms = 0);
+
+ private:
+  OwnProcess process_;
+  Descriptor pipe_;
+  std::string rest_;
+};
+
+}  // namespace holdfast::cli

@@ -1,0 +1,153 @@
+#include "cli/commands/dev/dev_project.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "agreement/syntax/spelling.h"
+#include "agreement/syntax/yaml.h"
+#include "base/file.h"
+#include "cli/commands/dev/dev_output.h"
+#include "cli/commands/workloads/workload.h"
+#include "workload/client/compose_draft.h"
+#include "workload/image/store.h"
+
+namespace holdfast::cli {
+namespace {
+
+/// The gateway applies the limit on an image's size when it imports it.
+constexpr std::uint64_t kDevArchiveBytesMax = std::uint64_t{1} << 40;
+
+bool is_path_taken(const std::string& path) {
+  std::error_code absent;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, absent));
+}
+
+bool give_to_sudo_user(const std::string& path) {
+  const auto id = [](const char* variable) {
+    const char* const text = std::getenv(variable);
+    return static_cast<id_t>(agreement::parse_count(text ? text : "").value_or(~id_t{0}));  // -1 changes nothing.
+  };
+  return lchown(path.c_str(), id("SUDO_UID"), id("SUDO_GID")) == 0;
+}
+
+/// A file with a syntax error must still be recognised, so that its own reader reports the error.
+bool has_workload_key(const std::string& path) {
+  std::string text = read_file(path).value_or("");
+  agreement::normalise_saved_text(text);
+  agreement::Findings ignored;
+  if (const auto root = agreement::read_yaml(text, ignored)) return root->find("workload") && !root->find("holdfast");
+  return ("\n" + text).find("\nworkload:") != std::string::npos;
+}
+
+/// A Compose file that the workload file does not list has no effect, which would surprise its author.
+void warn_of_unused_files(const DevProject& project, const WorkloadFile& file,
+                          const std::function<void(std::string_view)>& notify) {
+  if (project.compose.empty()) return;
+  const std::string stem = std::filesystem::path(project.compose).replace_extension();
+  for (const std::string& path : {project.compose, stem + ".override.yaml", stem + ".override.yml"}) {
+    std::error_code absent;
+    const auto is_same = [&](const std::string& input) { return std::filesystem::equivalent(input, path, absent); };
+    if (is_path_taken(path) && std::ranges::none_of(file.inputs, is_same))
+      notify(fmt::format("warning: {} is not used; list it under 'compose' in {}", path, project.workload));
+  }
+}
+
+Result<void> add_secret_files(const DevProject& project, WorkloadFile& file) {
+  std::set<std::string> missing;
+  for (const sealed::ContainerSpec& container : file.spec.containers) {
+    for (const std::string& name : container.all_secrets()) {
+      if (file.secret_values.contains(name)) continue;
+      const std::string path = project.secrets + "/" + name;
+      if (!is_path_taken(path)) {
+        missing.insert(name);
+        continue;
+      }
+      HF_TRY(file.secret_values[name], read_file(path));
+    }
+  }
+  if (missing.empty()) return {};
+  return fail(Code::invalid, "cli.dev.secret", fmt::format("{}", fmt::join(missing, ", ")),
+              fmt::format("this secret has no value; set it in Compose's .env file, or write it to {}/{}",
+                          project.secrets, *missing.begin()));
+}
+
+}  // namespace
+
+std::optional<DevProject> find_dev_project(const std::string& file, const std::string& secrets) {
+  if (std::error_code absent; !std::filesystem::is_regular_file(file, absent)) return std::nullopt;
+  const bool is_workload = has_workload_key(file);
+  if (!is_workload && !is_compose_file(file)) return std::nullopt;
+  const std::string folder = file.substr(0, file.rfind('/') + 1);
+  return DevProject{folder, is_workload ? "" : file, is_workload ? file : folder + "workload.yaml",
+                    folder + "agreement.yaml", secrets.empty() ? folder + "secrets" : secrets};
+}
+
+Result<void> draft_dev_project(const DevProject& project, bool as_json) {
+  if (is_path_taken(project.workload) && is_path_taken(project.agreement)) return {};
+  if (project.compose.empty()) {
+    return fail(Code::not_found, "cli.dev.workload", project.agreement,
+                "the agreement must be beside the workload file; 'holdfast dev compose.yaml' drafts one");
+  }
+  const DevOutput output(as_json);
+  HF_TRY(const ComposeDraft draft,
+         draft_from_compose({project.compose}, [&output](std::string_view text) { output.say(std::string(text)); }));
+  for (const auto& [path, text] : {std::pair(project.workload, draft.workload), {project.agreement, draft.agreement}}) {
+    if (is_path_taken(path)) continue;
+    HF_CHECK(write_file(path, text));
+    if (!give_to_sudo_user(path)) output.say(fmt::format("warning: {} belongs to root; use chown to edit it", path));
+    output.say("wrote " + path);
+  }
+  for (const std::string& note : draft.notes) output.say("note: " + note);
+  return {};
+}
+
+Result<WorkloadFile> read_dev_project(const DevProject& project, const std::string& scratch,
+                                      const std::function<void(std::string_view)>& notify) {
+  HF_TRY(WorkloadFile file, parse_workload_file(project.workload, notify));
+  if (file.spec.cluster) {
+    return fail(Code::invalid, "cli.dev.workload", project.workload,
+                "manifests need a cluster; run 'holdfast dev agreement.yaml', and submit them to that server");
+  }
+  warn_of_unused_files(project, file, notify);
+  HF_CHECK(add_secret_files(project, file));
+  for (std::size_t i = 0; i < file.images.size(); ++i) {
+    HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, kDevArchiveBytesMax));
+    HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
+    HF_CHECK(check_against_image(file.spec.containers[i], image->config));
+    file.spec.containers[i].image = image->id;
+  }
+  return file;
+}
+
+void ProjectWatcher::add(const WorkloadFile& file) {
+  std::vector<std::string> paths = file.inputs;
+  for (const WorkloadFile::ImageSource& each : file.images) paths.push_back(each.path);
+  for (const std::string& path : paths) {
+    if (inputs_.insert(path).second) known_.emplace(path, workload::size_and_time(path));
+  }
+}
+
+bool ProjectWatcher::has_changed() {
+  const Stamps now = look();
+  return std::exchange(last_, now) == now && std::exchange(known_, now) != now;
+}
+
+/// A workload file with an error lists no inputs, so the likely ones are always watched.
+ProjectWatcher::Stamps ProjectWatcher::look() const {
+  std::set<std::string> paths = inputs_;
+  paths.insert({project_.workload, project_.secrets});
+  std::error_code ignored;
+  for (const auto& each : std::filesystem::directory_iterator(project_.folder + ".", ignored)) {
+    const std::string path = project_.folder + each.path().filename().string();
+    const bool is_likely = path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".env");
+    if (is_likely && path != project_.agreement && each.is_regular_file(ignored)) paths.insert(path);
+  }
+  Stamps out;
+  for (const std::string& path : paths) out[path] = workload::size_and_time(path);
+  return out;
+}
+
+}  // namespace holdfast::cli

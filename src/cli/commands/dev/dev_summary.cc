@@ -1,0 +1,93 @@
+// The addresses and commands that `holdfast dev` prints for a running app.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "base/json_access.h"
+#include "base/plain.h"
+#include "cli/commands/dev/dev_app.h"
+#include "cli/commands/dev/dev_lines.h"
+#include "workload/client/responses.h"
+
+namespace holdfast::cli {
+namespace {
+
+Result<std::string> fetch_console_link(const ClientOptions& options) {
+  HF_TRY(Client client, Client::create(options));
+  HF_TRY(const auto link, parse_response(client.call("POST", "/v1/console/links")));
+  return json_string(link, "url") + " (signs in once)";
+}
+
+std::string address_with_hint(const std::string& url) {
+  if (!url.starts_with("https://")) return url;
+  const std::string host = url.substr(8, url.find_first_of(":/", 8) - 8);
+  return host.ends_with("localhost") ? url : fmt::format("{} (needs '127.0.0.1 {}' in /etc/hosts)", url, host);
+}
+
+}  // namespace
+
+void DevApp::print_summary() {
+  if (as_json_) return;
+  const bool is_first = !std::exchange(has_summary_, true);
+  if (is_first) output_.forget();
+  const auto row = [this](std::string_view label, const std::string& text) {
+    output_.say_once(fmt::format("{:13} {}", label, text));
+  };
+  const std::string program = "sudo " + program_word(), document = shell_word(project_.agreement);
+  const std::string dir = "--dir " + shell_word(folder_.dir().path()), trustee = dir + " --as " + as_trustee().as;
+  if (is_first) output_.say("\nFor local testing only: the keys of all parties are in one folder.\n");
+  for (const auto& [name, url] : layout_.ports) {
+    row("port " + name, address_with_hint(url));
+    if (url.starts_with("https://"))
+      row("certificate", "accept the browser's warning; the authority is " + folder_.dir().authority_certificate());
+  }
+  if (is_first) row("console", fetch_console_link(as_trustee()).value_or(server_.ready().console_url));
+  row("sign in again", fmt::format("{} console {}", program, trustee));
+  if (!plan_->served_by.empty()) {
+    const std::string& party = plan_->parties[plan_->served_by.back()].name;
+    row("My data", fmt::format("{} console {} --as {} --subject ID", program, dir, party));
+  }
+  row("output", fmt::format("{} workload logs {} {}", program, released_.name, trustee));
+  row("run a command", fmt::format("{} workload exec {} {} CONTAINER -- COMMAND", program, released_.name, trustee));
+  for (const auto& [name, url] : layout_.databases) {
+    row("database " + name, url);
+    if (plan_->collections.empty())
+      row("to mirror it", fmt::format("{} agreement new {} --into {}", program, shell_word(url), document));
+    if (url.find("/postgres?") != std::string::npos)
+      row("", "if the app has its own database, put that name in place of /postgres");
+  }
+  if (!is_first) return;
+  output_.say(
+      fmt::format("\nBlocked destinations and origins appear below. Saving a file applies it.\n"
+                  "Ctrl-C stops the app{}.\n"
+                  "The same files go to production. Set the real parties and hosts in {}, then:\n"
+                  "  holdfast agreement add-keys {} --dir TRUSTEE-DIR   # the parties then sign and adopt it\n"
+                  "  holdfast workload submit {} --sign-with KEY --as OPERATOR   # then sign, release and run\n",
+                  folder_.is_temporary() ? " and deletes its data; --keep FOLDER keeps it, and the unpacked images"
+                                         : "; the same command resumes it",
+                  project_.agreement, document, shell_word(project_.workload)));
+}
+
+void DevApp::print_ready() {
+  print_summary();
+  const Ready& server = server_.ready();
+  std::string text = fmt::format("ready: {} version {}", released_.name, release_version_);
+  for (const auto& [name, url] : layout_.ports) text += ", " + url;
+  tell_developer(as_json_, "ready",
+                 {{"ok", true},
+                  {"file", project_.agreement},
+                  {"version", agreement_version_},
+                  {"url", server.url},
+                  {"evidence_url", server.evidence_url},
+                  {"console_url", server.console_url},
+                  {"verify", DevLines(folder_, server.url).verify(*plan_, server.evidence_url)},
+                  {"directory", folder_.dir().path()},
+                  {"state", dev_state_folder(folder_.dir())},
+                  {"workload", released_.name},
+                  {"release", release_version_},
+                  {"ports", boost::json::value_from(layout_.ports)},
+                  {"databases", boost::json::value_from(layout_.databases)}},
+                 text);
+}
+
+}  // namespace holdfast::cli
