@@ -3,14 +3,16 @@
 #include "base/plain.h"
 #include "mirror/server_report.h"
 #include "mirror/session.h"
+#include "mirror/source/set_up.h"
 #include "mirror/state/withheld.h"
 
 namespace holdfast::mirror {
 namespace {
 
-Result<void> run_session(Mirror& mirror) {
+Result<void> run_session(Mirror& mirror, const RunOptions& options) {
   HF_CHECK(take_requests(mirror.folder, mirror.state));
   HF_TRY(Connection control, connect_to_source(mirror.mapping));
+  if (options.sets_up) HF_CHECK(store_slot_settings(control));
   HF_TRY(Connection reader, connect_to_source(mirror.mapping));
   HF_CHECK(reader.run_script("SET default_transaction_read_only = on"));
   HF_TRY(const auto watchdog, Watchdog::start(mirror.mapping, reader));
@@ -57,7 +59,8 @@ Result<agreement::PlanPtr> fetch_agreement(VaultClient& vault) {
 }
 
 Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
-                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log) {
+                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log,
+                 const RunOptions& options) {
   constexpr std::chrono::milliseconds kDelayMin{100}, kDelayMax{10'000};
   HF_TRY(const Descriptor lock, lock_folder(folder));
   HF_TRY(State state, State::open(folder));
@@ -66,7 +69,8 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
   HF_CHECK(mirror.report());
   for (auto delay = kDelayMin;; delay = std::min(2 * delay, kDelayMax)) {
     const UnixMillis before = mirror.health.current_at;
-    Result<void> ended = run_session(mirror);
+    Result<void> ended = run_session(mirror, options);
+    if (!options.psql.empty()) add_psql_command(ended.error(), mapping, options.psql);
     mirror.state.rollback();
     mirror.state.people_changed();
     const Error& error = ended.error();
@@ -84,7 +88,7 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
       note_failure(mirror, error);
       const bool is_hopeless = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign" ||
                                error.slug == "caller.mirror" || error.slug == "collection.party";
-      if (is_hopeless && error.code != Code::unavailable) {
+      if (is_hopeless && !options.keeps_trying && error.code != Code::unavailable) {
         HF_CHECK(write_status(folder, mirror.state, mapping, mirror.health));
         return ended;
       }

@@ -6,11 +6,18 @@
 
 namespace holdfast::mirror {
 
+struct RunOptions {
+  bool keeps_trying = false;  ///< It also retries what prevents its start, because an app creates its tables later.
+  bool sets_up = false;       ///< See store_slot_settings.
+  std::string psql;           ///< See add_psql_command.
+};
+
 /// Copies the mapped tables and follows them, until the process ends. It may be killed at any moment. It retries every
 /// failure, and returns only one that prevents a new mirror from starting, or shows that it is the wrong party. `log`
 /// gets no id and no value.
 Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
-                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log);
+                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log,
+                 const RunOptions& options);
 
 struct Difference {
   enum class Kind : std::uint8_t { only_in_database, only_in_vault, values };

@@ -51,7 +51,7 @@ Result<void> Session::advance_checks() {
                                         : knows_people_ && !Restoration(state_).is_from_snapshot() &&
                                               (!polled_table_ || polled_table_->is_copy_due());
   // A snapshot may have just captured an erased person's files. The saved state must still know where they are.
-  if (!may_check || !health.problems.empty() || is_save_asked(mirror_.folder)) return {};
+  if (!may_check || !health.problems.empty() || is_snapshot_running(mirror_.folder)) return {};
   if (mirror_.checks.note_poll(polled_at_) && now() >= poll_rests_until_) next_poll_ = {};
   HF_CHECK(mirror_.checks.advance(plan_, streamed_at_));
   if (has_caught_up_) Restoration(state_).end_if_done();

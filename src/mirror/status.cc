@@ -239,6 +239,7 @@ Result<Descriptor> lock_folder(const std::string& folder) {
   if (::fcntl(file.get(), F_OFD_SETLK, &lock) != 0)
     return fail(Code::conflict, "mirror.running", folder, "another mirror is using this state; stop it first");
   for (const Pause& pause : kPauses) take_request(folder, pause.name);
+  ::unlink(request_path(folder, "snapshot").c_str());
   return file;
 }
 
@@ -319,6 +320,13 @@ Result<bool> take_requests(const std::string& folder, State& state) {
 }
 
 bool is_save_asked(const std::string& folder) { return ::access(request_path(folder, "save").c_str(), F_OK) == 0; }
+
+bool is_snapshot_running(const std::string& folder) {
+  constexpr UnixMillis kAnnouncedFor = 3'600'000;
+  struct stat request {};
+  return is_save_asked(folder) || (::lstat(request_path(folder, "snapshot").c_str(), &request) == 0 &&
+                                   std::abs(now() - request.st_mtime * 1000) < kAnnouncedFor);
+}
 
 Result<void> save_state_if_asked(const std::string& folder, State& state, UnixMillis followed_at) {
   remove_abandoned_copy(folder);

@@ -42,6 +42,8 @@ Result<void> request_confirmation(const std::string& folder, const std::string& 
 /// Applies the requests that wait in the folder. Returns true if there were any.
 Result<bool> take_requests(const std::string& folder, State& state);
 bool is_save_asked(const std::string& folder);
+/// True if a save is asked, or the file `snapshot.request` announces one. That file expires after an hour.
+bool is_snapshot_running(const std::string& folder);
 /// Writes the copy that open_saved_state waits for, if it asked before `followed_at`. Up to that time, the state has
 /// every change that the mirror can read without an administrator's help.
 Result<void> save_state_if_asked(const std::string& folder, State& state, UnixMillis followed_at);

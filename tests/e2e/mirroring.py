@@ -105,10 +105,11 @@ class Mirror:
         self.server, self.mapping, self.process = server, mapping, None
         self.state, self.log = mapping.with_suffix(".state"), mapping.with_suffix(".log")
 
-    def start(self):
+    def start(self, *options):
         (self.state / "status.json").unlink(missing_ok=True)
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([BINARY, "mirror", "run", self.mapping, "--dir", self.server.dir, "--as", "app-us"], stderr=log)
+            self.process = subprocess.Popen([BINARY, "mirror", "run", self.mapping, "--dir", self.server.dir, "--as", "app-us", *options],
+                                            stderr=log)
         return self
 
     def kill(self):

@@ -214,7 +214,7 @@ Result<Mapping> read_mapping(const std::string& path) {
   return parse_mapping(std::move(text), path);
 }
 
-Result<Mapping> parse_mapping(std::string text, const std::string& path) {
+Result<Mapping> parse_mapping_without_zone(std::string text, const std::string& path) {
   agreement::normalise_saved_text(text);
   Findings findings;
   const auto root = agreement::read_yaml(text, findings);
@@ -233,6 +233,11 @@ Result<Mapping> parse_mapping(std::string text, const std::string& path) {
     }
     return fail(Code::invalid, "mirror.mapping", path, fmt::format("{}", fmt::join(lines, "\n")));
   }
+  return out;
+}
+
+Result<Mapping> parse_mapping(std::string text, const std::string& path) {
+  HF_TRY(Mapping out, parse_mapping_without_zone(std::move(text), path));
   if (!out.timezone.empty()) {
     HF_TRY(out.zone, importer::Zone::parse(out.timezone));
   }

@@ -80,5 +80,7 @@ struct Mapping {
 Result<Mapping> read_mapping(const std::string& path);
 /// `path` is for messages.
 Result<Mapping> parse_mapping(std::string text, const std::string& path);
+/// For a program that only inspects the mapping. It leaves the process's time zone as it is.
+Result<Mapping> parse_mapping_without_zone(std::string text, const std::string& path);
 
 }  // namespace holdfast::mirror

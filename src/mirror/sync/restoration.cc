@@ -7,7 +7,10 @@ namespace holdfast::mirror {
 
 Result<void> Restoration::save_state(const std::string& path) {
   HF_CHECK(state_.copy_to(path));
-  HF_TRY(Database copy, Database::open(path, "REPLACE INTO settings VALUES ('restoration', 'saved')"));
+  // A mirror that has never started knows nobody. It is restored as a new one, which asks about past erasures.
+  const char* const mark = state_.setting("position").is_null ? "DELETE FROM settings WHERE name = 'first copy'"
+                                                              : "REPLACE INTO settings VALUES ('restoration', 'saved')";
+  HF_TRY(Database copy, Database::open(path, mark));
   return copy.purge();
 }
 

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <sstream>
+
+#include "workload/client/confined_mirror.h"
 
 namespace holdfast::cli {
 namespace {
@@ -139,6 +142,17 @@ FoundValues secrets_in_text(std::string_view text) {
   return out;
 }
 
+/// A mapping has lines such as "password: t.password", so only its URLs are searched.
+FoundValues secrets_in_file(const std::string& path, const std::string& content) {
+  if (path != kConfinedMappingPath) return secrets_in_text(content);
+  FoundValues out;
+  std::istringstream words(content);
+  for (std::string word; words >> word;) {
+    if (has_any_of(word, {"://", "PGPASSWORD="})) out.merge(secrets_in_text(word));
+  }
+  return out;
+}
+
 FoundValues secrets_in_command(const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) line.append(word.empty() ? "''" : word).append(" ");
@@ -160,7 +174,7 @@ std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec
     for (const auto& [path, file] : each.files) {
       if (file.kind != sealed::FileSpec::Kind::content || file.data.empty()) continue;
       const bool is_whole = path.starts_with("/run/secrets/") || names_secret(path.substr(path.rfind('/') + 1), "");
-      out.push_back({each.name, path, is_whole ? FoundValues{file.data} : secrets_in_text(file.data)});
+      out.push_back({each.name, path, is_whole ? FoundValues{file.data} : secrets_in_file(path, file.data)});
     }
   }
   for (const sealed::VolumeSpec& each : spec.volumes) {

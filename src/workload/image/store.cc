@@ -65,6 +65,11 @@ Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const
     const Result<void> fits = count_file_sizes(blobs + "/" + to_hex(digest.view()), budget);
     if (!fits) return archive.error_here(fits.error());
   }
+  return complete_layout(image, sizes, layout);
+}
+
+Result<Hash> complete_layout(const Image& image, const std::vector<std::uint64_t>& sizes, const std::string& layout) {
+  const std::string blobs = layout + "/blobs/sha256";
   const std::string manifest = canonical_manifest(image, sizes);
   for (const std::string* blob : {&image.config_json, &manifest}) {
     HF_CHECK(write_file(blobs + "/" + to_hex(sha256(*blob).view()), *blob));

@@ -13,6 +13,8 @@ std::string canonical_manifest(const Image& image, const std::vector<std::uint64
 /// Writes an OCI layout of verified layers with the tag "image", and returns its manifest's digest. Other tools then
 /// read nothing that the archive could still change, and need to know only one format.
 Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout);
+/// The same for a layout that already has the uncompressed layers.
+Result<Hash> complete_layout(const Image& image, const std::vector<std::uint64_t>& sizes, const std::string& layout);
 
 /// A text that changes whenever the archive, which may be a folder, changes.
 std::string size_and_time(const std::string& path);

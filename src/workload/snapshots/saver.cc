@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <list>
 
 #include "workload/snapshots/format.h"
 
@@ -24,6 +25,30 @@ bool is_files(const sealed::VolumeSpec& volume) { return volume.method == sealed
 
 /// A mirror's state must know everybody whom the database has, so it is saved after the database's files.
 bool follows_copy(const sealed::VolumeSpec& volume) { return !volume.restore_to.empty() && !volume.ready.empty(); }
+
+/// A mirror forgets a person's files when their erasure ends. It ends none between `begin` and this object's end, so
+/// its saved state knows every file of the atomic copy.
+class ErasureHold {
+ public:
+  ErasureHold(WorkloadData& data, const sealed::VolumeSpec& volume) : data_(data), volume_(volume) {}
+  ErasureHold(const ErasureHold&) = delete;
+  ErasureHold& operator=(const ErasureHold&) = delete;
+  ~ErasureHold() { static_cast<void>(run("rm -f").has_value()); }
+  Result<void> begin() const { return run("touch"); }
+
+ private:
+  Result<void> run(const char* action) const {
+    constexpr const char* kScript = R"sh(state=$(dirname "./$0")
+[ ! -e "$state/status.json" ] || $1 "$state/snapshot.request")sh";
+    HF_TRY(const CommandEnd end, data_.run_tool(volume_.name, {"sh", "-c", kScript, volume_.restore_to, action}, {}));
+    if (end.exit_code == 0) return {};
+    return fail(Code::unavailable, "workload.command.failed", volume_.name,
+                "the snapshot cannot be announced to the mirror; check the disk of this volume");
+  }
+
+  WorkloadData& data_;
+  const sealed::VolumeSpec& volume_;
+};
 
 Result<void> refuse_database(const FileArchive::Source& source, const FoundDatabase& found) {
   if (found.kind.empty()) return {};
@@ -161,6 +186,7 @@ Result<bool> SnapshotSaver::write_volumes(std::vector<sealed::VolumeSpec> volume
   };
   if (is_final || is_atomic) std::ranges::stable_sort(volumes, {}, rank);
   std::unique_ptr<DisposableFolder> copy;
+  std::list<ErasureHold> holds;
   bool has_settled = true;
   for (const sealed::VolumeSpec& volume : volumes) {
     if (is_atomic && !copy && rank(volume) > 0) {
@@ -174,6 +200,9 @@ Result<bool> SnapshotSaver::write_volumes(std::vector<sealed::VolumeSpec> volume
                     "the containers did not stay paused for the Btrfs snapshot; check the disk's load, and that "
                     "control groups have a freezer");
       };
+      for (const sealed::VolumeSpec& each : volumes) {
+        if (follows_copy(each)) HF_CHECK(holds.emplace_back(setup_.data, each).begin());
+      }
       HF_TRY(copy, setup_.data.copy_atomically(while_paused));
     }
     if (!is_files(volume)) {
@@ -181,6 +210,7 @@ Result<bool> SnapshotSaver::write_volumes(std::vector<sealed::VolumeSpec> volume
                           [&](const ByteSink& sink) { return copier_.save_by_command(volume, sink); }));
       continue;
     }
+    holds.clear();
     if (is_final) HF_CHECK(request_.stop_containers());
     HF_TRY(const bool is_good, write_files(volume, copy ? copy->volumes() : ""));
     has_settled = has_settled && is_good;

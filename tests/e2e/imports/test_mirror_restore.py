@@ -201,6 +201,43 @@ def test_a_database_from_its_files_loses_erased_people_and_their_uploads_again(s
     assert shop.pauses() == {"missing-people": 1}
 
 
+def test_an_erasure_during_an_announced_snapshot_leaves_no_orphan_after_the_restore(shop, tmp_path):
+    uploads = tmp_path / "uploads"
+    uploads.mkdir()
+    for name in ("kept", "orphan"):
+        (uploads / name).touch()
+    shop.sql("UPDATE users SET about = 'kept' WHERE id = 4; UPDATE users SET about = 'orphan' WHERE id = 3")
+    shop.edit("collections:\n  users:\n", f"stores: {{disk: {{folder: {uploads}}}}}\ncollections:\n  users:\n"
+              "    files: {avatar: {store: disk, path: t.about}}\n")
+    shop.start().wait()
+    (shop.state / "snapshot.request").touch()
+    shop.erase(3)
+    shop.wait(lambda _: 3 not in shop.users())
+    for _ in range(10):  # Each wait would advance the erasure by a step.
+        assert shop.wait()["pending_erasures"] == 1
+    backup = dump(shop), save(shop)
+    (shop.state / "snapshot.request").unlink()
+    await_acknowledgements(shop)
+    restore(shop, *backup)
+    (uploads / "orphan").touch(exist_ok=False)
+    await_ready(shop.start())
+    assert [each.name for each in uploads.iterdir()] == ["kept"]
+
+
+def test_the_state_of_a_mirror_that_still_waited_for_a_table_is_restored_as_a_new_one(shop):
+    shop.sql("ALTER TABLE follows RENAME TO later")
+    shop.start("--keep-trying").wait(lambda status: "follows" in str(status["problems"]))
+    state = save(shop)
+    shop.sql("ALTER TABLE later RENAME TO follows")
+    script = dump(shop)
+    shop.wait()
+    shop.erase(3)
+    await_acknowledgements(shop)
+    restore(shop, script, state)
+    shop.start().wait(lambda status: "first-copy" in status["pauses"])
+    assert awaited(shop) and shop.read(3) == 404
+
+
 def test_no_migration_stops_a_save_and_its_restore_waits_only_for_erasures(shop):
     shop.start().wait()
     shop.sql("ALTER TABLE lines RENAME amount TO total; INSERT INTO users VALUES (11, 'late@example.org')")

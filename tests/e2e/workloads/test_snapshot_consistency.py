@@ -165,6 +165,15 @@ def test_on_btrfs_all_volumes_are_of_one_moment_and_no_copy_outlives_a_kill(old)
     assert 0 < rows <= len(list(two.volumes.glob("uploads/*.jpg"))) <= rows + 1
 
 
+def test_on_btrfs_a_mirror_is_told_of_the_snapshot_until_its_state_is_saved(old):
+    with mounted(old.folder / "state-one", "btrfs", "300M"):
+        one = start(old, "touch /db/status.json", database=DUMP | {"ready": ["true"]})
+        for script, is_saved in (("test -e /db/snapshot.request", True), ("exit 1", False)):
+            put(one.volumes, {"cache/script": script})
+            assert bool(old.snapshot()) == is_saved and not (one.volumes / "database/snapshot.request").exists()
+        one.stop()
+
+
 def test_a_release_has_a_snapshot_before_it_and_none_during_its_migration(old):
     one = start(old)
     assert old.snapshot()

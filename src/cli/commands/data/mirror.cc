@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/plain.h"
+#include "cli/commands/custody/moved.h"
 #include "cli/commands/data/import_database.h"
 #include "cli/commands/data/mirror_preview.h"
 #include "cli/commands/data/mirror_remote.h"
@@ -29,6 +30,7 @@ struct MirrorOptions {
   std::string mapping = "mirror.yaml", state, pause, subject;
   std::int64_t count = 0, save_seconds = 300, ready_seconds = 5;
   bool waits = false, repairs = false, searches = false, lists_paths = false;
+  mirror::RunOptions run;
   ClientOptions client;
 
   std::string folder() const {
@@ -59,7 +61,13 @@ Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
 Result<int> run_mirror(const MirrorOptions& options) {
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
   HF_TRY(Client client, mirror_client(options.client));
-  mirror::VaultClient vault = vault_client_of(client);
+  mirror::VaultClient vault([&](fetch::Request request) -> Result<std::string> {
+    auto response = client.call(request.method, request.url, std::move(request.body), std::move(request.headers));
+    if (response) return std::move(response->body);
+    return tl::unexpected(
+        with_move_advice(response.error(), options.client,
+                         "then restart the mirror with the same state; inside a workload, it moves by itself"));
+  });
   HF_TRY(Client file_client, mirror_client(options.client));
   const mirror::FileTransport send_file = [&](const fetch::Request& request,
                                               const fetch::BodySource& source) -> Result<void> {
@@ -70,7 +78,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
   // The state survives an end at any moment. A container's first process ignores signals that it does not handle.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
   const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
-  HF_CHECK(mirror::run(mapping, options.folder(), vault, send_file, log));
+  HF_CHECK(mirror::run(mapping, options.folder(), vault, send_file, log, options.run));
   return exit_ok;
 }
 
@@ -185,8 +193,8 @@ Result<int> compare_mirror(const MirrorOptions& options, bool as_json) {
   const auto keep = [&](mirror::Difference difference) {
     if (count++ < kDifferencesKept) kept.push_back(std::move(difference));
   };
-  HF_TRY(const std::uint64_t rows,
-         mirror::compare(mapping, options.folder(), vault, keep, [&](std::uint64_t done) { progress->update(done, done); }));
+  HF_TRY(const std::uint64_t rows, mirror::compare(mapping, options.folder(), vault, keep,
+                                                   [&](std::uint64_t done) { progress->update(done, done); }));
   progress.reset();
   print_differences(kept, rows, count, as_json);
   if (count > 0 && options.repairs) {
@@ -208,6 +216,15 @@ Result<int> remove_mirror(const MirrorOptions& options, bool as_json) {
   return exit_ok;
 }
 
+void add_mirror_run_options(CLI::App& command, MirrorOptions& options) {
+  command.add_flag("--keep-trying", options.run.keeps_trying,
+                   "Wait for missing tables, prerequisites or terms instead of exiting");
+  command.add_flag("--set-up", options.run.sets_up,
+                   "As a superuser, store wal_level and a limit on the slot's log with ALTER SYSTEM");
+  command.add_option("--psql", options.run.psql, "Print the administrator's steps as calls of this psql command");
+  add_client_options(command, options.client);
+}
+
 }  // namespace
 
 void add_mirror(CLI::App& program, Session& session) {
@@ -227,10 +244,10 @@ void add_mirror(CLI::App& program, Session& session) {
                           "Folder of the mirror's state (default: mirror.state for mirror.yaml)");
     return command;
   };
-  add_client_options(*add("run", "Copy the mapped tables, then follow every change", "mirror.yaml --as app",
-                          "shop.yaml --state /var/lib/holdfast-mirror",
-                          [](const MirrorOptions& given, bool) { return run_mirror(given); }),
-                     options->client);
+  add_mirror_run_options(*add("run", "Copy the mapped tables, then follow every change", "mirror.yaml --as app",
+                              "shop.yaml --state /var/lib/holdfast-mirror",
+                              [](const MirrorOptions& given, bool) { return run_mirror(given); }),
+                         *options);
   CLI::App* status = add("status", "Show the lag, rejected rows, pending erasures and pauses", "mirror.yaml --wait",
                          "--state /var/lib/holdfast-mirror --json", show_mirror);
   status->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");

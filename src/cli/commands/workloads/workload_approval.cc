@@ -19,6 +19,7 @@
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
 #include "sealed/provenance/container_options.h"
+#include "workload/client/confined_mirror.h"
 #include "workload/client/postgres_volume.h"
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
@@ -291,7 +292,13 @@ bool signer_agrees(std::string_view question) {
   return answer == "y" || answer == "Y" || answer == "yes";
 }
 
-/// A Compose project takes values from files that its author may never have read. Scripts are not asked.
+/// A Compose project takes values from files that its author may never have read, and a mapping was private before.
+bool needs_preview(const WorkloadFile& file) {
+  const auto is_mirror = [](const sealed::ContainerSpec& each) { return each.files.contains(kConfinedMappingPath); };
+  return file.is_from_compose || std::ranges::any_of(file.spec.containers, is_mirror);
+}
+
+/// Scripts are not asked.
 Result<void> preview_submission(const WorkloadSubmission& submission, const ApprovalOptions& options) {
   if (submission.manifests.empty()) print_line("The following will be public, permanently:");
   HF_CHECK(print_release(submission.statement, submission.manifests, {}));
@@ -334,7 +341,7 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
     return fail(Code::invalid, "workload.file", options.file,
                 "the statement would exceed 1 MiB; put large files into an image");
   }
-  if (!as_json && (file.is_from_compose || options.is_dry_run)) HF_CHECK(preview_submission(submission, options));
+  if (!as_json && (needs_preview(file) || options.is_dry_run)) HF_CHECK(preview_submission(submission, options));
   HF_CHECK(export_secrets(file, options.secrets_folder));
   if (options.is_dry_run) return finish_dry_run(statement, envelope.payload, as_json);
   if (!manifests.empty())
@@ -353,7 +360,7 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
     print_release_json(statement, std::move(more));
     return exit_ok;
   }
-  if (!file.is_from_compose) HF_CHECK(print_release(statement, manifests, {}));
+  if (!needs_preview(file)) HF_CHECK(print_release(statement, manifests, {}));
   print_release_jobs(jobs);
   print_line(fmt::format("submitted: {} version {}, log entry {}. {}.", statement.name, statement.version,
                          json_number(response, "receipt"),
@@ -564,7 +571,7 @@ void add_workload_approval(CLI::App& group, Session& session) {
                    "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
       ->allow_extra_args(false);
   submit->add_flag("--dry-run", options->is_dry_run, "Show what would be public, and submit nothing");
-  submit->add_flag("--yes", options->is_confirmed, "Publish a Compose project's settings without asking");
+  submit->add_flag("--yes", options->is_confirmed, "Publish a Compose project's settings or a mapping without asking");
   submit->add_flag("--pull", options->pulls,
                    "Pull a Compose project's images and export the mirror's again, in place of the pinned ones");
   submit->add_option("--export-secrets", options->secrets_folder,

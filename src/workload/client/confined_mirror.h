@@ -1,0 +1,31 @@
+// What `mirror: FILE` in a workload file stands for (docs/move-in/confined-mirror.md). A statement has the resulting
+// container and commands, so an upgrade of Holdfast never changes what the parties have signed.
+#pragma once
+
+#include "workload/client/workload_file.h"
+#include "workload/image/archive.h"
+
+namespace holdfast::cli {
+
+/// The mirror's commands find the mapping and the state here without options.
+inline constexpr const char* kConfinedMappingPath = "/holdfast/mirror.yaml";
+
+struct MirrorTerms {
+  std::string path, text;  ///< of the mapping
+  std::string user{};
+  std::uint64_t memory_bytes = 0;  ///< 0: the default
+  std::function<Result<workload::ImageConfig>(std::size_t container)> image_of{};
+  std::function<void(std::string_view)> warn{};
+};
+
+/// Adds the mirror's container and volume, but not its image, and turns on logical decoding in PostgreSQL's container.
+/// Errors: invalid "mirror.mapping", with everything that cannot work inside; those of `image_of`.
+Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file);
+
+/// The port that PostgreSQL's options set; empty if they set none.
+std::string port_in_postgres_command(const std::vector<std::string>& words);
+
+/// The containers that seem to run PostgreSQL.
+std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec);
+
+}  // namespace holdfast::cli

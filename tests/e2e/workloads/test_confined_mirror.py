@@ -1,0 +1,148 @@
+"""`mirror: FILE` in a workload file, beside Debian's PostgreSQL under an entry point like the stock image's."""
+import contextlib
+import json
+import re
+import shlex
+import sys
+
+import pytest
+
+from disk_image import mounted
+from holdfast import ROOT, run
+from postgres import Postgres
+from snapshot_rig import Machine, SnapshotTrustee, put, service
+from workload_rig import Image, Site, needs_root, wait_until
+
+sys.path.append(str(ROOT / "examples/workload"))
+import oci_image  # noqa: E402
+
+pytestmark = needs_root
+PASSWORD = "t7/Kq@made:up"
+TABLES = """CREATE TABLE users (id serial PRIMARY KEY, email text UNIQUE, password text, avatar text, joined timestamp DEFAULT '2026-01-01');
+            INSERT INTO users SELECT n, 'u' || n || '@example.org', 'hash', n || '.png' FROM generate_series(1, 4) n"""
+ENTRY_POINT = """#!/bin/sh -e
+PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+[ "$1" != postgres ] || [ -s "$PGDATA/PG_VERSION" ] || {
+  echo "$POSTGRES_PASSWORD" >/tmp/password
+  initdb --no-sync -U "$POSTGRES_USER" --pwfile /tmp/password -E UTF8
+  echo 'host all all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+  printf '%s\\n' "listen_addresses = '*'" "unix_socket_directories = '/tmp'" 'jit = off' >>"$PGDATA/postgresql.conf"
+}
+exec "$@"
+"""
+APP = {"network": "bridge", "ports": {"web": "web"}, "volumes": {"uploads": "files", "database": "postgresql"}, "containers": {
+    "web": service("httpd -p 8000 -h /www", user="app", volumes={"/www": "uploads"}),
+    "db": {"image": "db", "environment": {"POSTGRES_USER": "shop", "POSTGRES_PASSWORD": {"secret": "DB_PASSWORD"}},
+           "volumes": {"/var/lib/postgresql": "database"}}}}
+
+
+@pytest.fixture
+def trustee(tmp_path):
+    Image().save(tmp_path / "web.tar")
+    with SnapshotTrustee(tmp_path) as one:
+        yield one
+
+
+def edit(path, old, new):
+    assert old in path.read_text(), path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def draft(trustee):
+    agreement = trustee.folder / "agreement.yaml"
+    agreement.write_text(trustee.agreement(2))
+    put(trustee.folder, {"workload.yaml": json.dumps({"workload": "site", "version": 1, "mirror": "mirror.yaml", **APP})})
+    with Postgres() as postgres:
+        postgres.sql(TABLES)
+        run("agreement", "new", postgres.url("postgres"), "--into", agreement, "--timezone", "Europe/Berlin")
+    trustee.adopt(2, edit=lambda _: agreement.read_text())
+    return trustee.folder / "mirror.yaml"
+
+
+def start(trustee):
+    folder = trustee.folder
+    put(folder, {"entry": ENTRY_POINT, "secrets/DB_PASSWORD": PASSWORD, "secrets/mirror-password": "made-up"})
+    (folder / "entry").chmod(0o755)
+    layers = [oci_image.package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"]),
+              oci_image.file_layer({folder / "entry": "/usr/bin/docker-entrypoint.sh"})]
+    oci_image.write_layout(folder / "db", layers, {"Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["postgres"], "StopSignal": "SIGINT",
+                                                   "Env": ["PGDATA=/var/lib/postgresql/data", "PGHOST=/tmp"]})
+    trustee.release(mirror="mirror.yaml", **APP)
+    images = [word for name in ("web.tar", "db", "holdfast-images") for word in ("--image", folder / name)]
+    return Machine(trustee, "one", (*images, "--secrets", folder / "secrets")).says("starting site")
+
+
+def execute(machine, container, *words, **options):
+    return run("workload", "exec", "site", container, "--state", machine.state, "--dir", machine.trustee.dir, "--as", "oracle", "--", *words,
+               **{"input": "", **options}).stdout
+
+
+def sql(machine, script):
+    return execute(machine, "db", "docker-entrypoint.sh", "psql", "-qAt", "-U", "shop", "postgres", "-c", script).split()
+
+
+def avatars(machine):
+    return sorted(each.stem for each in machine.volumes.glob("uploads/*.png"))
+
+
+def test_the_mapping_is_signed_and_the_image_stays_pinned(trustee):
+    mapping, pinned = draft(trustee), trustee.folder / "holdfast-images/holdfast-mirror"
+    Image(Cmd=["postgres"]).save(trustee.folder / "db")
+    shown = trustee.submit(mirror="mirror.yaml", **APP).stdout
+    assert '| source: "postgres://db/postgres"' in shown and "postgres -c wal_level=logical" in shown and "holdfast mirror save" in shown
+    assert shown.startswith("The following will be public")
+    words = ("holdfast", "mirror", "status", "--help")
+    assert "--wait" in run("workload", "try", pinned, "--", *words).stderr
+    former = Image()
+    for name, content in former.oci_files().items():
+        (pinned / name).write_bytes(content)
+    done = trustee.submit(mirror={"mapping": "mirror.yaml", "memory": "2GiB"}, **APP)
+    assert former.id in done.stdout.split("container mirror")[1] and "pinned to another version" in done.stderr
+    edit(mapping, "//db/", "//shop:canary@db/")
+    refused = trustee.submit(False, mirror="mirror.yaml", **APP)
+    assert refused.returncode == 2 and "remove the password" in refused.stderr and "canary" not in refused.stdout + refused.stderr
+
+
+@pytest.mark.full
+def test_a_drafted_mirror_needs_no_sql_and_survives_a_restore_and_its_removal(trustee):
+    mapping = draft(trustee)
+    edit(mapping, "# stores:\n#   uploads: {folder: /path/to/uploads}", "stores:\n  uploads: {folder: /www}")
+    edit(mapping, "# files:\n    #", "files:\n    ")
+    with mounted(trustee.folder / "state-one", "btrfs", "2G"), contextlib.ExitStack() as cleanup:
+        one = start(trustee)
+        cleanup.callback(one.stop)
+        one.says("[mirror.mapping]")
+        put(one.volumes / "uploads", {f"{number}.png": "" for number in range(1, 5)})
+        sql(one, TABLES)
+        one.says("following postgres://")
+        execute(one, "mirror", "holdfast", "mirror", "status", "--wait")
+        assert "4 rows compared: no difference" in execute(one, "mirror", "holdfast", "mirror", "compare")
+        sql(one, "CREATE TEMP TABLE rest AS SELECT * FROM users WHERE id < 4; TRUNCATE users; INSERT INTO users TABLE rest")
+        wait_until(lambda: "confirm missing-people 1" in trustee.cli("mirror", "status", profile="oracle", check=False).stdout, one.logged)
+        trustee.cli("mirror", "confirm", "missing-people", 1, profile="oracle")
+        wait_until(lambda: avatars(one) == ["1", "2", "3"], one.logged)
+        snapshot = trustee.snapshot()
+        assert snapshot and one.says("paused the containers"), one.printed() + one.logged()
+        trustee.client("oracle").call("DELETE", "/v1/subjects/2")
+        wait_until(lambda: avatars(one) == ["1", "3"], one.logged)
+        assert "mirror: [exited" not in one.logged()
+    two = Machine(trustee, "two", ("--restore", snapshot)).says("restored/").says("starting site")
+    two.says("waiting until").says("port 'web' is open again")
+    assert sql(two, "SELECT id FROM users ORDER BY 1") == avatars(two) == ["1", "3"]
+    starts = two.logged().count("ready to accept connections")
+    trustee.release(**APP)
+    wait_until(lambda: two.logged().count("ready to accept connections") > starts, two.logged)
+    assert sql(two, "SHOW max_slot_wal_keep_size") == ["10GB"]
+    Site.assert_good(trustee)
+
+
+@pytest.mark.full
+def test_a_role_of_its_own_needs_only_the_printed_commands(trustee):
+    edit(draft(trustee), "//db/", "//reader@db/")
+    one = start(trustee).says("ready to accept connections")
+    sql(one, TABLES)
+    for step in ("enter that password", "To apply it"):
+        command = re.search(step + ": sudo holdfast workload exec site db --as TRUSTEE -- (.*)", one.says(step).logged())[1]
+        execute(one, "db", "docker-entrypoint.sh", *shlex.split(command), input="made-up\nmade-up\n")
+    assert one.says("systemctl restart").stop() == 0
+    Machine(trustee, "one", ("--secrets", trustee.folder / "secrets")).says("following postgres://reader@db")
