@@ -181,6 +181,8 @@ def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
     assert draft.report["keys_needed"] == ["dpo"] and draft.report["imports"][0].endswith("--as acme --dir hf")
     assert (tmp_path / "hf/keys/log.vkey").read_text().strip() in draft.text
 
+    Draft(tmp_path, "people.csv", "--force")
+    assert "has keys for acme, keeper." in holdfast(tmp_path, "agreement", "add-keys", "agreement.yaml", "--dir", "hf", check=False).stdout
     Draft(tmp_path, "people.csv", *PARTIES, "--force")
     path = tmp_path / "agreement.yaml"
     path.write_text(path.read_text() + "# edited\n")

@@ -124,6 +124,12 @@ Result<int> add_keys(const AddKeysOptions& options, bool as_json) {
   } else {
     if (draft.added.empty()) print_line(options.file + ": unchanged; found none of its missing keys");
     print_keys(draft, options.file);
+    HF_TRY(auto unused, parties_with_keys(options.sources));
+    std::erase_if(unused, [&](const std::string& name) { return std::ranges::count(draft.parties, name) > 0; });
+    if (!draft.missing.empty() && !unused.empty())
+      print_line(fmt::format(
+          "The directory has keys for {}. If these are the same parties, use those names throughout the draft.",
+          to_plain(fmt::format("{}", fmt::join(unused, ", ")))));
   }
   return draft.missing.empty() ? exit_ok : exit_error;
 }
@@ -170,6 +176,7 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   KeyedDraft out;
   agreement::TrialKeys keys;
   for (const agreement::Party& party : plan->parties) {
+    out.parties.push_back(party.name);
     if (!needs_key(party)) continue;
     const auto there = found.parties.find(party.name);
     HF_TRY(const auto key,

@@ -24,6 +24,7 @@ struct KeyedDraft {
   std::string document;
   std::vector<std::string> added;    ///< "acme from hf/parties/acme.vkey"
   std::vector<std::string> missing;  ///< the signers that still have no key
+  std::vector<std::string> parties;  ///< all that the document names
   bool has_log_key = false;
 };
 
