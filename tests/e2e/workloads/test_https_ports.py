@@ -93,6 +93,24 @@ def test_the_app_learns_the_client_and_nobody_can_forge_that(port):
         host, "127.0.0.9", "https", f'for=127.0.0.9;proto=https;host="{host}"']
 
 
+def test_the_app_reaches_its_own_address_like_a_client(port):
+    address = port.instance.resolve(HOST)
+
+    def call_itself(number=443):
+        connection = port.connect()
+        connection._create_connection = lambda *_: port.instance.connect(address, number)
+        return fetch(connection, "/cron")
+    assert has_border(call_itself()) and port.app.seen["/cron"]["X-Forwarded-For"] == "192.0.2.1"
+    with pytest.raises(BROKEN):
+        call_itself(444)
+    order = port.site.order("suspend", "app-us")
+    port.says("port 'web' is closed")
+    with pytest.raises(BROKEN):
+        call_itself()
+    port.site.order("resume", order)
+    port.says("port 'web' is open again")
+
+
 def test_uploads_ranges_and_streams_pass_and_leave_nothing_on_disk(port):
     connection, data = port.connect(), b"<http>" + os.urandom(8 << 20)
     for body in data, iter([data[:99], data[99:]]):
