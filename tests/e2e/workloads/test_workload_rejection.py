@@ -52,6 +52,23 @@ def test_a_person_is_asked_before_the_release_in_force_is_withdrawn(site):
     os.close(terminal)
 
 
+def test_one_command_signs_and_releases_only_what_is_confirmed(site):
+    release, file = Release(site), site.folder / "signed.statement"
+    assert release.submit().status == 201
+
+    def sign(party, answer):
+        keyboard, terminal = os.openpty()
+        with open(keyboard, "wb", 0) as keys, open(terminal) as stdin:
+            keys.write(answer)
+            words = ["site", "--sign", site.folder / f"{party}.key", "-o", file, "--dir", site.dir, "--as", party]
+            return subprocess.run([BINARY, "workload", "release", *words], stdin=stdin, capture_output=True, text=True, timeout=HANG_SECONDS)
+    declined = sign("treasury", b"\n")
+    assert "RELEASE=1" in declined.stdout and "workload.release.unconfirmed" in declined.stderr and not file.exists()
+    assert f"Yours is in {file}" in sign("oracle", b"y\n").stderr
+    assert "released: site version 1" in sign("treasury", b"y\n").stdout
+    assert "no release is waiting" in sign("treasury", b"y\n").stderr
+
+
 def test_a_superseded_proposal_does_not_delay_a_withdrawal(site):
     approve(site)
     assert [Release(site, version).submit().status for version in (2, 3)] == [201, 201]
