@@ -177,28 +177,6 @@ void write_withholdings(std::string& out, const ProposedCollection& collection) 
   }
 }
 
-void write_collections(std::string& out, const Source& source, const Proposal& proposal, const Answers& answers) {
-  out +=
-      "\n# A field marked UNSURE has the category 'user', which every prohibition covers, and no flow gives it.\n"
-      "# 'holdfast agreement terms' lists the categories. 'keep' counts from the import, not from a row's own date.\n"
-      "collections:";
-  for (const ProposedCollection& collection : proposal.collections) {
-    const SourceTable& table = source.tables[collection.rows.table];
-    out += fmt::format("\n  {}\n", comment(collection.reason));
-    for (const Remark& doubt : proposal.doubts) {
-      if (doubt.where == table.label) out += fmt::format("  {}\n", comment("CHECK: " + doubt.what));
-    }
-    out += fmt::format("  {}:\n    from: [{}]\n    keep: {}\n", collection.name, answers.depositor, answers.keep);
-    if (const auto& key = collection.key) {
-      out += fmt::format("    key: {{name: {}, category: {}}}  {}\n", key->name, key->category.name,
-                         comment(reason_of_key(table, *key)));
-    }
-    write_fields(out, table, collection);
-    if (!answers.withholds_from_depositor()) write_lookups(out, collection);
-    write_withholdings(out, collection);
-  }
-}
-
 /// The lines under "gives:" for the keys and fields whose category `test` accepts.
 std::string given_in_clear(const Proposal& proposal, const std::function<bool(const Category&)>& test) {
   std::string out;
@@ -296,11 +274,34 @@ bool is_in_eea(const std::string& country) {
   return std::ranges::count(scratch.plan.home, country) > 0;
 }
 
+std::string write_collections(const Source& source, const Proposal& proposal, const Answers& answers) {
+  std::string out =
+      "\n# A field marked UNSURE has the category 'user', which every prohibition covers, and no flow gives it.\n"
+      "# 'holdfast agreement terms' lists the categories. 'keep' counts from the import, not from a row's own date.\n"
+      "collections:";
+  for (const ProposedCollection& collection : proposal.collections) {
+    const SourceTable& table = source.tables[collection.rows.table];
+    out += fmt::format("\n  {}\n", comment(collection.reason));
+    for (const Remark& doubt : proposal.doubts) {
+      if (doubt.where == table.label) out += fmt::format("  {}\n", comment("CHECK: " + doubt.what));
+    }
+    out += fmt::format("  {}:\n    from: [{}]\n    keep: {}\n", collection.name, answers.depositor, answers.keep);
+    if (const auto& key = collection.key) {
+      out += fmt::format("    key: {{name: {}, category: {}}}  {}\n", key->name, key->category.name,
+                         comment(reason_of_key(table, *key)));
+    }
+    write_fields(out, table, collection);
+    if (!answers.withholds_from_depositor()) write_lookups(out, collection);
+    write_withholdings(out, collection);
+  }
+  return out;
+}
+
 std::string write_document(const Source& source, const Proposal& proposal, const Answers& answers) {
   std::string out;
   write_head(out, proposal, answers);
   write_parties(out, answers);
-  write_collections(out, source, proposal, answers);
+  out += write_collections(source, proposal, answers);
   write_flows(out, source, proposal, answers);
   write_prohibitions(out, answers);
   write_rules(out, answers);

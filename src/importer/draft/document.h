@@ -42,6 +42,8 @@ struct Answers {
 
 bool is_in_eea(const std::string& country);
 
+/// Only the section `collections`, with its comments.
+std::string write_collections(const Source& source, const Proposal& proposal, const Answers& answers);
 /// The parties' keys are empty; see signing_keys.h.
 std::string write_document(const Source& source, const Proposal& proposal, const Answers& answers);
 

@@ -53,20 +53,21 @@ std::string erase_statements(const Source& source, const Proposal& proposal, std
   return out;
 }
 
-std::string people_terms(const Source& source, const Proposal& proposal, std::size_t table) {
+std::string people_terms(const Source& source, const Proposal& proposal, std::size_t table, bool is_confined) {
   const std::string& prefix = std::ranges::find(proposal.people, table, &PersonTable::table)->id_prefix;
   return fmt::format(
       "    people:\n{}{}"
       "      # REVIEW: this runs when a person is erased in the vault. Prefer the app's own deletion, because SQL\n"
       "      # misses its uploaded files, caches and counters. Braces take any column of the person's row:\n"
-      "      #   erase: {{url: \"http://localhost:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n"
-      "      #   erase: {{program: [/path/to/app, delete-user, \"{{username}}\"]}}\n"
-      "      # Beside either, clean-up removes what the app's deletion leaves:\n"
+      "      #   erase: {{url: \"http://{}:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n"
+      "{}      # Beside it, clean-up removes what the app's deletion leaves:\n"
       "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
       "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled back\n"
       "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
       "      erase:\n        sql:\n{}",
       prefix.empty() ? "" : "      id-prefix: " + yaml_text(prefix) + "\n", soft_delete_hint(source.tables[table]),
+      is_confined ? "CONTAINER" : "localhost",
+      is_confined ? "" : "      #   erase: {program: [/path/to/app, delete-user, \"{username}\"]}\n",
       erase_statements(source, proposal, table));
 }
 
@@ -95,17 +96,24 @@ std::string_view stores_hint(const Source& source, const Proposal& proposal) {
 
 }  // namespace
 
-std::string write_mapping(const Source& source, const Proposal& proposal, const std::string& zone) {
+std::string write_mapping(const Source& source, const Proposal& proposal, const std::string& zone,
+                          const std::string& container) {
+  const bool is_confined = !container.empty();
+  const std::string url =
+      is_confined ? fmt::format("postgres://{}/{}", container, percent_encode(source.name)) : source.url;
   // A slot's name must be unique among all databases of a server.
   std::string name = ("holdfast_" + Names().take(source.name, "data")).substr(0, 63);
   std::ranges::replace(name, '-', '_');
   std::string out = fmt::format(
       "# Drafted by 'holdfast agreement new', for 'holdfast mirror run'. Expressions are SQL, and the table is called "
       "t.\n"
-      "mirror: 1\nsource: {}  # the password comes from PGPASSWORD or ~/.pgpass\n"
+      "mirror: 1\nsource: {}  # {}\n"
       "name: {}  # of the replication slot and the publication\ntimezone: {}  # of times without one\n"
       "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n",
-      yaml_text(source.url), name, yaml_text(zone), stores_hint(source, proposal));
+      yaml_text(url),
+      is_confined ? "as this container's superuser. This file is signed and public"
+                  : "the password comes from PGPASSWORD or ~/.pgpass",
+      name, yaml_text(zone), stores_hint(source, proposal));
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);
     out += fmt::format("  {}:\n    table: {}\n{}", collection.name, yaml_text(query.table),
@@ -118,7 +126,7 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
     for (std::size_t i = 0; i < query.fields.size(); ++i)
       out += fmt::format("      {}: {}\n", collection.fields[i].name, yaml_text(query.fields[i]));
     out += files_hint(source.tables[collection.rows.table]);
-    if (collection.rows.path.empty()) out += people_terms(source, proposal, collection.rows.table);
+    if (collection.rows.path.empty()) out += people_terms(source, proposal, collection.rows.table, is_confined);
   }
   return out;
 }

@@ -16,6 +16,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
+#include "cli/commands/agreement/draft_target.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/database_source.h"
 #include "importer/draft/document.h"
@@ -34,7 +35,7 @@ namespace {
 
 struct NewOptions {
   std::vector<std::string> sources, schemas;
-  std::string out = "agreement.yaml", script, timezone, rules;
+  std::string out = "agreement.yaml", script, timezone, rules, into, container;
   bool force = false, no_sample = false, allow_abroad = false;
   importer::draft::FileOptions files;
   importer::draft::Corrections corrections;
@@ -63,7 +64,10 @@ Result<void> require_new_outputs(const NewOptions& options) {
     std::error_code ignored;
     if (options.force || !std::filesystem::is_regular_file(path, ignored)) continue;
     return fail(Code::invalid, "cli.draft.exists", path,
-                "this file exists, and nothing was written; name another, or replace it with --force");
+                fmt::format("this file exists, and nothing was written; name another, {}or replace it with --force",
+                            path == options.out && importer::postgres::is_url(options.sources.front())
+                                ? "add to it with --into, "
+                                : ""));
   }
   return {};
 }
@@ -146,13 +150,16 @@ std::vector<importer::draft::Remark> remarks_on_abroad(const importer::draft::An
   std::vector<importer::draft::Remark> out;
   for (const analysis::Way& way : ways_abroad(plan)) out.push_back({"abroad", way.text});
   if (answers.withholds_from_depositor()) {
+    const bool is_signer = answers.app_host().name == answers.depositor;
     out.push_back({"parties", fmt::format("'{}' is abroad or run from there, so it can import, but cannot read values, "
-                                          "forward people's requests or run a mirror. --allow-abroad permits these",
-                                          answers.depositor)});
+                                          "forward people's requests or run a mirror. {}",
+                                          answers.depositor,
+                                          is_signer ? "Give the app a party of its own with --app NAME"
+                                                    : "--allow-abroad permits these")});
   } else if (answers.app_host().role == agreement::Role::trustee && answers.app_host().name != answers.depositor) {
     out.push_back(
         {"parties", fmt::format("the operator is abroad, in {}, so the draft says that the trustee runs '{}'. "
-                                "If the operator runs it, it sees the data: use --allow-abroad",
+                                "Sign this only if it is true. If the app's party has another name, use --app NAME",
                                 answers.party_with(agreement::Role::operator_).country, answers.depositor)});
   }
   if (answers.rules && answers.breaks_rules) {
@@ -283,14 +290,13 @@ std::string dev_command(const Drafted& drafted, const NewOptions& options) {
   return options.files.encoding.empty() ? out : out + " --encoding " + shell_word(options.files.encoding);
 }
 
-void print_draft(const Drafted& drafted, const NewOptions& options) {
-  const importer::draft::Proposal& proposal = drafted.proposal;
+void print_proposal(const importer::draft::Proposal& proposal, const std::string& path) {
   std::size_t fields = 0, width = 0;
   for (const importer::draft::ProposedCollection& each : proposal.collections) {
     fields += each.fields.size();
     width = std::max(width, each.name.size());
   }
-  print_line(fmt::format("{}: drafted {} with {}. Its comments give the reason for each.", options.out,
+  print_line(fmt::format("{}: drafted {} with {}. Its comments give the reason for each.", path,
                          counted(proposal.collections.size(), "collection", "collections"),
                          counted(fields, "field", "fields")));
   print_remarks("To check:", proposal.doubts);
@@ -303,6 +309,10 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
       proposal.unsure);
   print_remarks("Left out:", proposal.left_out);
   print_line("");
+}
+
+void print_draft(const Drafted& drafted, const NewOptions& options) {
+  print_proposal(drafted.proposal, options.out);
   print_keys(drafted.keyed, options.out);
   print_line("To try it with test data: " + dev_command(drafted, options));
   const bool has_mirror = !drafted.mapping.empty() && drafted.has_mirror;
@@ -352,7 +362,49 @@ Result<void> write_mapping_file(Drafted& drafted, const NewOptions& options) {
                                                            options.timezone.empty() ? "UTC" : options.timezone));
 }
 
+void print_steps_after_into(const DraftTarget& target, const std::string& mapping) {
+  print_line(fmt::format(
+      "'{}' is the mirror's party. If version {} is in force in production, raise 'version' before the parties sign.\n"
+      "Review how {} erases a person. The drafted SQL follows only declared foreign keys, so prefer the app's own "
+      "deletion.",
+      target.app, target.plan->version, shell_word(mapping)));
+  print_line(target.container.empty()
+                 ? fmt::format("Then run:\n  holdfast mirror run {} --as {}", shell_word(mapping), target.app)
+                 : "Then add this line to the workload file:\n  mirror: mirror.yaml");
+}
+
+Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
+  if (!importer::postgres::is_url(options.sources.front()))
+    return fail(Code::invalid, "cli.draft.source", "--into", "expected the postgres:// URL of the app's database");
+  const std::string zone = options.timezone.empty() ? "UTC" : options.timezone;
+  HF_CHECK(importer::Zone::parse(zone));
+  Drafted drafted;
+  drafted.mapping = std::filesystem::path(options.into).replace_filename("mirror.yaml");
+  HF_CHECK(require_output(drafted.mapping, {options.into}));
+  if (std::error_code unknown; !options.force && std::filesystem::exists(drafted.mapping, unknown)) {
+    return fail(Code::invalid, "cli.draft.exists", drafted.mapping,
+                "this file exists, and nothing was written; move it away, or replace it with --force");
+  }
+  HF_TRY(drafted.source, read_draft_source(options));
+  importer::draft::infer_keys(drafted.source);
+  HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
+  HF_TRY(const DraftTarget target, DraftTarget::read({options.into, options.rules, options.answers.app,
+                                                      options.container, options.answers.keep, options.allow_abroad}));
+  HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal));
+  HF_CHECK(target.write(options.into, document));
+  HF_CHECK(target.write(drafted.mapping,
+                        importer::draft::write_mapping(drafted.source, drafted.proposal, zone, target.container)));
+  if (as_json) {
+    print_draft_as_json(drafted, options.into);
+  } else {
+    print_proposal(drafted.proposal, options.into);
+    print_steps_after_into(target, drafted.mapping);
+  }
+  return exit_ok;
+}
+
 Result<int> draft_agreement(const NewOptions& options, bool as_json) {
+  if (!options.into.empty()) return draft_into_agreement(options, as_json);
   HF_CHECK(require_new_outputs(options));
   if (!options.timezone.empty()) HF_CHECK(importer::Zone::parse(options.timezone));
   AnswerDefaults defaults{.name = "", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
@@ -416,6 +468,15 @@ void add_agreement_new(CLI::App& group, Session& session) {
   add_rules_option(*command, options->rules);
   add_answer_options(*command, options->answers);
   add_source_options(*command, *options);
+  CLI::Option* into = command->add_option("--into", options->into,
+                                          "Add the database's collections and a mirror to this existing agreement");
+  for (const char* other : {"--output", "--script", "--country", "--operator", "--trustee", "--overseer", "--name",
+                            "--party-country", "--legal-name", "--contact", "--party", "--log-key"})
+    into->excludes(other);
+  command
+      ->add_option("--container", options->container,
+                   "PostgreSQL's container in the app's workload (default: the one in workload.yaml)")
+      ->needs(into);
 }
 
 }  // namespace holdfast::cli

@@ -152,7 +152,8 @@ class Interview {
     // The printed commands must work with the certificates that exist.
     const auto can_call = [this](const std::string& name) { return std::ranges::count(defaults_.callers, name) > 0; };
     const std::string operator_name = out_.parties.front().name;
-    const std::string usual = can_call(operator_name) && !can_call("app") ? operator_name : "app";
+    const bool is_operator = can_call(operator_name) && !can_call("app") && !out_.is_abroad(out_.parties.front());
+    const std::string usual = is_operator ? operator_name : "app";
     HF_TRY(out_.depositor, answer({"--app", "Short name of the party that imports and reads the data", flags_.app,
                                    usual, check_party_name}));
     return has_party(out_.depositor) ? Result<void>() : add_party(out_.depositor, Role::recipient);
@@ -187,7 +188,7 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
   add("--trustee", flags.trustee, "Short name of the party that holds the data (default: custodian)");
   add("--overseer", flags.overseer, "Short name of the party that checks the log (default: auditor)");
   add("--app", flags.app,
-      "Party that imports and reads the data (default: app, or the operator if only it has a certificate)");
+      "Party that imports and reads the data (default: app, or an operator at home if only it has a certificate)");
   add("--name", flags.name, "Name of the agreement (default: that of the database or the first file)");
   add("--keep", flags.keep, "Retention period of all collections (default: 5y)");
   add("--party-country", flags.countries, "A party's country, as PARTY=CODE (default: the subjects'); may be repeated");

@@ -1,0 +1,117 @@
+#include "importer/draft/amendment.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "agreement/syntax/yaml.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+class DocumentEditor {
+ public:
+  using Node = agreement::Node;
+  explicit DocumentEditor(std::string text) : text_(std::move(text)) { insert(0, ""); }
+
+  Result<std::string> amend(const Amendment& amendment) {
+    const Node& collections = section("collections");
+    if (is_in_brackets(root_) || root_.at.column != 1 ||
+        (!collections.members.empty() && is_in_brackets(collections))) {
+      return fail(Code::invalid, "cli.draft.into", "",
+                  "write the document and its 'collections' without braces, with one key on each line");
+    }
+    // An unmodified app hands out no links to My data, so the trustee must be able to.
+    add_to_subjects("served-by", "[" + amendment.trustee + "]");
+    add_serving_party(amendment.app);
+    add_to_subjects("mirrored-by", fmt::format("{{party: {}, erase-within: 7d}}", amendment.app));
+    if (!amendment.id_category.empty()) add_to_subjects("id-category", amendment.id_category);
+    add_collections(amendment.collections);
+    return text_;
+  }
+
+ private:
+  /// This invalidates all nodes.
+  void insert(std::size_t at, const std::string& added) {
+    text_.insert(at, added);
+    agreement::Findings ignored;
+    root_ = agreement::read_yaml(text_, ignored).value_or(Node());
+  }
+
+  const Node& section(std::string_view name) const {
+    const Node::Member* const found = root_.find(name);
+    return found ? found->value : absent_;
+  }
+
+  std::size_t offset_of(agreement::Position place) const {
+    std::size_t at = 0;
+    for (std::uint32_t line = 1; line < place.line; ++line) at = text_.find('\n', at) + 1;
+    return std::min(at + place.column - 1, text_.size());
+  }
+
+  bool is_in_brackets(const Node& node) const {
+    return text_.find_first_of("{[", offset_of(node.at)) == offset_of(node.at);
+  }
+
+  /// The position after the section's last indented line. Later comments belong to the next section.
+  std::size_t end_of(const Node& block) const {
+    std::size_t end = text_.find('\n', offset_of(block.at)) + 1;
+    for (std::size_t at = end; at < text_.size() && text_.find_first_of(" #\n", at) == at;) {
+      const bool is_indented = text_[at] == ' ';
+      at = text_.find('\n', at) + 1;
+      if (is_indented) end = at;
+    }
+    return end;
+  }
+
+  void add_to_subjects(std::string_view key, const std::string& value) {
+    const Node& subjects = section("subjects");
+    if (subjects.members.empty() || subjects.find(key)) return;
+    const agreement::Position first = subjects.members.front().at;
+    if (is_in_brackets(subjects)) return insert(offset_of(first), fmt::format("{}: {}, ", key, value));
+    insert(end_of(subjects), fmt::format("{}{}: {}\n", std::string(first.column - 1, ' '), key, value));
+  }
+
+  void add_serving_party(const std::string& party) {
+    const Node::Member* const member = section("subjects").find("served-by");
+    if (!member) return;
+    const Node& list = member->value;
+    if (list.text == party || std::ranges::count(list.items, party, &Node::text) > 0) return;
+    const std::size_t at = offset_of(list.at);
+    if (list.kind == Node::Kind::scalar) {
+      text_.insert(at + list.text.size() + (list.in_quotes ? 2 : 0), "]");
+      insert(at, "[" + party + ", ");
+    } else if (is_in_brackets(list)) {
+      insert(at + 1, list.items.empty() ? party : party + ", ");
+    } else {
+      insert(at, fmt::format("- {}\n{}", party, std::string(list.at.column - 1, ' ')));
+    }
+  }
+
+  void add_collections(const std::string& drafted) {
+    constexpr std::string_view kHeading = "\ncollections:";
+    if (drafted.ends_with(kHeading)) return;
+    if (!root_.find("collections")) return insert(text_.size(), drafted);
+    const Node& present = section("collections");
+    const std::size_t indent = present.members.empty() ? 2 : present.members.front().at.column - 1;
+    std::string added;
+    std::istringstream lines(drafted.substr(drafted.find(kHeading) + kHeading.size()));
+    for (std::string line; std::getline(lines, line);)
+      added += line.empty() ? "\n" : line.replace(0, 2, indent, ' ') + "\n";
+    if (const std::size_t at = offset_of(present.at); is_in_brackets(present))
+      text_.erase(at, text_.find('}', at) + 1 - at);
+    insert(end_of(present), added);
+  }
+
+  std::string text_;
+  Node root_, absent_;
+};
+
+}  // namespace
+
+Result<std::string> amend_document(std::string document, const Amendment& amendment) {
+  return DocumentEditor(std::move(document)).amend(amendment);
+}
+
+}  // namespace holdfast::importer::draft

@@ -1,0 +1,20 @@
+// Adds drafted collections and a mirror to an agreement's text. Its comments and layout stay.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+
+namespace holdfast::importer::draft {
+
+struct Amendment {
+  std::string app, trustee;
+  std::string id_category;  ///< empty: leave it as it is
+  std::string collections;  ///< as write_collections returns them
+};
+
+/// `document` must be a valid agreement, apart from its keys. Errors: invalid "cli.draft.into" for a layout that
+/// cannot be extended.
+Result<std::string> amend_document(std::string document, const Amendment& amendment);
+
+}  // namespace holdfast::importer::draft
