@@ -198,7 +198,7 @@ holdfast_room(workdir_store DIR workdir/store
   USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
-holdfast_room(workload_client DIR workload/client
+holdfast_room(workload_client DIR workload/client FOLDERS compose
   USES workload workload_cluster workload_manifests workload_image workload_host workdir config fetch agreement
     mirror importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)

@@ -9,7 +9,7 @@
 #include "base/plain.h"
 #include "importer/postgres/url.h"
 #include "mirror/source/mapping.h"
-#include "workload/client/compose_release.h"
+#include "workload/client/compose/compose_release.h"
 #include "workload/client/postgres_volume.h"
 
 namespace holdfast::cli {

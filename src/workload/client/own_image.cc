@@ -17,7 +17,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "sealed/provenance/workload_spec.h"
-#include "workload/client/compose_images.h"
+#include "workload/client/compose/compose_images.h"
 #include "workload/image/store.h"
 
 namespace holdfast::cli {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sealed/provenance/workload_spec.h"
-#include "workload/client/compose_images.h"
+#include "workload/client/compose/compose_images.h"
 
 namespace holdfast::cli {
 

@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "cli/commands/dev/dev_output.h"
 #include "cli/commands/workloads/workload.h"
-#include "workload/client/compose_draft.h"
+#include "workload/client/compose/compose_draft.h"
 #include "workload/image/store.h"
 
 namespace holdfast::cli {

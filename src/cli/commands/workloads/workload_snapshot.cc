@@ -79,8 +79,8 @@ Result<int> test_newest_snapshot(Client& client, const std::string& path, bool a
     }
     if (result != "passed") {
       return fail(Code::conflict, "workload.snapshot.untestable", machine,
-                  "the test was interrupted, or lacks a good snapshot or free space. The gateway on that machine has "
-                  "printed the reason");
+                  "a new release or a stop has interrupted the test, so repeat it. If it lacked a good snapshot or "
+                  "free space, the gateway on that machine has printed that");
     }
     std::vector<std::string> untested;
     for (const boost::json::value& word : json_items(test, "untested")) untested.push_back(to_plain(json_string(word)));

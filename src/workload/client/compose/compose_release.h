@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "sealed/provenance/workload_spec.h"
-#include "workload/client/compose_images.h"
+#include "workload/client/compose/compose_images.h"
 
 namespace holdfast::cli {
 

@@ -1,4 +1,4 @@
-#include "workload/client/compose_secrets.h"
+#include "workload/client/compose/compose_secrets.h"
 
 #include <fmt/format.h>
 

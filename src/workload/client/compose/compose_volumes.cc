@@ -1,4 +1,4 @@
-#include "workload/client/compose_volumes.h"
+#include "workload/client/compose/compose_volumes.h"
 
 #include <fmt/format.h>
 

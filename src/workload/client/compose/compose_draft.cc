@@ -1,4 +1,4 @@
-#include "workload/client/compose_draft.h"
+#include "workload/client/compose/compose_draft.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include "base/file.h"
 #include "base/json_access.h"
 #include "sealed/provenance/container_options.h"
-#include "workload/client/compose_mounts.h"
-#include "workload/client/compose_secrets.h"
-#include "workload/client/compose_volumes.h"
+#include "workload/client/compose/compose_mounts.h"
+#include "workload/client/compose/compose_secrets.h"
+#include "workload/client/compose/compose_volumes.h"
 #include "workload/client/container_terms.h"
 #include "workload/client/evident_secrets.h"
 #include "workload/client/workload_file.h"

@@ -1,4 +1,4 @@
-#include "workload/client/compose_tool.h"
+#include "workload/client/compose/compose_tool.h"
 
 #include <fmt/format.h>
 #include <pwd.h>

@@ -1,4 +1,4 @@
-#include "workload/client/compose_keys.h"
+#include "workload/client/compose/compose_keys.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // Drafts how each volume of a Compose project is saved.
 #pragma once
 
-#include "workload/client/compose_release.h"
+#include "workload/client/compose/compose_release.h"
 
 namespace holdfast::cli {
 

@@ -1,11 +1,11 @@
-#include "workload/client/compose_mounts.h"
+#include "workload/client/compose/compose_mounts.h"
 
 #include <fmt/format.h>
 
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "workload/client/compose_secrets.h"
+#include "workload/client/compose/compose_secrets.h"
 #include "workload/client/container_terms.h"
 
 namespace holdfast::cli {

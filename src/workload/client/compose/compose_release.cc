@@ -1,4 +1,4 @@
-#include "workload/client/compose_release.h"
+#include "workload/client/compose/compose_release.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "workload/client/compose_keys.h"
-#include "workload/client/compose_mounts.h"
-#include "workload/client/compose_secrets.h"
+#include "workload/client/compose/compose_keys.h"
+#include "workload/client/compose/compose_mounts.h"
+#include "workload/client/compose/compose_secrets.h"
 #include "workload/client/container_terms.h"
 #include "workload/image/stop_signal.h"
 

@@ -1,4 +1,4 @@
-#include "workload/client/compose_images.h"
+#include "workload/client/compose/compose_images.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>

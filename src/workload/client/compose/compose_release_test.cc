@@ -1,10 +1,10 @@
-#include "workload/client/compose_release.h"
+#include "workload/client/compose/compose_release.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
 
-#include "workload/client/compose_volumes.h"
+#include "workload/client/compose/compose_volumes.h"
 
 namespace holdfast::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "workload/client/compose_tool.h"
+#include "workload/client/compose/compose_tool.h"
 #include "workload/image/archive.h"
 
 namespace holdfast::cli {
