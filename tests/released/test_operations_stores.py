@@ -83,7 +83,9 @@ def test_a_successor_recovers_the_escrow_copy(one, server):
 @from_escrow_only_in_full
 def test_the_mirror_resumes_with_a_restored_database(one, server, source):
     """A successor has only the output of `mirror save`."""
-    compare(resume_mirror(server, one.folder / ("mirror-state" if source == "store" else "mirror-saved")), one.expected[source])
+    # 0.5.0 gave the former c-4's record to whoever had her id.
+    expected = one.expected[source] | {"mirrored": one.expected[source]["mirrored"] | {"c-4": [403, "subject.withheld"]}}
+    compare(resume_mirror(server, one.folder / ("mirror-state" if source == "store" else "mirror-saved")), expected)
 
 
 @needs_root
