@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "workload/https/isolation_config.h"
+#include "workload/https/regex_literal.h"
 
 namespace holdfast::workload {
 namespace {
@@ -140,16 +141,6 @@ std::string redirect_directives(const agreement::BrowserPolicy& policy) {
 }
 
 }  // namespace
-
-std::string regex_literal(std::string_view text) {
-  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/_-";
-  std::string out;
-  for (const char each : text) {
-    out += kPlain.find(each) == std::string_view::npos ? fmt::format("\\x{:02x}", static_cast<unsigned char>(each))
-                                                       : std::string(1, each);
-  }
-  return out;
-}
 
 std::string border_directives(const agreement::BrowserPolicy& policy, std::string_view report_path) {
   std::string out, header_lines;

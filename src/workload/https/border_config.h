@@ -8,9 +8,6 @@
 
 namespace holdfast::workload {
 
-/// A regular expression that matches exactly `text`, and has no character that means something to nginx's parser.
-std::string regex_literal(std::string_view text);
-
 /// For the http block, which must define $port_suffix and $websocket. No inner block may have an add_header,
 /// proxy_hide_header or sub_filter, because it would not inherit these. They define $is_refused_redirect.
 /// Browsers report what they block to `report_path`, unless it is empty.

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "workload/https/border_config.h"
+#include "workload/https/regex_literal.h"
 
 namespace holdfast::workload {
 namespace {

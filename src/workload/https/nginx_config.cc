@@ -9,6 +9,7 @@
 
 #include "base/process.h"
 #include "workload/https/border_config.h"
+#include "workload/https/regex_literal.h"
 
 namespace holdfast::workload {
 namespace {

@@ -1,7 +1,7 @@
 // Decides for each key of a Compose service whether it is translated, harmless, worth a warning or refused.
 #pragma once
 
-#include "workload/client/compose/compose_release.h"
+#include "workload/client/compose/compose_model.h"
 
 namespace holdfast::cli {
 

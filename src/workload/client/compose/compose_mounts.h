@@ -1,7 +1,7 @@
 // Turns a Compose project's mounts into volumes, signed files and secrets. It only reads the host's files.
 #pragma once
 
-#include "workload/client/compose/compose_release.h"
+#include "workload/client/compose/compose_model.h"
 
 namespace holdfast::cli {
 

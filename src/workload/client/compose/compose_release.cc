@@ -261,25 +261,6 @@ Result<void> require_supported(const ComposeProject& project, const ComposeRelea
 
 }  // namespace
 
-std::vector<std::string> ComposeMessages::lines() const {
-  std::vector<std::string> out;
-  out.reserve(services_.size());
-  for (const auto& [text, services] : services_)
-    out.push_back(to_plain(services.contains("") ? text : fmt::format("{}: {}", fmt::join(services, ", "), text)));
-  std::ranges::sort(out);
-  return out;
-}
-
-std::map<std::string, boost::json::value> running_services(const ComposeProject& project) {
-  std::map<std::string, boost::json::value> out;
-  for (const auto& each : json_object(project.model, "services")) {
-    if (json_display(each.value(), "scale") != "0" &&
-        json_display(json_member(each.value(), "deploy"), "replicas") != "0")
-      out.emplace(each.key(), each.value());
-  }
-  return out;
-}
-
 ComposeRelease translate_compose(const ComposeProject& project, const ComposeChoices& choices, ServiceImages images) {
   ComposeRelease out;
   out.images = std::move(images);

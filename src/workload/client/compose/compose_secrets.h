@@ -1,7 +1,7 @@
 // Keeps a Compose project's secrets out of the public statement.
 #pragma once
 
-#include "workload/client/compose/compose_release.h"
+#include "workload/client/compose/compose_model.h"
 
 namespace holdfast::cli {
 
