@@ -254,7 +254,7 @@ export const workloads = {
       workdir: "Working directory",
       volumes: "Volumes",
       tmpfs: "Temporary folders",
-      secrets: "Secrets",
+      secrets: "Secrets in /run/secrets",
       memory: "Memory limit",
       processes: "Process limit",
       restart: "Restart",

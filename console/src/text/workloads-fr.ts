@@ -258,7 +258,7 @@ export const workloads: typeof english.workloads = {
       workdir: "Répertoire de travail",
       volumes: "Volumes",
       tmpfs: "Dossiers temporaires",
-      secrets: "Secrets",
+      secrets: "Secrets dans /run/secrets",
       memory: "Limite de mémoire",
       processes: "Limite de processus",
       restart: "Redémarrage",
