@@ -13,16 +13,19 @@ interface Properties {
   made: Parameters<typeof findUncounted>[0];
   /** The period's versions, newest first. */
   plans: Plan[];
+  /** The report shows only the parties that count towards it. */
+  country: string | null | undefined;
   since: number;
   until: number;
 }
 
-function Ways({ made, plans }: Properties): VNode | null {
+function Ways({ made, plans, country }: Properties): VNode | null {
   const { t: all, countries } = useWords();
   const t = all.custody.possible;
   const { ways, lost, hasLinks } = findUncounted(made, plans);
+  const shown = ways.filter((one) => !country || one.countries.includes(country));
   const lines = [
-    ...ways.map((one) => `${plain(one.party)} ${t.ways[one.way]} (${countries(one.countries)}).`),
+    ...shown.map((one) => `${plain(one.party)} ${t.ways[one.way]} (${countries(one.countries)}).`),
     judgeAbroad({ recipients: [] }, plans).hasOpenPort && all.mySummary.abroad.pages,
     hasLinks && t.links,
     lost.length > 0 && all.mySummary.abroad.ways.lost(countries(lost)),

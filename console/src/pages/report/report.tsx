@@ -221,7 +221,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
-      <PossibleTransfers made={{ told, restores, gaps, holders }} since={since} until={until} plans={[plan, ...earlier.slice(0, changes)]} />
+      <PossibleTransfers country={country} made={{ told, restores, gaps, holders }} since={since} until={until} plans={[plan, ...earlier.slice(0, changes)]} />
       <Bars since={since} until={until} days={days} />
       <ErasureOutcomes log={log} />
 
