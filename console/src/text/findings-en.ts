@@ -134,7 +134,7 @@ export const findings = {
     ],
     "mirror.withholding": [
       "Some people’s data is withheld",
-      "The app of {party} has lost accounts whose ids may go to other people. Nobody gets their data until the mirror’s pauses are decided.",
+      "The app of {party} has lost accounts whose ids may go to other people. Their data is withheld until the mirror’s pauses are decided.",
     ],
     "recovery.unsettled": [
       "A recovery is not settled",

@@ -290,7 +290,7 @@ export const workloads = {
     granted: "The operator learns one word for each release: ready or failed.",
     words: {
       pending: "This release has not started on every machine yet.",
-      ready: "This release started. That says nothing about its health since.",
+      ready: "This release started. That does not show its health since.",
       failed: "This release failed to start. The trustee can see why.",
     },
   },
