@@ -30,7 +30,7 @@ Result<std::string> choose_mirroring_party(const DraftTarget& target) {
   std::set<std::string> likely;
   for (const agreement::Workload& each : plan.workloads) likely.insert(plan.parties[each.party].name);
   if (plan.mirrored_by) likely = {plan.parties[plan.mirrored_by->party].name};
-  const std::string name = target.options.app.empty() && likely.size() == 1 ? *likely.begin() : target.options.app;
+  std::string name = target.options.app.empty() && likely.size() == 1 ? *likely.begin() : target.options.app;
   const auto is_at_home = [&plan](const agreement::Party& party) {
     return std::ranges::all_of(party.countries, [&plan](const std::string& each) { return plan.is_home(each); });
   };
