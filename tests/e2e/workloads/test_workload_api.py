@@ -257,7 +257,7 @@ def test_a_replaced_release_keeps_only_its_ports_and_only_until_it_is_withdrawn(
     def policy(query="grace=true"):
         return gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&{query}")
     assert "superseded" not in policy().json()
-    for wrong in ("web:asleep:0", "web:running", "Web:running:0", "web:running:1x", ",".join(["web:running:0"] * 65)):
+    for wrong in ("web:asleep:0", "web:running", "-web:running:0", "web:running:1x", ",".join(["web:running:0"] * 65)):
         assert policy(f"containers={wrong}").code == "request.query"
     approve(site, 2, containers=[container(command=["other"])])
     replaced = policy().json()
