@@ -76,7 +76,7 @@ configs: {{inline: {{content: "is ${{PW}}"}}}}
         put(app, files)
         done = trial(app)
     assert "app: YES MADE-UP-7KQ DB://A:MADE-UP-7KQ@B/$X NESTED-9 T0KEN-1 K3Y-222 IS MADE-UP-7KQ HELLO" in done.stderr, done.stderr
-    assert done.returncode == 0 and "--load data=" in done.stderr and "FROM_SHELL is not taken" in done.stderr, done.stderr
+    assert done.returncode == 0 and "--load data=" in done.stderr and "the shell: FROM_SHELL" in done.stderr, done.stderr
     assert files == {str(each.relative_to(app)): each.read_bytes().decode() for each in app.rglob("*")
                      if each.is_file() and "holdfast-images" not in each.parts}
 
