@@ -2549,6 +2549,7 @@ paths:
         - {name: rollout, in: query, description: The status word of a cluster's deployer, schema: {enum: [pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}}
         - {name: prepared, in: query, description: 'At most 9 of `HASH:IMAGES:SECRETS`, separated by commas, with the words of an instance''s `prepared`', schema: {type: string}}
         - {name: outcome, in: query, description: 'Under runc, the first result of the instance''s release', schema: {enum: [ready, failed]}}
+        - {name: certificates, in: query, description: 'The validity of each HTTPS certificate in use, as START-END in Unix seconds, separated by commas', schema: {type: string}}
         - {name: unstartable, in: query, description: The hash of a newer release whose containers cannot be created, schema: {type: string}}
         - name: serving
           in: query
@@ -3529,6 +3530,7 @@ paths:
       description: |
         Both directories must be new or empty. Neither may be inside the other or inside the server's data directory. If the store lacks
         uploaded files, the backup is written without them, and the response is 500 `vault.files.missing`.
+        With `rotate` in place of the directories, the server uses its configured folders, checks the backup, and deletes expired ones.
       requestBody:
         required: true
         content:
@@ -3536,12 +3538,27 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              required: [directory, keys_directory]
+              oneOf: [{required: [directory, keys_directory]}, {required: [rotate], maxProperties: 1}]
               properties:
+                rotate: {type: string, enum: [always, if-due]}
                 directory: {type: string, description: An absolute path on the server for the records}
                 keys_directory: {type: string, description: An absolute path on the server for the wrapped keys. Store them separately from the records}
             example: {directory: /backup/records, keys_directory: /vault/keys}
       responses:
+        '200':
+          description: The result of `rotate`. The directories are those of the last good backup.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [taken, directory, keys_directory, keep, pruned]
+                properties:
+                  taken: {type: boolean}
+                  directory: {type: string}
+                  keys_directory: {type: string}
+                  keep: {type: string}
+                  pruned: {type: array, items: {type: string}}
+                  checked: {type: object, additionalProperties: {type: integer}, description: 'Counts of entries, records, files and snapshots'}
         '204': {description: The backup is complete.}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}

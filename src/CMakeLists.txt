@@ -11,6 +11,8 @@ set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/
   ON)
 set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(audit/verify/auditor.cc mirror/server_report.cc mirror/erasure/erasures.cc
+  trustee/workloads/snapshots.cc workload/sandbox/pod.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers
 # define
 # names of everybody's.
@@ -142,8 +144,9 @@ endif()
 holdfast_room(trustee_loops DIR trustee/loops
   USES sealed sealed_ring evidence evidence_formats vault storage base
   LIBS Boost::headers Threads::Threads)
+holdfast_room(trustee_backup DIR trustee/backup USES storage base LIBS Boost::json fmt::fmt)
 holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody
-  USES findings escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats
+  USES findings escrow ingest workload_manifests trustee_backup trustee_loops trustee_modules sealed sealed_ring sealed_formats
     provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base
   LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
@@ -155,7 +158,7 @@ holdfast_room(mirror FOLDERS source residue state sync erasure
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster
-  USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence
+  USES findings pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence
     evidence_formats storage base
   LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core
     spdlog::spdlog fmt::fmt Threads::Threads)
@@ -204,12 +207,12 @@ holdfast_room(workload_client DIR workload/client FOLDERS compose
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
-  USES server trustee workdir_store workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
+  USES server trustee workdir_store storage_rocksdb workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
     evidence_formats storage base
   LIBS PkgConfig::systemd OpenSSL::SSL Boost::headers Boost::json fmt::fmt Threads::Threads)
 holdfast_room(doctor DIR server/doctor
-  USES workdir_store workdir server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence
-    evidence_formats agreement storage_local storage base
+  USES workdir_store workdir pki server trustee report keys pkcs11 config fetch sealed sealed_ring ledger vault evidence
+    evidence_formats agreement trustee_backup storage_rocksdb storage_local storage base
   LIBS OpenSSL::SSL Boost::headers Boost::json fmt::fmt)
 # The overseer's monitor.
 holdfast_room(watch DIR audit/watch

@@ -151,6 +151,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} notices of erasures were not acknowledged in time"
           action: "holdfast status names the recipient; remind it, and tell the overseer"
+      - alert: HoldfastBackupOverdue
+        expr: holdfast_statistic{name="backup_overdue"} > 0 or holdfast_statistic{name="backup_unpruned"} > 0
+        for: 1h
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: there is no recent checked backup, or an expired one can still undo erasures"
+          action: "holdfast doctor; systemctl status holdfast-backup.timer holdfast-backup.service"
+      - alert: HoldfastNoBackup
+        expr: holdfast_agreement_adopted == 1 unless on (instance) holdfast_statistic{name="backup_age_seconds"} < 7 * 86400
+        for: 24h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: no backup from the last week is on record"
+          action: "systemctl enable --now holdfast-backup.timer; systemctl status holdfast-backup.service"
+      - alert: HoldfastBackupFails
+        expr: holdfast_statistic{name="backup_failed"} > 0
+        for: 3h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the backup timer keeps failing"
+          action: "holdfast status gives the cause under backup"
       - alert: HoldfastEscrowOverdue
         expr: holdfast_statistic{name="escrow_copies_overdue"} > 0
         for: 1h
@@ -201,11 +222,17 @@ groups:
           summary: "{{ $labels.instance }}: {{ $value | humanize }} TLS handshakes a second fail"
           action: "a caller with an expired or foreign certificate, one without TLS 1.3, or a scan"
       - alert: HoldfastCertificateExpires
-        expr: holdfast_certificate_expires_timestamp_seconds - time() < 21 * 86400
+        expr: (holdfast_certificate_expires_timestamp_seconds - time()) and ignoring(what) holdfast_certificates_due{what="server"} > 0
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: the server's certificate expires in {{ $value | humanizeDuration }}"
           action: "holdfast key certificate --server, then systemctl reload holdfast"
+      - alert: HoldfastRenewalDue
+        expr: holdfast_certificates_due{what!~"server|authority"} > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: a certificate ({{ $labels.what }}) expires soon, and has not been renewed"
+          action: "holdfast status names it and the command"
       - alert: HoldfastAuthorityExpires
         expr: holdfast_client_authority_expires_timestamp_seconds - time() < 60 * 86400
         labels: {severity: ticket}

@@ -112,20 +112,26 @@ groups:
         annotations:
           summary: "nginx of port {{ $labels.name }} of {{ $labels.workload }} has crashed, or cannot use a certificate or route"
           action: "the journal has the reason"
+      # The offsets leave out short-lived certificates that renew themselves. HoldfastRenewalDue covers those.
       - alert: HoldfastWorkloadCertificateExpires
         expr: (holdfast_workload_https_certificate_expiry_timestamp_seconds > 0) - time() < 7 * 86400
+          and holdfast_workload_https_certificate_expiry_timestamp_seconds == holdfast_workload_https_certificate_expiry_timestamp_seconds offset 7d
         labels: {severity: ticket}
         annotations:
           summary: "the certificate of port {{ $labels.name }} of {{ $labels.workload }} expires within a week"
           action: "check the ACME client, and the journal for a refused renewal"
       - alert: HoldfastWorkloadGatewayCertificateExpires
         expr: holdfast_workload_gateway_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          and holdfast_workload_gateway_certificate_expiry_timestamp_seconds == holdfast_workload_gateway_certificate_expiry_timestamp_seconds offset 14d
         labels: {severity: ticket}
         annotations:
           summary: "the gateway's certificate for {{ $labels.workload }} expires within two weeks"
-          action: "run holdfast key certificate --gateway, and restart the unit"
+          action: "see the journal for why it was not renewed, or run holdfast key certificate --gateway"
       - alert: HoldfastWorkloadCertificateExpiresToday
-        expr: (holdfast_workload_https_certificate_expiry_timestamp_seconds > 0) - time() < 86400 or holdfast_workload_gateway_certificate_expiry_timestamp_seconds - time() < 86400
+        expr: (holdfast_workload_https_certificate_expiry_timestamp_seconds > 0) - time() < 86400
+          and holdfast_workload_https_certificate_expiry_timestamp_seconds == holdfast_workload_https_certificate_expiry_timestamp_seconds offset 1d
+          or holdfast_workload_gateway_certificate_expiry_timestamp_seconds - time() < 86400
+          and holdfast_workload_gateway_certificate_expiry_timestamp_seconds == holdfast_workload_gateway_certificate_expiry_timestamp_seconds offset 1d
         labels: {severity: page}
         annotations:
           summary: "a certificate of {{ $labels.workload }} expires within a day"

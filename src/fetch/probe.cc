@@ -19,15 +19,14 @@ struct ProbeState {
   CURL* curl = nullptr;
   std::size_t bytes = 0;
   bool is_complete = false;
-  UnixMillis certificate_expiry = 0;
+  UnixMillis certificate_start = 0, certificate_expiry = 0;
   long status = 0;
 };
 
-UnixMillis peer_certificate_expiry(CURL* curl) {
+const X509* probed_certificate(CURL* curl) {
   curl_tlssessioninfo* session = nullptr;
-  if (curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK || !session->internals) return 0;
-  const X509* const certificate = SSL_get0_peer_certificate(static_cast<SSL*>(session->internals));
-  return certificate ? certificate_millis(X509_get0_notAfter(certificate)) : 0;
+  if (curl_easy_getinfo(curl, CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK || !session->internals) return nullptr;
+  return SSL_get0_peer_certificate(static_cast<SSL*>(session->internals));
 }
 
 std::size_t on_probe_header(char* data, std::size_t /*one*/, std::size_t size, void* user) {
@@ -38,7 +37,10 @@ std::size_t on_probe_header(char* data, std::size_t /*one*/, std::size_t size, v
   if (state.status < 200 || std::string_view(data, size).find_first_not_of("\r\n") != std::string_view::npos)
     return size;
   state.is_complete = true;
-  state.certificate_expiry = peer_certificate_expiry(state.curl);
+  if (const X509* const certificate = probed_certificate(state.curl)) {
+    state.certificate_start = certificate_millis(X509_get0_notBefore(certificate));
+    state.certificate_expiry = certificate_millis(X509_get0_notAfter(certificate));
+  }
   return 0;
 }
 
@@ -81,7 +83,8 @@ Result<ProbeResponse> probe_https(const std::string& url, const std::string& add
     set(CURLOPT_CAPATH, static_cast<char*>(nullptr));
   }
   const CURLcode code = curl_easy_perform(state.curl);
-  if (state.is_complete) return ProbeResponse{final_headers(state.curl), state.certificate_expiry, state.status};
+  if (state.is_complete)
+    return ProbeResponse{final_headers(state.curl), state.certificate_expiry, state.status, state.certificate_start};
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
     long reason = X509_V_OK;
     curl_easy_getinfo(state.curl, CURLINFO_SSL_VERIFYRESULT, &reason);

@@ -11,6 +11,7 @@ struct ProbeResponse {
   Headers headers;  ///< names in lower case
   UnixMillis certificate_expiry = 0;
   long status = 0;
+  UnixMillis certificate_start = 0;
 };
 
 /// Sends a GET on a new connection, without a client certificate, and stops after the response's header. It takes five

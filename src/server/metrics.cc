@@ -39,6 +39,16 @@ void add(MetricFamily& to, double value, std::vector<ClientMetric::Label> labels
   to.metric.push_back(std::move(metric));
 }
 
+MetricFamily renewals_family(const std::vector<findings::Expiry>& due) {
+  using findings::Expiry;
+  MetricFamily out = family("holdfast_certificates_due", "Certificates that a person must renew.", MetricType::Gauge);
+  for (std::size_t i = 0; i < Expiry::kWords.size(); ++i) {
+    const auto count = std::ranges::count(due, static_cast<Expiry::What>(i), &Expiry::what);
+    add(out, static_cast<double>(count), {{"what", std::string(Expiry::kWords[i])}});
+  }
+  return out;
+}
+
 MetricFamily single(std::string name, std::string help, MetricType type, double value) {
   MetricFamily out = family(std::move(name), std::move(help), type);
   add(out, value);
@@ -133,6 +143,12 @@ void Metrics::observe_flow(const std::string& flow, std::chrono::microseconds du
   histogram->Observe(std::chrono::duration<double>(duration).count());
 }
 
+std::vector<findings::Expiry> Metrics::certificates_due(const trustee::Trustee& trustee) const {
+  return certificates.due(SystemClock().now(), [&trustee](const KnownCertificates::Client& each) {
+    return trustee.may_connect(each.caller, each.serial, each.issued).has_value();
+  });
+}
+
 std::string Metrics::text(trustee::Trustee& trustee) const {
   std::vector<MetricFamily> out = registry_->Collect();
   MetricFamily requests = family("holdfast_requests_total", "Requests answered.", MetricType::Counter);
@@ -169,6 +185,7 @@ std::string Metrics::text(trustee::Trustee& trustee) const {
   out.push_back(single("holdfast_client_authority_expires_timestamp_seconds",
                        "When the last client certificate authority expires.", MetricType::Gauge,
                        static_cast<double>(authority_end.load())));
+  out.push_back(renewals_family(certificates_due(trustee)));
   add_trustee(out, trustee);
   add_servers(out, trustee);
   std::ostringstream stream;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/http/router.h"
+#include "server/known_certificates.h"
 
 namespace prometheus {
 class Counter;
@@ -49,7 +50,11 @@ class Metrics {
   std::atomic<std::uint64_t> cut_off{0};
   std::atomic<std::uint64_t> faults{0};         ///< answers of 500 that were ours, no contained run's
   std::atomic<std::time_t> certificate_end{0};  ///< of the server's own
+  std::atomic<bool> renews_certificate{false};  ///< The server can renew its own without a person.
   std::atomic<std::time_t> authority_end{0};    ///< of its callers'
+  KnownCertificates certificates;
+  /// Those that a person should renew, unless an order has stopped them.
+  std::vector<findings::Expiry> certificates_due(const trustee::Trustee& trustee) const;
 
   /// Prometheus text format, with what the trustee says of itself.
   std::string text(trustee::Trustee& trustee) const;

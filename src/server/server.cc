@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "agreement/errors.h"
+#include "base/service_status.h"
 #include "server/cluster/relay.h"
 #include "server/console/code_mailer.h"
 #include "server/console/openid_desk.h"
@@ -19,6 +20,7 @@
 #include "server/http/listen.h"
 #include "server/http/tls.h"
 #include "server/lasting.h"
+#include "server/own_certificates.h"
 #include "server/signals.h"
 #include "trustee/trustee.h"
 
@@ -56,17 +58,21 @@ struct Server::Impl {
   void tell_lost_keys();
   Core& next_core() { return *cores[turn++ % cores.size()]; }
   Async<bool> remind(asio::steady_timer& timer);
-  Result<void> reload();
+  Async<bool> keep_certificates();
+  Result<void> reload() { return certificates.reload(); }
   void stop();
 
   const Config config;
   const ServerOptions options;
   Shared shared;
+  OwnCertificates certificates{shared};
   std::vector<std::unique_ptr<Core>> cores;
   // All on the first core's thread: connections are handed out in turn, so a few long ones spread evenly too.
   std::optional<Tcp::acceptor> main, evidence, console, peers;
   std::optional<asio::steady_timer> reminder;
   std::size_t turn = 0;
+  WaitStatus waiting;
+  const std::chrono::steady_clock::time_point created_at = std::chrono::steady_clock::now();
   std::string not_ready, lost_keys;  ///< what the log said last, the first by its cause
   std::atomic<bool> is_reload_queued = false;
   std::optional<std::stop_callback<std::function<void()>>> on_stop;
@@ -129,6 +135,9 @@ Async<bool> Server::Impl::tell_readiness() {
   tell_lost_keys();
   if (shared.leader) co_return true;
   const auto ready = shared.service.trustee.ready();
+  // A script adopts the first agreement right after the start, which is no wait worth showing.
+  if (std::chrono::steady_clock::now() - created_at > std::chrono::seconds(2))
+    waiting.set(ready ? "" : describe_wait(ready.error(), config.rados ? "Ceph or an administrator" : "an administrator"));
   const bool is_new = !ready && agreement::is_without_agreement(ready.error());  // which it was told at its start
   std::string why = ready || is_new ? std::string() : ready.error().text();
   // By its code and place: the sentence may count the time, and would be new each time.
@@ -169,7 +178,8 @@ void Server::Impl::tell_lost_keys() {
 /// Says once a day what is about to end: nobody may look at anything else for a year.
 Async<bool> Server::Impl::remind(asio::steady_timer& timer) {
   const Metrics& metrics = shared.metrics;
-  for (const std::string& what : ending_soon(metrics.certificate_end, metrics.authority_end, std::time(nullptr))) {
+  for (const std::string& what :
+       ending_soon(metrics.certificate_end, metrics.authority_end, std::time(nullptr), metrics.renews_certificate)) {
     shared.log.event(LogLevel::warn, "tls.ends", what);
   }
   if (shared.stopping) co_return false;
@@ -178,17 +188,12 @@ Async<bool> Server::Impl::remind(asio::steady_timer& timer) {
   co_return !error;
 }
 
-Result<void> Server::Impl::reload() {
-  HF_TRY(auto tls, make_tls(config.tls));
-  if (config.console && config.console->tls) {
-    HF_TRY(auto console_tls, make_tls({config.console->tls->certificate, config.console->tls->key, ""}));
-    shared.console->certificate_until = UnixMillis{certificate_end(*console_tls)} * 1000;
-    shared.tls[static_cast<std::size_t>(Door::console)].store(std::move(console_tls));
-  }
-  shared.metrics.certificate_end = certificate_end(*tls);
-  shared.metrics.authority_end = authority_end(*tls);
-  shared.tls[static_cast<std::size_t>(Door::main)].store(std::move(tls));
-  return {};
+Async<bool> Server::Impl::keep_certificates() {
+  asio::steady_timer pause(cores.front()->io(), pki::kFilesCheckedEvery);
+  co_await pause.async_wait(kNoThrow);
+  if (shared.stopping) co_return false;
+  certificates.step();
+  co_return true;
 }
 
 void Server::Impl::stop() {
@@ -254,6 +259,7 @@ Result<void> Server::run() {
   if (impl.console) start_lasting(first, [&impl] { return impl.accept_one(*impl.console, Door::console); });
   if (impl.peers) start_lasting(first, [&impl] { return impl.accept_one(*impl.peers, Door::peers); });
   start_lasting(first, [&impl] { return impl.tell_readiness(); });
+  start_lasting(first, [&impl] { return impl.keep_certificates(); });
   start_lasting(first, [&impl] { return impl.remind(*impl.reminder); });
   std::vector<std::jthread> threads;
   for (std::size_t i = 1; i < impl.cores.size(); ++i) threads.emplace_back([&core = *impl.cores[i]] { core.run(); });

@@ -395,6 +395,12 @@ Result<void> Session::admit(const Match& match) {
                 "the client certificate has expired; renew it");
   }
   HF_CHECK(check_peer());
+  const UnixMillis now = SystemClock().now();
+  if (!peer_.certificate.empty() && now - certificate_noted_at_ >= KnownCertificates::kNoteEveryMs) {
+    certificate_noted_at_ = now;
+    core_.shared().metrics.certificates.note_client({*peer_.caller, peer_.serial, peer_.issued}, peer_.certificate,
+                                                    now);
+  }
   return {};
 }
 
@@ -510,7 +516,16 @@ Async<bool> Session::finish(Exchange& exchange, bool head, Result<void> outcome)
   co_return written.has_value() && keep_alive;
 }
 
-bool Session::persists() const { return !ending_ && !is_old(parser_->get()) && parser_->keep_alive(); }
+bool Session::persists() const {
+  // A workload's connection keeps the certificate that its gateway had then, and the gateway cannot see where a request
+  // ends. So the connection ends with a response, before a request could meet the certificate's expiry.
+  if (caller().is_gateway) {
+    const Bounds& bounds = core_.shared().config.bounds;
+    const auto longest_wait = std::chrono::ceil<std::chrono::seconds>(bounds.idle + bounds.header);
+    if (std::time(nullptr) + longest_wait.count() >= peer_.not_after) return false;
+  }
+  return !ending_ && !is_old(parser_->get()) && parser_->keep_alive();
+}
 
 Async<void> Session::discard_body() {
   if (!parser_->is_header_done() || parser_->is_done() || timed_out_) co_return;

@@ -138,6 +138,7 @@ class Session final
   std::uint64_t orders_seen_ = 0;    ///< Trustee::orders_taken, when it was last right
   std::uint64_t peer_checked_ = 0;   ///< likewise of the certificate, and one more; 0: not yet
   bool is_certificate_logged_ = false;
+  UnixMillis certificate_noted_at_ = 0;
   /// The checks of the transfer under way, and of those before it whose bytes the kernel may still be sending.
   std::vector<std::function<Result<void>()>> transfers_;
   bool in_request_ = false;

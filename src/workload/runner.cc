@@ -2,11 +2,14 @@
 
 #include <atomic>
 
+#include "base/disk_space.h"
+#include "base/service_status.h"
 #include "workload/exec/channel.h"
 #include "workload/exec/exec_server.h"
 #include "workload/instance_metrics.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/agent.h"
+#include "workload/snapshots/local_disk.h"
 
 namespace holdfast::workload {
 namespace {
@@ -15,7 +18,7 @@ using namespace std::chrono_literals;
 
 /// The server responds at least once a second. A policy is valid for this long after it was requested.
 constexpr auto kLease = 3s;
-constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms;
+constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms, kDiskCheckEvery = 1000ms;
 constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttemptsEveryMax{60}, kMetricsEvery{5};
 
 /// During an upgrade the policy is requested this often, so that the new release starts as soon as it is ready.
@@ -54,6 +57,7 @@ class Instance {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
       start_task(sandbox_.loop().get_executor(), write_metrics());
+      start_task(sandbox_.loop().get_executor(), watch_disk());
       if (launch_.gateway.dev.on_status) start_task(sandbox_.loop().get_executor(), report_dev_status());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
       start_containers();
@@ -123,13 +127,15 @@ class Instance {
     std::string_view reason = snapshots_ ? snapshots_->closed_reason() : sandbox_.runtime().awaited_deployer();
     if (is_handover(policy.snapshot)) reason = kClosedForHandover;
     commands_->set_handing_over(reason == kClosedForHandover);
-    if (!reason.empty()) {
-      for (Policy::Entry& each : policy.endpoints) each.closed = reason;
+    for (Policy::Entry& each : policy.endpoints) {
+      if (!reason.empty() && (reason != kPortsClosedForHealth || each.rule.host.empty())) each.closed = reason;
     }
     if (std::exchange(was_closed_, !reason.empty()) && reason.empty() && upgrade_ == Upgrade::none)
       gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
     Result<void> applied = gateway_.apply(policy, asked + kLease);
     if (snapshots_) snapshots_->set_policy(policy, asked);
+    port_wait_.set(applied ? gateway_.describe_closed_port() : describe_wait(applied.error(), "a port's address"));
+    if (server_wait_.clear() && snapshots_) snapshots_->retry_now();
     return applied;
   }
 
@@ -186,10 +192,12 @@ class Instance {
 
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
-    const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_] {
+    const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_,
+                        certificates = gateway_.certificate_validities()] {
       InstanceState reported = state();
       reported.outcome = outcome;
       reported.unstartable = unstartable;
+      reported.certificates = certificates;
       return control_.policy(seen, reported);
     };
     const auto register_again = [this] { return log_start(); };
@@ -232,6 +240,8 @@ class Instance {
   }
 
   void close_for(const Error& error) {
+    server_wait_.set(error, "the server");
+    port_wait_.clear();
     if (snapshots_ && error.slug == "handover.moved") snapshots_->set_moved();
     // A server that responds may say why it is unavailable.
     const bool has_reason = is_loss_of_contact(error) && !error.slug.starts_with("http.");
@@ -264,6 +274,7 @@ class Instance {
   /// Tries until the replaced release loses its grace. Meanwhile a file can arrive, or a corrected release.
   Async<Result<void>> stage_next_release() {
     std::optional<Hash> unpacked;
+    WaitStatus waiting;
     const auto stage = [this, &unpacked]() -> Result<void> {
       unpacked.reset();
       HF_TRY(const sealed::WorkloadSpec spec, next_release_());
@@ -275,7 +286,7 @@ class Instance {
       tried_at_ = steady_now();
       Result<void> staged = co_await run_blocking(sandbox_.pools().upgrade, stage);
       // The trustee's secrets are not the release's fault.
-      const bool is_faulty = !staged && staged.error().code == Code::invalid &&
+      const bool is_faulty = !staged && staged.error().code == Code::invalid && !is_out_of_space(staged.error()) &&
                              !staged.error().slug.starts_with("workload.secret.") &&
                              !staged.error().slug.starts_with("file.");
       unstartable_ = is_faulty ? unpacked : std::nullopt;
@@ -286,6 +297,7 @@ class Instance {
         continue;
       }
       if (launch_.cluster || !has_grace_ || error.slug == "workload.release") co_return staged;
+      waiting.set(error, "a release that can start");
       if (const std::string cause = std::string(error.slug) + error.where; std::exchange(reported, cause) != cause) {
         launch_.gateway.notify(
             "the new release cannot start yet, and the earlier one serves until ten minutes after "
@@ -393,6 +405,23 @@ class Instance {
     }
   }
 
+  Async<void> watch_disk() {
+    const auto find = [this] { return find_full_disk(launch_.pod.volumes_folder); };
+    for (WaitStatus waiting; !gateway_.is_shut_down();) {
+      const std::string full = co_await run_blocking(sandbox_.pools().output, find);
+      if (!full.empty()) {
+        const std::string text =
+            "waiting for disk space: " + full + " is full; containers that fail start again when there is room";
+        if (waiting.set(text)) launch_.gateway.notify(text);
+        may_fail_at_ = steady_now() + kKeptRecoverWithin;  // The trustee's disk is not the release's fault.
+      } else if (waiting.clear()) {
+        launch_.gateway.notify("the disk has room again");
+        if (snapshots_) snapshots_->retry_now();
+      }
+      co_await pause_for(kDiskCheckEvery);
+    }
+  }
+
   std::string awaited_containers() const {
     if (upgrade_ != Upgrade::none || has_containers_to_start_) return "the new release is being prepared";
     if (was_closed_) return "the data is being loaded";
@@ -433,6 +462,7 @@ class Instance {
   const NextRelease& next_release_;
   InstanceMetrics metrics_{launch_};
   std::string seen_, last_reason_;
+  WaitStatus server_wait_, port_wait_;
   Result<void> end_;
   Upgrade upgrade_ = Upgrade::none;
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.

@@ -26,6 +26,9 @@ test("what needs a hand stands first, and the trustee confirms the clock by a bu
     const answer = await route.fetch(), status = await answer.json();
     status.clock["clock.stepped"] = "the clock was set by two hours";
     status.storage.bytes_free = 1e8;
+    for (const what of ["server", "console"]) {
+      status.attention.push({ kind: "certificate.expiring", id: what, severity: "warning", text: "", parties: [], entries: [], since: status.clock.time, values: { what } });
+    }
     status.certificates["server-until"] = new Date(Date.now() + 3 * 86_400_000).toISOString();
     return route.fulfill({ response: answer, json: status });
   });

@@ -105,6 +105,30 @@ export const findings = {
     "key.replaced": ["A party’s key was replaced without its signature", "Ask {party} directly to confirm that this is its new key: {key}"],
     "suspension.ordered": ["A suspension was ordered", "{by} suspended {target}."],
     "suspension.lifted": ["A suspension was lifted", "{by} lifted a suspension of {target}."],
+    "certificate.expiring:authority": [
+      "The certificate authority must be renewed",
+      "End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
+    "certificate.expiring:server": [
+      "The server’s certificate must be renewed",
+      "End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
+    "certificate.expiring:console": [
+      "The console’s certificate must be renewed",
+      "End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
+    "certificate.expiring:https": [
+      "An HTTPS certificate must be renewed",
+      "It belongs to “{name}”. End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
+    "certificate.expiring:gateway": [
+      "A gateway’s certificate must be renewed",
+      "It belongs to “{name}”. End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
+    "certificate.expiring:client": [
+      "A client certificate must be renewed",
+      "It belongs to “{name}”. End of validity: {until}. The trustee can renew it, for example with: {command}",
+    ],
     "certificate.revoked": ["A certificate was revoked", "{by} revoked {target}."],
     "erasure.unfinished": [
       "The trustee has not finished an erasure",
@@ -136,6 +160,7 @@ export const findings = {
       "Some people’s data is withheld",
       "The app of {party} has lost accounts whose ids may go to other people. Their data is withheld until the mirror’s pauses are decided.",
     ],
+    "backup.overdue": ["Backups are overdue", "The trustee is late in taking a checked backup or deleting an old one."],
     "recovery.unsettled": [
       "A recovery is not settled",
       "Flows withhold everybody who was not in the recovered backup, until the trustee repeats their requests and settles the recovery.",
@@ -147,7 +172,11 @@ export const findings = {
       "Requests beyond a limit were refused",
       "{party} requested more than the agreement allows[ through “{flow}”], most recently on {last}. Refusals: {count}.",
     ],
-    "workload.blocked": ["A workload’s connections were blocked", "The gateway blocked network attempts of “{workload}”, most recently on {last}."],
+    "workload.blocked": ["A workload’s connections were blocked", "The gateway blocked network attempts of “{workload}” or its visitors, most recently on {last}."],
+    "workload.blocked:outbound": [
+      "A workload tried to reach something that is not agreed",
+      "The gateway blocked these attempts of “{workload}”, most recently on {last}.",
+    ],
     "workload.exec": [
       "The trustee ran a command in a workload",
       "The command ran in “{workload}” on {last}, and could read or change its data. The trustee can show what it was.",

@@ -105,6 +105,30 @@ export const findings: typeof english = {
     "key.replaced": ["La clé d’une partie a été remplacée sans sa signature", "Demandez directement à {party} de confirmer sa nouvelle clé : {key}"],
     "suspension.ordered": ["Une suspension a été ordonnée", "La suspension ordonnée par {by} vise {target}."],
     "suspension.lifted": ["Une suspension a été levée", "Une suspension visant {target} a été levée par {by}."],
+    "certificate.expiring:authority": [
+      "L’autorité de certification est à renouveler",
+      "Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
+    "certificate.expiring:server": [
+      "Le certificat du serveur est à renouveler",
+      "Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
+    "certificate.expiring:console": [
+      "Le certificat de la console est à renouveler",
+      "Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
+    "certificate.expiring:https": [
+      "Un certificat HTTPS est à renouveler",
+      "Il appartient à « {name} ». Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
+    "certificate.expiring:gateway": [
+      "Le certificat d’une passerelle est à renouveler",
+      "Il appartient à « {name} ». Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
+    "certificate.expiring:client": [
+      "Un certificat client est à renouveler",
+      "Il appartient à « {name} ». Fin de validité : {until}. Le tiers de confiance peut par exemple lancer : {command}",
+    ],
     "certificate.revoked": ["Un certificat a été révoqué", "La révocation ordonnée par {by} vise {target}."],
     "erasure.unfinished": [
       "Le tiers de confiance n’a pas terminé un effacement",
@@ -142,6 +166,7 @@ export const findings: typeof english = {
       "Les données de certaines personnes sont retenues",
       "L’application de {party} a perdu des comptes dont les identifiants peuvent être réattribués. Leurs données sont retenues jusqu’à une décision.",
     ],
+    "backup.overdue": ["Les sauvegardes sont en retard", "Le tiers de confiance tarde à faire une sauvegarde vérifiée ou à en supprimer une ancienne."],
     "recovery.unsettled": [
       "Une reprise n’est pas réglée",
       "Les flux excluent les personnes absentes de la sauvegarde, jusqu’à ce que le tiers de confiance répète leurs demandes et règle la reprise.",
@@ -164,7 +189,11 @@ export const findings: typeof english = {
     ],
     "workload.blocked": [
       "Des connexions d’un service ont été bloquées",
-      "La passerelle a bloqué des tentatives de connexion de « {workload} », en dernier lieu le {last}.",
+      "La passerelle a bloqué des tentatives de connexion de « {workload} » ou de ses visiteurs, en dernier lieu le {last}.",
+    ],
+    "workload.blocked:outbound": [
+      "Un service a tenté de joindre une destination non convenue",
+      "La passerelle a bloqué ces tentatives de « {workload} », en dernier lieu le {last}.",
     ],
     "workload.exec": [
       "Le tiers de confiance a lancé une commande dans un service",

@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "fetch/probe.h"
+#include "ledger/findings/renewals.h"
 
 namespace holdfast::https_check {
 namespace {
@@ -61,11 +62,15 @@ std::string address_of(const Access& access, const Port& port, const std::string
 }
 
 HostResult check_host(const Port& port, const std::string& host, const Access& access) {
-  UnixMillis expiry = 0;
+  UnixMillis expiry = 0, renewal_due = 0;
   bool is_app_down = false;
   const auto result = [&](Outcome outcome, const std::string& text) {
-    return HostResult{fmt::format("{}/{}/{}", port.workload, port.name, host), outcome,
-                      fmt::format("{} (port {} of {}) {}.", host, port.name, port.workload, text), expiry, is_app_down};
+    return HostResult{fmt::format("{}/{}/{}", port.workload, port.name, host),
+                      outcome,
+                      fmt::format("{} (port {} of {}) {}.", host, port.name, port.workload, text),
+                      expiry,
+                      is_app_down,
+                      renewal_due};
   };
   if (!port.is_open)
     return result(Outcome::closed, "was not checked: a suspension or the agreement's end has closed it");
@@ -77,6 +82,7 @@ HostResult check_host(const Port& port, const std::string& host, const Access& a
                     "could not be checked, so its headers are unknown; " + response.error().what);
     }
     expiry = response->certificate_expiry;
+    renewal_due = expiry - findings::notice_period(expiry - response->certificate_start);
     is_app_down = is_app_down || response->status == 421 || (response->status >= 502 && response->status <= 504);
     if (const auto faults = header_faults(port.policy, response->headers); !faults.empty())
       return result(Outcome::bad_headers,

@@ -32,6 +32,7 @@ struct HostResult {
   std::string text{};                 ///< a sentence that names the host and the port
   UnixMillis certificate_expiry = 0;  ///< 0 if it is not known
   bool is_app_down = false;           ///< The headers came with a proxy's error page.
+  UnixMillis renewal_due = 0;         ///< when the expiry is first announced
 };
 
 /// How a response falls short of `policy`; empty if it does not. A shorter list of origins is accepted.

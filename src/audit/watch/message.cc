@@ -41,6 +41,17 @@ std::string paragraph_of(const Finding& finding) {
   return out + "\n\n";
 }
 
+std::string subject_of(std::span<const Finding> found) {
+  // The subject ends before any quotation, so that nobody else can choose its words.
+  const std::string& first = found.front().text;
+  std::string headline = first.substr(0, first.find('"'));
+  headline.erase(headline.find_last_not_of(" ,:.") + 1);
+  std::string subject =
+      fmt::format("Holdfast {}: {}", findings::to_string(found.front().severity), shorten(headline, kSubjectBytesMax));
+  if (found.size() > 1) subject += fmt::format(" (and {} more)", found.size() - 1);
+  return subject;
+}
+
 /// How far the reader can rely on the absence of other findings.
 std::string coverage_of(const State& state) {
   if (state.verified_at == 0) return "The watcher has not verified any entry yet.\n";
@@ -156,16 +167,16 @@ std::string_view to_string(Freshness freshness) {
 }
 
 Message findings_message(const State& state, std::span<const Finding> found, UnixMillis now) {
-  // The subject ends before any quotation, so that nobody else can choose its words.
-  const std::string& first = found.front().text;
-  std::string headline = first.substr(0, first.find('"'));
-  headline.erase(headline.find_last_not_of(" ,:.") + 1);
-  std::string subject =
-      fmt::format("Holdfast {}: {}", findings::to_string(found.front().severity), shorten(headline, kSubjectBytesMax));
-  if (found.size() > 1) subject += fmt::format(" (and {} more)", found.size() - 1);
   std::string text;
   for (const Finding& finding : found) text += paragraph_of(finding);
-  return compose("findings", now, subject, text + coverage_of(state), facts_of(state, found));
+  return compose("findings", now, subject_of(found), text + coverage_of(state), facts_of(state, found));
+}
+
+Message reminder_message(const State& state, std::span<const Finding> found, UnixMillis now) {
+  std::string text;
+  for (const Finding& finding : found) text += paragraph_of(finding);
+  text += fmt::format("This reminder comes from a watcher of the log {}.\n", to_plain(state.log));
+  return compose("findings", now, subject_of(found), text, {{"findings", findings::to_json(found)}});
 }
 
 Message digest_message(const State& state, UnixMillis now) {

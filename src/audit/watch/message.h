@@ -11,6 +11,8 @@ namespace holdfast::watch {
 
 /// `found` is not empty, and has the most severe first.
 Message findings_message(const State& state, std::span<const Finding> found, UnixMillis now);
+/// The same for another party, without what the watcher knows of the log.
+Message reminder_message(const State& state, std::span<const Finding> found, UnixMillis now);
 Message digest_message(const State& state, UnixMillis now);
 Message test_message(UnixMillis now);
 

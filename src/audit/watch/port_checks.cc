@@ -35,12 +35,17 @@ std::vector<PortObservation> PortChecks::record(const std::vector<https_check::H
   using https_check::Outcome;
   const std::set<std::string> failed_before = std::exchange(failed_, {});
   awaits_confirmation_ = false;
+  expiries_.clear();
   std::vector<PortObservation> out;
   out.reserve(results.size());
   for (const https_check::HostResult& each : results) {
     const bool has_failed = each.outcome == Outcome::bad_headers || each.outcome == Outcome::unknown;
     if (has_failed) failed_.insert(each.id);
-    if (each.certificate_expiry != 0) responded_.insert(each.id);
+    if (each.certificate_expiry != 0) {
+      responded_.insert(each.id);
+      expiries_.push_back({findings::Expiry::What::https, each.id.substr(0, each.id.find('/')), each.renewal_due,
+                           each.certificate_expiry});
+    }
     out.push_back({each, !has_failed || failed_before.contains(each.id), responded_.contains(each.id)});
     awaits_confirmation_ |= !out.back().is_confirmed;
   }

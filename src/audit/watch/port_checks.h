@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "audit/watch/check.h"
+#include "ledger/findings/renewals.h"
 #include "ledger/ledger.h"
 
 namespace holdfast::watch {
@@ -25,9 +26,12 @@ class PortChecks {
   bool is_due(const std::vector<https_check::Port>& ports);
   std::vector<PortObservation> record(const std::vector<https_check::HostResult>& results);
   bool awaits_confirmation() const { return awaits_confirmation_; }
+  /// Of the certificates that the last check saw.
+  const std::vector<findings::Expiry>& expiries() const { return expiries_; }
 
  private:
   std::vector<https_check::Port> ports_;
+  std::vector<findings::Expiry> expiries_;
   std::set<std::string> failed_, responded_;  ///< by HostResult::id
   unsigned rounds_ = 0;
   bool awaits_confirmation_ = false;

@@ -18,6 +18,8 @@ constexpr UnixMillis kClocksApartMax = 5 * kMinute, kRepairTime = 10 * kMinute;
 constexpr UnixMillis kFirstRetry = 5 * kSecond, kLongestRetry = 5 * kMinute;
 /// In multiples of Timing::gather: the pause that ends a burst, and the longest wait of a finding that is not critical.
 constexpr UnixMillis kBurstPause = 3, kBurstLength = 30;
+/// A restarted server lists a certificate only after its next use, which is no news. This exceeds any notice period.
+constexpr UnixMillis kExpiryRemembered = 15 * kWeek;
 constexpr std::ptrdiff_t kFindingsPerMessage = 500;
 
 std::string cause_of(const verify::Finding& finding) {
@@ -28,6 +30,16 @@ std::string cause_of(const verify::Finding& finding) {
 std::string own_kind(const std::string& name) { return "watch." + name.substr(0, name.find(':')); }
 
 bool is_proposal(const Finding& finding) { return finding.kind.starts_with("proposal."); }
+
+bool is_for_channel(const Finding& finding, const std::string& channel) {
+  const std::string party = reminded_party(channel);
+  return party.empty() || (findings::is_renewal(finding) && std::ranges::count(finding.parties, party) > 0);
+}
+
+std::string reminder_of(const Finding& finding) {
+  const auto found = finding.values.find(findings::kReminderValue);
+  return found == finding.values.end() ? "" : found->second;
+}
 
 /// An emergency or a failed check can be over, and so less severe, before a round first sees it.
 bool is_urgent(const Finding& finding) {
@@ -41,6 +53,8 @@ Schedule::Schedule(State& state, Timing timing, const std::vector<std::string>& 
     : state_(state), timing_(timing), channels_(channels), now_(now) {
   if (state_.digest.since == 0) state_.digest.since = now;
   const auto is_removed = [&](const auto& each) { return std::ranges::count(channels, each.first) == 0; };
+  std::erase_if(state_.outboxes,
+                [&](const auto& each) { return is_removed(each) && !reminded_party(each.first).empty(); });
   Outbox inherited;
   for (const auto& each : state_.outboxes) {
     if (!is_removed(each)) continue;
@@ -49,7 +63,15 @@ Schedule::Schedule(State& state, Timing timing, const std::vector<std::string>& 
   }
   for (const Finding& finding : state_.open_findings()) gather(inherited, finding, Urgency::with_burst);
   bool has_heir = false;
-  for (const std::string& channel : channels) has_heir |= state_.outboxes.emplace(channel, inherited).second;
+  for (const std::string& channel : channels) {
+    if (reminded_party(channel).empty()) {
+      has_heir |= state_.outboxes.emplace(channel, inherited).second;
+    } else if (state_.outboxes.try_emplace(channel).second) {
+      for (const Finding& finding : state_.listed) {
+        if (is_for_channel(finding, channel)) gather(state_.outboxes[channel], finding, Urgency::with_burst);
+      }
+    }
+  }
   std::erase_if(state_.outboxes, [&](const auto& each) {
     return is_removed(each) && (has_heir || (each.second.messages.empty() && each.second.gathered.empty()));
   });
@@ -67,7 +89,16 @@ void Schedule::gather(Outbox& outbox, const Finding& finding, Urgency urgency) c
 void Schedule::report(const Finding& finding, Urgency urgency) {
   ++state_.findings_total[finding.kind];
   ++state_.digest.findings;
-  for (const std::string& channel : channels_) gather(state_.outboxes[channel], finding, urgency);
+  for (const std::string& channel : channels_) {
+    if (is_for_channel(finding, channel)) gather(state_.outboxes[channel], finding, urgency);
+  }
+}
+
+void Schedule::report_if_news(const Finding& finding) {
+  const auto [known, is_new] = state_.reported.emplace(finding.id, finding);
+  const bool is_nearer = reminder_of(finding) != reminder_of(known->second);
+  is_new || is_nearer || finding.severity > known->second.severity ? report(finding) : refresh(finding);
+  known->second = finding;
 }
 
 /// A finding that still waits is sent with its newest counts.
@@ -247,16 +278,18 @@ void Schedule::observe_ledger(const Assessment& assessment) {
   state_.is_partial = assessment.is_partial;
   const std::vector<Finding> before = std::exchange(state_.listed, assessment.listed);
   if (assessment.lacks_proposals) std::ranges::copy_if(before, std::back_inserter(state_.listed), is_proposal);
+  std::ranges::copy_if(before, std::back_inserter(state_.listed), findings::is_certificate_expiry);
   std::set<std::string> ids;
-  for (const auto* const list : {&std::as_const(state_.listed), &assessment.since_last_round}) {
+  for (const auto* const list : {&std::as_const(state_.listed), &assessment.since_last_round, &assessment.missed}) {
     for (const Finding& finding : *list) {
-      ids.insert(finding.id);
-      const auto [known, is_new] = state_.reported.emplace(finding.id, finding);
-      is_new || finding.severity > known->second.severity ? report(finding) : refresh(finding);
-      known->second = finding;
+      if (ids.insert(finding.id).second) report_if_news(finding);
     }
   }
-  std::erase_if(state_.reported, [&](const auto& each) { return !ids.contains(each.first); });
+  std::erase_if(state_.reported, [&](const auto& each) {
+    const bool may_return =
+        findings::is_certificate_expiry(each.second) && now_ - each.second.since < kExpiryRemembered;
+    return !ids.contains(each.first) && !may_return;
+  });
   for (auto& [channel, outbox] : state_.outboxes) {
     for (Finding& each : outbox.gathered) {
       const bool is_decided = each.kind.ends_with(".waiting") && !ids.contains(each.id);
@@ -272,6 +305,11 @@ void Schedule::observe_ledger(const Assessment& assessment) {
   } else {
     clear("postdated", "This machine's clock has reached the date of the log's newest entry.");
   }
+}
+
+void Schedule::observe_expiries(const std::vector<Finding>& found) {
+  std::erase_if(state_.listed, findings::is_certificate_expiry);
+  for (const Finding& finding : found) report_if_news(state_.listed.emplace_back(finding));
 }
 
 void Schedule::observe_move(const Observation& seen) {
@@ -375,7 +413,9 @@ void Schedule::observe_delay(UnixMillis started, UnixMillis now, bool is_first_r
 void Schedule::queue_digest_if_due() {
   if (now_ - state_.digest.since < kWeek) return;
   const Message digest = digest_message(state_, now_);
-  for (const std::string& channel : channels_) state_.outboxes[channel].messages.push_back(digest);
+  for (const std::string& channel : channels_) {
+    if (reminded_party(channel).empty()) state_.outboxes[channel].messages.push_back(digest);
+  }
   state_.digest = {now_};
 }
 
@@ -391,8 +431,9 @@ std::optional<Message> Schedule::next(const std::string& channel, UnixMillis now
   if (!gathered.empty() && is_due && may_try && has_room) {
     std::ranges::stable_sort(gathered, std::greater<>(), &Finding::severity);
     const auto end = gathered.begin() + std::min(std::ssize(gathered), kFindingsPerMessage);
+    const auto to_message = reminded_party(channel).empty() ? findings_message : reminder_message;
     outbox.messages.insert(skips_queue ? outbox.messages.begin() : outbox.messages.end(),
-                           findings_message(state_, {gathered.begin(), end}, now));
+                           to_message(state_, {gathered.begin(), end}, now));
     gathered.erase(gathered.begin(), end);
   }
   if (outbox.messages.empty() || !may_try) return std::nullopt;

@@ -22,8 +22,9 @@ struct Assessment {
   std::vector<Finding> since_last_round{};  ///< also the events that are too old to be listed
   UnixMillis newest_entry_at = 0;
   bool is_partial = false;
-  bool lacks_proposals = false;  ///< They should have been read, and could not be.
-  std::string moved_to{};        ///< the successor's address, after a handover
+  bool lacks_proposals = false;   ///< They should have been read, and could not be.
+  std::string moved_to{};         ///< the successor's address, after a handover
+  std::vector<Finding> missed{};  ///< MissedDeadlines::found
 };
 
 struct Observation {
@@ -42,6 +43,8 @@ class Schedule {
   void observe(const Observation& seen);
   /// Takes the results for all hosts of HTTPS ports, and forgets the problems of other hosts.
   void observe_ports(const std::vector<PortObservation>& hosts);
+  /// Replaces the findings about certificates that expire.
+  void observe_expiries(const std::vector<Finding>& found);
   /// A round that began at `started` has not ended. Without this, a slow log could hold back every alarm.
   void observe_delay(UnixMillis started, UnixMillis now, bool is_first_round);
   /// True once the trustee has had time to repair damaged files.
@@ -57,6 +60,7 @@ class Schedule {
 
   void report(const Finding& finding, Urgency urgency = Urgency::with_burst);
   void gather(Outbox& outbox, const Finding& finding, Urgency urgency) const;
+  void report_if_news(const Finding& finding);
   void refresh(const Finding& finding);
   void raise(const std::string& name, Severity severity, std::string text, Urgency urgency);
   void clear(const std::string& name, const std::string& recovery);

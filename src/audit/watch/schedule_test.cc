@@ -59,6 +59,29 @@ TEST_F(Scheduling, AQuietWeekSendsOnlyTheDigest) {
               ElementsAre(HasSubstr("no transfer abroad in the verified entries, 0 open findings.")));
 }
 
+TEST_F(Scheduling, ARemindedPartyGetsOnlyItsRenewalsAndGetsThemAgain) {
+  add("secret", Severity::critical);
+  accepts = false;
+  pass(kMinute);
+  accepts = true;
+  channels = {"remind:oak:ops@oak.example"};
+  listed.push_back({"erasure.unfinished", "own", Severity::critical, "secret.", {"oak"}});
+  listed.push_back({"flow.ending", "other", Severity::warning, "secret.", {"acme"}});
+  listed.back().values[findings::kReminderValue] = "30";
+  Finding expiry{"certificate.expiring", "id", Severity::warning, "Renew.", {"oak"}, {}, now};
+  std::vector<int> reminded;
+  for (int days = 30; days > -3; --days) {
+    expiry.values[findings::kReminderValue] = findings::reminder_step(kHour * 24 * days);
+    // The server restarts on day 20, and does not know the certificate until its next use.
+    restart().observe_expiries(std::vector<Finding>(days == 20 ? 0 : 1, expiry));
+    for (const std::string& text : pass(24 * kHour, 6 * kHour)) {
+      EXPECT_THAT(text, AllOf(HasSubstr("Renew."), Not(HasSubstr("secret"))));
+      reminded.push_back(days);
+    }
+  }
+  EXPECT_THAT(reminded, ElementsAre(30, 14, 7, 3, 1, 0));
+}
+
 TEST_F(Scheduling, AHandoverNamesTheSuccessorOnce) {
   alter = [](Observation& seen) { seen.assessment.emplace().moved_to = "https://next.example"; };
   EXPECT_THAT(pass(10 * kMinute),

@@ -88,6 +88,12 @@ struct Decoder {
 
 }  // namespace
 
+std::string reminded_party(std::string_view channel) {
+  if (!channel.starts_with(kReminderChannel)) return {};
+  channel.remove_prefix(kReminderChannel.size());
+  return std::string(channel.substr(0, channel.find(':')));
+}
+
 std::vector<Finding> State::open_findings() const {
   std::vector<Finding> out;
   for (const auto* const group : {&problems, &violations}) {

@@ -25,6 +25,10 @@ struct Message {
   std::string subject, text, json;
 };
 
+/// A channel named "remind:PARTY:…" gets only what that party must renew. The party is empty for other channels.
+inline constexpr std::string_view kReminderChannel = "remind:";
+std::string reminded_party(std::string_view channel);
+
 /// What one mail address or program has not accepted yet.
 struct Outbox {
   std::vector<Finding> gathered;  ///< for the next message

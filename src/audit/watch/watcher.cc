@@ -11,10 +11,13 @@
 #include "audit/report/counter.h"
 #include "audit/watch/digest.h"
 #include "audit/watch/metrics.h"
+#include "audit/watch/missed_deadlines.h"
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/of_file.h"
 #include "base/pause.h"
+#include "base/service_status.h"
 #include "evidence/formats/private_bundle.h"
 #include "ledger/governance/custody.h"
 
@@ -47,6 +50,8 @@ Result<Descriptor> lock_folder(const std::string& folder) {
   std::error_code ignored;
   std::filesystem::create_directories(folder, ignored);
   Descriptor lock(::open((folder + "/lock").c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600));
+  if (!lock && !DiskSpace::at(folder).has_room())
+    return fail(Code::unavailable, "watch.state.folder", folder, "the disk is full; free some space");
   if (!lock)
     return fail(Code::invalid, "watch.state.folder", folder, "give --state a folder that this user can write to");
   if (lock_exclusively(lock.get(), IfLocked::fail)) return lock;
@@ -87,6 +92,14 @@ Result<void> Watcher::write_metrics() const {
   return write_file(options_.metrics_file, metrics_text(state_, round_seconds_));
 }
 
+std::optional<std::string> Watcher::ask_server(const std::string& path) {
+  if (!options_.log.auditor) return {};
+  const std::string& log = options_.log.auditor->log;
+  auto response = server_.get(log.substr(0, log.rfind("/log")) + path);
+  if (!response || !response->ok()) return {};
+  return std::move(response->body);
+}
+
 Assessment Watcher::assess(const ledger::Ledger& ledger, UnixMillis previous_entry_at, bool is_reachable) {
   const UnixMillis now = clock_.now();
   Assessment out{findings::list(ledger, now)};
@@ -99,11 +112,10 @@ Assessment Watcher::assess(const ledger::Ledger& ledger, UnixMillis previous_ent
   if (!options_.log.auditor || !ledger.plan()) return out;
   out.lacks_proposals = true;
   if (!is_reachable) return out;
-  const std::string& log = options_.log.auditor->log;
-  const auto response = server_.get(log.substr(0, log.rfind("/log")) + "/v1/proposals");
-  if (!response || !response->ok()) return out;
+  const auto proposals = ask_server("/v1/proposals");
+  if (!proposals) return out;
   out.lacks_proposals = false;
-  findings::add_proposals(out.listed, *ledger.plan(), response->body, now);
+  findings::add_proposals(out.listed, *ledger.plan(), *proposals, now);
   return out;
 }
 
@@ -147,11 +159,16 @@ Result<void> Watcher::do_round() {
   lock.unlock();
 
   report::Report counted;
+  std::vector<Finding> missed;
   verify::Monitor* monitor = begun < private_retry_at_ ? &public_monitor_ : &monitor_;
   const auto advance = [&] {
     counted = {};
     report::Counter counter(counting, counted);
-    seen.round = monitor->advance(position, counter, skips_damage);
+    MissedDeadlines deadlines(counter);
+    // The first round reads the time before the watcher existed.
+    verify::Listener& listener = position.memory.empty() ? static_cast<verify::Listener&>(counter) : deadlines;
+    seen.round = monitor->advance(position, listener, skips_damage);
+    missed = deadlines.found();
   };
   advance();
   if (!seen.round && gives_up_private_parts(seen.round.error())) {
@@ -163,6 +180,7 @@ Result<void> Watcher::do_round() {
   const bool is_verified = seen.round && seen.round->reached;
   const ledger::Ledger* const ledger = monitor->state();
   if (ledger) seen.assessment = assess(*ledger, previous_entry_at, is_verified);
+  if (seen.assessment && is_verified) seen.assessment->missed = std::move(missed);
   if (seen.round && !seen.round->proof.empty()) {
     const auto kept = keep_proof(*seen.round);
     if (!kept) options_.warn(kept.error());
@@ -183,7 +201,8 @@ Result<void> Watcher::do_round() {
   HF_CHECK(seen.round);
   HF_CHECK(snapshot);
   lock.unlock();
-  if (is_verified) return ledger ? check_ports(*ledger) : Result<void>();
+  if (is_verified && ledger) HF_CHECK(check_ports(*ledger));
+  if (is_verified) return ledger && ledger->plan() ? check_renewals(*ledger->plan()) : Result<void>();
   return fail(
       Code::corrupt, "watch.log.unverified", options_.log.log,
       "the log is forked, rolled back or damaged, or other keys have signed it; the watcher's message says which");
@@ -198,6 +217,30 @@ Result<void> Watcher::check_ports(const ledger::Ledger& ledger) {
   const std::vector<PortObservation> hosts = port_checks_.record(https_check::check_ports(ports, access));
   const std::lock_guard lock(mutex_);
   schedule_.observe_ports(hosts);
+  HF_CHECK(save());
+  return write_metrics();
+}
+
+Result<void> Watcher::check_renewals(const agreement::Plan& plan) {
+  constexpr unsigned kRoundsPerCheck = 6;
+  if (renewal_rounds_++ % kRoundsPerCheck != 0) return {};
+  for (const Channel& channel : options_.channels) {
+    const std::string party = reminded_party(channel.name);
+    if (reminders_checked_for_ == plan.version || party.empty() || plan.find_party(party)) continue;
+    options_.warn(fail(Code::invalid, "watch.remind.party", party,
+                       "the agreement has no party of this name, so it gets no reminders; correct --remind")
+                      .value());
+  }
+  reminders_checked_for_ = plan.version;
+  const auto status = ask_server("/v1/status");
+  std::vector<Finding> found;
+  findings::add_expiries(found, plan, port_checks_.expiries(), clock_.now());
+  if (status) findings::add_expiries(found, plan, findings::expiries_in_status(*status), clock_.now());
+  const std::lock_guard lock(mutex_);
+  const bool is_complete = status || !options_.log.auditor;
+  if (found.empty() && (!is_complete || std::ranges::none_of(state_.listed, findings::is_certificate_expiry)))
+    return {};
+  schedule_.observe_expiries(found);
   HF_CHECK(save());
   return write_metrics();
 }
@@ -246,12 +289,12 @@ void Watcher::run(std::chrono::milliseconds interval, const std::stop_token& sto
       }
     });
   }
-  std::string_view last_failure;
+  WaitStatus waiting;
   for (std::chrono::milliseconds pause(0); pause_for(pause, stop);) {
     const std::clock_t begun = std::clock();
     const Result<void> done = do_round();
-    if (!done && done.error().slug != last_failure) options_.warn(done.error());
-    last_failure = done ? "" : done.error().slug;
+    if (!done && waiting.set(done.error(), "a log that it can verify")) options_.warn(done.error());
+    if (done) waiting.clear();
     // A round that fails late reads the same entries again. That may take a fifth of a processor.
     const std::chrono::milliseconds used((std::clock() - begun) * kSecond / CLOCKS_PER_SEC);
     pause = done ? interval : std::max(interval, 4 * used);

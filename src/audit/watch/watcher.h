@@ -41,6 +41,9 @@ class Watcher {
 
   Result<void> do_round();
   Result<void> check_ports(const ledger::Ledger& ledger);
+  Result<void> check_renewals(const agreement::Plan& plan);
+  /// The body of a response from the server's API; nothing without a certificate, or after a failure.
+  std::optional<std::string> ask_server(const std::string& path);
   /// True if the public log should be read instead, because only its private parts keep failing.
   bool gives_up_private_parts(const Error& error);
   Assessment assess(const ledger::Ledger& ledger, UnixMillis previous_entry_at, bool is_reachable);
@@ -58,6 +61,8 @@ class Watcher {
   std::chrono::steady_clock::time_point private_retry_at_;
   fetch::HttpClient server_;
   PortChecks port_checks_;
+  unsigned renewal_rounds_ = 0;
+  std::uint32_t reminders_checked_for_ = 0;  ///< a version of the agreement
 
   std::mutex mutex_;  ///< guards the rest
   State state_;

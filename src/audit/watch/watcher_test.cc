@@ -143,6 +143,47 @@ TEST_F(Watching, JudgesDeadlinesOfAFrozenLogByItsOwnClock) {
   EXPECT_THAT(look(), AllOf(HasSubstr("watch.frozen"), HasSubstr("erasure.unfinished")));
 }
 
+TEST_F(Watching, ReportsADelayOnceWhetherOrNotItWasRunning) {
+  round();
+  unsigned person = 0;
+  for (const bool is_running : {false, true}) {
+    for (unsigned i = 1; i <= 3; ++i) log.append("app", evidence::ErasureAsked{LogBuilder::subject(person + i)});
+    clock.set(log.now += 2 * kHour);
+    std::string text = is_running ? round() : "";
+    for (int i = 0; i < 3; ++i, log.now += kMinute)
+      log.append("oak", evidence::ErasureDone{LogBuilder::subject(++person)});
+    clock.set(log.now);
+    restart();
+    text += round();
+    EXPECT_THAT(text, HasSubstr("not completed 3 erasures"));
+    EXPECT_EQ(text.find("erasure.unfinished"), text.rfind("erasure.unfinished")) << text;
+    restart();
+    fill(1);
+    EXPECT_EQ(round(), "");
+  }
+}
+
+TEST_F(Watching, ReportsEndsCopiesTicketsAndLimitsFromALongAbsence) {
+  std::string terms = log.document(2, "1 subjects per day") +
+                      "  trustee: {signed-by: [operator, overseer]}\n"
+                      "escrow: {keyholders: [trustee, overseer], threshold: 2}\nuntil: " +
+                      to_rfc3339(log.now + 6 * kWeek).substr(0, 10) + "\n";
+  terms.insert(terms.find("  feed:"),
+               "  desk: {to: app, use: essential.service, gives: {profile: {email: clear}}, by: request, approved-by: "
+               "overseer, for-at-most: 4h, subjects-at-most: 5}\n");
+  log.adopt(terms, 2);
+  ASSERT_THAT(round(), Not(HasSubstr("watch.violation")));
+  log.append("acme", LogBuilder::support(1));
+  log.append("app", evidence::TicketAsked{"desk", "why", 60, 1});
+  log.now += 7 * kWeek;
+  log.adopt(log.document(3), 3);
+  clock.set(log.now += 2 * kWeek);
+  restart();
+  EXPECT_THAT(round(), AllOf(HasSubstr("agreement.ended"), HasSubstr("escrow.overdue"), HasSubstr("ticket.waiting"),
+                             HasSubstr("limit.reached"), Not(HasSubstr("Who should act"))));
+  EXPECT_EQ(round(), "");
+}
+
 TEST_F(Watching, WaitsForMissingEntriesAndThenSkipsThem) {
   round();
   fill(300);

@@ -83,6 +83,13 @@ Finding& add_mirror_condition(Collector& out, const Incident& each) {
 
 void add_conditions(Collector& out) {
   for (const Incident& each : out.incidents(Kind::condition)) {
+    if (each.name == ledger::conditions::kOverdueBackup) {
+      out.add(
+          "backup.overdue", Severity::warning, each, out.trustee(),
+          "The trustee is late in taking a checked backup or deleting an old one, and 'holdfast doctor' says which.",
+          {});
+      continue;
+    }
     if (each.name != ledger::conditions::kUnsettledRecovery) {
       add_mirror_condition(out, each).reported_by = "mirror";
       continue;
@@ -155,9 +162,17 @@ void add_limits(Collector& out) {
 /// A workload can spell data in its counts, and findings travel by mail, so they have no number that it controls.
 void add_borders(Collector& out) {
   for (const Incident& each : out.incidents(Kind::blocked)) {
+    // Only the private parts show whether the workload or a visitor was refused.
+    const bool is_outbound = !each.detail.empty() && each.detail != ledger::blocked_runs::kAll;
+    if (!each.detail.empty() && is_outbound != out.sees(Access::private_parts)) continue;
     out.add("workload.blocked", Severity::warning, each, out.overseers(),
-            "The gateway of workload {workload} blocked connection attempts, the last by {last}.",
-            {{"workload", each.name}, {"last", to_rfc3339(each.last.at)}})
+            is_outbound ? "Workload {workload} tried to reach something that is not agreed, and its gateway blocked "
+                          "the attempts, the last by {last} ('holdfast workload list' shows them)."
+                        : "The gateway of workload {workload} blocked connection attempts of the workload or of "
+                          "visitors, the last by {last}.",
+            {{"workload", each.name},
+             {"last", to_rfc3339(each.last.at)},
+             {"state", is_outbound ? "outbound" : "unknown"}})
         .reported_by = "gateway";
   }
   for (const Incident& each : out.incidents(Kind::border_failed)) {

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "ledger/findings/collector.h"
+#include "ledger/findings/renewals.h"
 #include "ledger/governance/conditions.h"
 #include "ledger/log_test.h"
 #include "sealed/provenance/statement.h"
@@ -326,6 +327,57 @@ class SnapshotFindingsTest : public FindingsTest {
 
   std::uint64_t instance = 0;
 };
+
+class BlockedFindingsTest : public SnapshotFindingsTest {
+ protected:
+  /// Returns the number of findings afterwards.
+  std::ptrdiff_t block(const std::string& attempt) {
+    if (instance == 0) release_and_start(1);
+    append("site", WorkloadBlocked{"web", instance, {attempt}, {1}});
+    return std::ranges::count(listed(), "workload.blocked", &Finding::kind);
+  }
+};
+
+TEST_F(BlockedFindingsTest, VisitorsAreNoFindingAndHideNone) {
+  for (const char* each : {"range web", "closed web", "limit web", "too many connections", "unreachable mail"})
+    EXPECT_EQ(block(each), 0);
+  std::ptrdiff_t count = 0;
+  for (const char* each : {"dns a", "dns b", "tcp a:443", "udp", "server-name a at mail", "redirect web", "new word"}) {
+    EXPECT_EQ(block(each), ++count);
+    EXPECT_EQ(block(each), count);
+  }
+  EXPECT_EQ(first().values.at("state"), "outbound");
+  const auto for_operator = list_for("acme", ledger, now);
+  EXPECT_EQ(kinds(for_operator), "release.new, workload.blocked");
+  EXPECT_EQ(to_json(for_operator).at(0), to_json(list(outsider, now)).at(0));
+}
+
+TEST_F(BlockedFindingsTest, AFloodOfLookupsIsBoundedAndHidesNoConnection) {
+  for (int i = 0; i < 20; ++i) block("dns " + std::to_string(i));
+  now += 20 * kHourMs;
+  EXPECT_EQ(block("dns late"), Incidents::kBlockedRunsPerDay);
+  EXPECT_EQ(block("tcp a:443"), Incidents::kBlockedRunsPerDay + 1);
+  now += 5 * kHourMs;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(block("dns late"), Incidents::kBlockedRunsPerDay + 2);
+}
+
+TEST_F(FindingsTest, AnExpiryKeepsItsIdAndNeedsAnAgreedName) {
+  const UnixMillis until = now + 30 * kDayMs;
+  const std::vector<Expiry> all{{Expiry::What::client, "app", now, until},
+                                {Expiry::What::client, "call us", now, until},
+                                {Expiry::What::server, "call us", now, until},
+                                {Expiry::What::https, "web", now + 1, until}};
+  std::vector<Finding> early, late;
+  add_expiries(early, *ledger.plan(), all, now);
+  ASSERT_EQ(early.size(), 1U);
+  EXPECT_EQ(joined(early[0].parties), "oak, app");
+  add_expiries(late, *ledger.plan(),
+               expiries_in_status("{\"attention\":" + boost::json::serialize(to_json(early)) + "}"), until);
+  EXPECT_EQ(late.at(0).id, early[0].id);
+  EXPECT_GT(late[0].severity, early[0].severity);
+  for (const UnixMillis hours : {1, 24, 160, 45 * 24, 90 * 24, 365 * 24})
+    EXPECT_LT(notice_period(hours * kHourMs), hours * kHourMs / 3);
+}
 
 TEST_F(SnapshotFindingsTest, OnlyTheFirstAttemptAfterAReplacingReleaseCounts) {
   release_and_start(1);

@@ -7,6 +7,7 @@
 #include "agreement/sections/emergency.h"
 #include "agreement/signing/powers.h"
 #include "ledger/findings/collector.h"
+#include "ledger/findings/renewals.h"
 #include "ledger/governance/delegations.h"
 #include "ledger/governance/tickets.h"
 
@@ -157,13 +158,16 @@ void add_end(Collector& out, const std::string& flow, const std::optional<agreem
   const Parties signers = out.signers(out.plan.change_agreement);
   Values values{{"until", until->text()}};
   if (!flow.empty()) values["flow"] = flow;
+  if (!has_ended) values[kReminderValue] = reminder_step(until->ends() - out.now);
+  const std::string remedy = "; to extend it, run 'holdfast agreement propose FILE' with a later 'until'.";
   if (flow.empty() && has_ended) {
     out.add("agreement.ended", Severity::critical, end, signers,
-            "The agreement ended on {until}, so its flows are closed until a new version is adopted.", values);
+            "The agreement ended on {until}, so its flows are closed until a new version is adopted" + remedy, values);
   } else if (flow.empty()) {
-    out.add("agreement.ending", Severity::warning, end, signers, "The agreement's last day is {until}.", values);
+    out.add("agreement.ending", Severity::warning, end, signers, "The agreement's last day is {until}" + remedy,
+            values);
   } else if (!has_ended) {
-    out.add("flow.ending", Severity::warning, end, signers, "The last day of flow {flow} is {until}.", values);
+    out.add("flow.ending", Severity::warning, end, signers, "The last day of flow {flow} is {until}" + remedy, values);
   } else if (out.is_recent(end.first.at)) {
     out.add("flow.ended", Severity::info, end, {}, "Flow {flow} ended on {until}.", values);
   }

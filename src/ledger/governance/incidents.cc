@@ -10,7 +10,7 @@
 namespace holdfast::ledger {
 namespace {
 
-constexpr UnixMillis kRunPauseMs = 86'400'000;
+constexpr UnixMillis kRunPauseMs = 86'400'000, kAttemptKnownMs = 7 * kRunPauseMs;
 
 void add_to(Incident& incident, std::uint64_t more) {
   incident.number = std::min(incident.number + more, evidence::kJsonIntegerMax);
@@ -23,6 +23,13 @@ bool is_routine_refusal(std::string_view code) {
 
 bool is_limit_refusal(std::string_view code) {
   return code == "limit.exceeded" || code == "rule.threshold" || code == "workload.limit";
+}
+
+/// False for a refused visitor, and for an agreed endpoint that was closed, full or down. An unknown word counts.
+bool is_escape_attempt(std::string_view attempt) {
+  constexpr std::array<std::string_view, 6> kRoutine{"range ",      "closed ",      "limit ",
+                                                     "unresolved ", "unreachable ", "too many connections"};
+  return std::ranges::none_of(kRoutine, [&](std::string_view each) { return attempt.starts_with(each); });
 }
 
 /// The ledger also applies invalid entries, whose text must not reach a mail.
@@ -191,7 +198,7 @@ void Incidents::take_refusal(const agreement::Plan& plan, const std::string& cal
 
 void Incidents::take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
                                LogPosition now) {
-  const bool is_own = said.reason == conditions::kUnsettledRecovery
+  const bool is_own = said.reason == conditions::kUnsettledRecovery || said.reason == conditions::kOverdueBackup
                           ? party == plan.parties[plan.trustee()].name
                           : plan.is_mirror(party) && std::ranges::count(conditions::of_mirror(), said.reason) > 0;
   if (!is_own) return;
@@ -233,9 +240,45 @@ void Incidents::take_saved(const evidence::WorkloadSaved& saved, const Custody& 
     add(Kind::release_unsaved, {now, now, saved.workload, "", last->second.new_release});
 }
 
-void Incidents::take_workload(const evidence::Entry& entry, const Custody& custody, LogPosition now) {
+/// A watcher reports a run only once. A new attempt therefore starts a new run, so that a daily one cannot hide it.
+bool Incidents::take_escape(const std::string& workload, const std::string& run, bool is_new, LogPosition now) {
+  Incident* last = nullptr;
+  std::ptrdiff_t started_today = 0;
+  for (Incident& each : list(Kind::blocked)) {
+    if (each.name != workload || each.detail != run || now.at - each.last.at > kRunPauseMs) continue;
+    last = &each;
+    if (now.at - each.first.at <= kRunPauseMs) ++started_today;
+  }
+  if (!last || ((is_new || last->number != 0) && started_today < kBlockedRunsPerDay)) {
+    add(Kind::blocked, {now, now, workload, run});
+    return true;
+  }
+  last->last = now;
+  if (is_new) last->number = 1;
+  return false;
+}
+
+void Incidents::take_blocked(const evidence::WorkloadBlocked& blocked, const Workloads& workloads, LogPosition now) {
+  // Lookups have their own runs, because sign-ups can cause many.
+  for (const bool of_lookups : {false, true}) {
+    bool has_attempt = false, is_new = false;
+    for (const std::string& attempt : blocked.attempts) {
+      if (!is_escape_attempt(attempt) || attempt.starts_with("dns ") != of_lookups) continue;
+      const auto known = workloads.attempts().find({blocked.workload, attempt});
+      has_attempt = true;
+      is_new = is_new || known == workloads.attempts().end() || now.at - known->second.last_at > kAttemptKnownMs;
+    }
+    const char* const run = of_lookups ? blocked_runs::kLookups : blocked_runs::kConnections;
+    // Two runs that start at one entry would get the same id.
+    if (has_attempt && take_escape(blocked.workload, run, is_new, now)) return;
+  }
+}
+
+void Incidents::take_workload(const evidence::Entry& entry, const Workloads& workloads, const Custody& custody,
+                              LogPosition now) {
   if (const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event)) {
-    extend(Kind::blocked, blocked->workload, "", now);
+    extend(Kind::blocked, blocked->workload, entry.is_withheld() ? "" : blocked_runs::kAll, now);
+    take_blocked(*blocked, workloads, now);
   } else if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
     const bool has_passed = checked->result == "passed";
     open(has_passed ? Kind::border_passed : Kind::border_failed, checked->workload, now);

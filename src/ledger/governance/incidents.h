@@ -16,6 +16,7 @@ namespace holdfast::ledger {
 
 class Emergencies;
 class Orders;
+class Workloads;
 
 /// An entry's index and time. The index is 0 if it is not known.
 struct LogPosition {
@@ -40,7 +41,7 @@ struct Incident {
     late_notices,       ///< party, -, the most that were overdue; `first` has the deadline
     incomplete,         ///< party, -, erasures
     residue,            ///< likewise
-    blocked,            ///< workload
+    blocked,            ///< workload, a word of blocked_runs, 1 if a new attempt got no run of its own
     border_passed,      ///< workload
     border_failed,      ///< workload
     snapshot_failed,    ///< workload
@@ -64,6 +65,14 @@ struct Incident {
   UnixMillis resolved_at = 0;
 };
 
+/// What a run of workload.blocked entries consists of. The word is empty if the attempts are not known, because they
+/// were withheld, or because an earlier release recorded the run.
+namespace blocked_runs {
+inline constexpr const char* kAll = "all";  ///< every entry, which is all that the public log shows
+inline constexpr const char* kLookups = "lookups";
+inline constexpr const char* kConnections = "connections";
+}  // namespace blocked_runs
+
 /// The parties to which `next` gives another key, although their old key is not among `signed_by`.
 std::vector<std::pair<std::string, std::string>> unsigned_key_changes(const agreement::Plan& before,
                                                                       const agreement::Plan& next,
@@ -77,6 +86,8 @@ class Incidents {
   /// This many refusals of one party within this time are a burst.
   static constexpr std::uint64_t kBurstRequests = 20;
   static constexpr UnixMillis kBurstMs = 600'000;
+  /// A workload starts at most this many runs of lookups in a day, and as many of connections.
+  static constexpr std::ptrdiff_t kBlockedRunsPerDay = 8;
 
   const std::vector<Incident>& of(Kind kind) const { return kept_[static_cast<std::size_t>(kind)]; }  ///< oldest first
   const Incident* newest(Kind kind, std::string_view name) const;  ///< null if there is none
@@ -94,8 +105,8 @@ class Incidents {
   void take_order(const Ledger::Suspension& given, const Orders& orders, const Emergencies& emergencies);
   void take_refusal(const agreement::Plan& plan, const std::string& caller, const evidence::Refused& refused,
                     LogPosition now);
-  /// Call it before `custody` takes the entry.
-  void take_workload(const evidence::Entry& entry, const Custody& custody, LogPosition now);
+  /// Call it before `workloads` and `custody` take the entry.
+  void take_workload(const evidence::Entry& entry, const Workloads& workloads, const Custody& custody, LogPosition now);
   void take_rehearsal(const std::string& party, std::uint64_t backup, bool has_passed, LogPosition now);
   void take_request(const Pseudonym& subject, LogPosition now) { erasures_.emplace(subject, now); }
   void take_erasure(const Pseudonym& subject) { erasures_.erase(subject); }
@@ -123,6 +134,9 @@ class Incidents {
   /// Continues the open incident with this name, or opens one.
   Incident& open(Kind kind, const std::string& name, LogPosition now);
   void resolve(Kind kind, std::string_view name, UnixMillis at);
+  void take_blocked(const evidence::WorkloadBlocked& blocked, const Workloads& workloads, LogPosition now);
+  /// True if it started a run.
+  bool take_escape(const std::string& workload, const std::string& run, bool is_new, LogPosition now);
   void take_saved(const evidence::WorkloadSaved& saved, const Custody& custody, LogPosition now);
   void take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
                       LogPosition now);

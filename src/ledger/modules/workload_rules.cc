@@ -249,8 +249,8 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   if (!plan) return;
   const UnixMillis at = std::max(entry.at, newest_at);
   if (judge(entry)) {
+    incidents.take_workload(entry, workloads, custody, {index, at});
     workloads.apply(index, entry, *plan, at);
-    incidents.take_workload(entry, custody, {index, at});
     custody.take_snapshot(entry.event, {index, at});
   }
   const evidence::Reservation* reservation = reservation_of(entry.event);

@@ -67,14 +67,6 @@ std::time_t end_of(const X509* certificate) {
   return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &at) == 1 ? timegm(&at) : 0;
 }
 
-std::string serial_of(const X509* certificate) {
-  const std::unique_ptr<BIGNUM, Free> number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
-  char* const hex = number ? BN_bn2hex(number.get()) : nullptr;
-  std::string out = hex ? hex : "";
-  OPENSSL_free(hex);
-  return out;
-}
-
 Bytes der_of(const X509* certificate) {
   const int size = certificate ? i2d_X509(certificate, nullptr) : 0;
   if (size <= 0) return {};
@@ -143,7 +135,7 @@ Result<void> ask_for_certificates(SSL_CTX* tls, const std::string& client_ca) {
 
 }  // namespace
 
-Result<std::shared_ptr<context>> make_tls(const Config::Tls& files) {
+Result<std::shared_ptr<context>> make_tls(const Config::Tls& files, std::string_view renewed) {
   HF_CHECK(require_private(files.key));
   for (const std::string* path : {&files.certificate, &files.key, &files.client_ca}) {
     if (!path->empty()) HF_CHECK(require_no_pipe(*path));
@@ -161,6 +153,13 @@ Result<std::shared_ptr<context>> make_tls(const Config::Tls& files) {
   if (SSL_CTX_use_certificate_chain_file(tls, files.certificate.c_str()) != 1) {
     return wrong("tls.certificate", files.certificate, "this certificate chain cannot be used");
   }
+  if (!renewed.empty()) {
+    const std::unique_ptr<BIO, decltype(&BIO_free)> text(
+        BIO_new_mem_buf(renewed.data(), static_cast<int>(renewed.size())), BIO_free);
+    const std::unique_ptr<X509, Free> first(text ? PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr) : nullptr);
+    if (!first || SSL_CTX_use_certificate(tls, first.get()) != 1)
+      return wrong("tls.certificate", files.certificate, "this certificate chain cannot be used");
+  }
   if (SSL_CTX_use_PrivateKey_file(tls, files.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
       SSL_CTX_check_private_key(tls) != 1) {
     return wrong("tls.key", files.key, "this private key cannot be used with the certificate");
@@ -172,6 +171,14 @@ Result<std::shared_ptr<context>> make_tls(const Config::Tls& files) {
   SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);  // stateless tickets only
   SSL_CTX_set_num_tickets(tls, 1);
   SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  return out;
+}
+
+std::string serial_of(const X509* certificate) {
+  const std::unique_ptr<BIGNUM, Free> number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
+  char* const hex = number ? BN_bn2hex(number.get()) : nullptr;
+  std::string out = hex ? hex : "";
+  OPENSSL_free(hex);
   return out;
 }
 
@@ -190,7 +197,7 @@ std::time_t authority_end(const context& tls) {
   return last;
 }
 
-std::vector<std::string> ending_soon(std::time_t certificate, std::time_t authority, std::time_t now) {
+std::vector<std::string> ending_soon(std::time_t certificate, std::time_t authority, std::time_t now, bool renews) {
   constexpr std::time_t kSoon = 30 * 86400;
   std::vector<std::string> out;
   const auto tell = [&](std::time_t end, std::string_view what, std::string_view mend) {
@@ -198,8 +205,7 @@ std::vector<std::string> ending_soon(std::time_t certificate, std::time_t author
     out.push_back(fmt::format("{} {} on {}; {}", what, end > now ? "expires" : "expired",
                               to_rfc3339(UnixMillis{end} * 1000).substr(0, 10), mend));
   };
-  tell(certificate, "the server's certificate",
-       "renew it with 'holdfast key certificate --server', then send SIGHUP to load it");
+  if (!renews) tell(certificate, "the server's certificate", "renew it with 'holdfast key certificate --server'");
   tell(authority, "the client certificate authority",
        "its certificates are rejected after that date. 'holdfast key authority' creates the next one and lists the "
        "files to distribute");

@@ -16,15 +16,19 @@ namespace holdfast::server {
 
 /// A TLS 1.3 server context: certificates are asked of clients and must be good when sent, but need not be sent.
 /// Without `client_ca` nobody is asked for one, since browsers put that question to people.
+/// `renewed`, in PEM, replaces the first certificate of the file.
 /// Errors: invalid "tls.certificate", "tls.key", "tls.client_ca", each with OpenSSL's reason; "key.file.wide".
-Result<std::shared_ptr<boost::asio::ssl::context>> make_tls(const Config::Tls& files);
+Result<std::shared_ptr<boost::asio::ssl::context>> make_tls(const Config::Tls& files, std::string_view renewed = {});
 
+/// In hex, as OpenSSL prints it.
+std::string serial_of(const X509* certificate);
 /// When the certificate that it shows ends.
 std::time_t certificate_end(const boost::asio::ssl::context& tls);
 /// When the last of the client authorities ends, and with it every caller's certificate.
 std::time_t authority_end(const boost::asio::ssl::context& tls);
-/// What ends within 30 days, or has ended, and what renews it; a sentence each.
-std::vector<std::string> ending_soon(std::time_t certificate, std::time_t authority, std::time_t now);
+/// What ends within 30 days, or has ended, and what renews it; a sentence each. A server that `renews` its own
+/// certificate needs no reminder of that.
+std::vector<std::string> ending_soon(std::time_t certificate, std::time_t authority, std::time_t now, bool renews);
 
 /// Who is at the other end, by the client certificate; asked once a connection.
 struct Peer {

@@ -40,14 +40,16 @@ Task<void> status(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string body, service.trustee.status(exchange.caller()));
   const std::time_t server = service.metrics.certificate_end, authority = service.metrics.authority_end;
   const auto until = [](std::time_t end) { return to_rfc3339(UnixMillis{end} * 1000); };
-  HF_CO_TRY(const std::string attention, co_await service.trustee.governance().attention(exchange.caller()));
+  const std::vector<findings::Expiry> due = service.metrics.certificates_due(service.trustee);
+  HF_CO_TRY(const std::string attention, co_await service.trustee.governance().attention(exchange.caller(), due));
   HF_ASSERT(body.ends_with('}'));
   body.pop_back();
   body.append(",").append(attention, 1, attention.size() - 2);
   body +=
       fmt::format(R"(,"certificates":{{"server-until":"{}","authority-until":"{}"}})", until(server), until(authority));
   std::string warnings;
-  for (const std::string& warning : ending_soon(server, authority, std::time(nullptr))) {
+  for (const std::string& warning :
+       ending_soon(server, authority, std::time(nullptr), service.metrics.renews_certificate)) {
     warnings += (warnings.empty() ? "" : ",") + json_string(warning);
   }
   if (!warnings.empty()) body += R"(,"warnings":[)" + warnings + "]";
@@ -95,7 +97,8 @@ struct BackupPlaces {
 Result<BackupPlaces> parse_places(std::string_view body) {
   const auto wrong = [] {
     return fail(Code::invalid, "request.json", "",
-                "expected {\"directory\": \"…\", \"keys_directory\": \"…\"}, absolute paths on the server");
+                "expected {\"directory\": \"…\", \"keys_directory\": \"…\"}, absolute paths on the server; or only "
+                "\"rotate\", with \"always\" or \"if-due\"");
   };
   boost::json::error_code error;
   const boost::json::value value = boost::json::parse(body, error);
@@ -109,9 +112,24 @@ Result<BackupPlaces> parse_places(std::string_view body) {
   return places;
 }
 
+/// Empty unless "rotate" is the only member.
+std::string rotation_in(std::string_view body) {
+  boost::json::error_code error;
+  const boost::json::value value = boost::json::parse(body, error);
+  const auto* when = value.is_object() && json_members(body) == 1 ? value.get_object().if_contains("rotate") : nullptr;
+  return when && when->is_string() ? std::string(when->get_string()) : "";
+}
+
 Task<void> backup(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(const std::string body, co_await exchange.body());
+  if (const std::string when = rotation_in(body); when == "always" || when == "if-due") {
+    const bool only_if_due = when == "if-due";
+    HF_CO_TRY(std::string report,
+              co_await service.trustee.upkeep().rotate_backups(exchange.caller(), only_if_due, service.stopping));
+    exchange.answer(200, kJson, std::move(report));
+    co_return Result<void>{};
+  }
   HF_CO_TRY(BackupPlaces places, parse_places(body));
   HF_CO_CHECK(co_await service.trustee.upkeep().backup(exchange.caller(), std::move(places.directory),
                                                        std::move(places.keys_directory)));

@@ -133,8 +133,8 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine", "seen",     "containers", "grace",      "rollout",
-                                                "serving", "prepared", "outcome",    "unstartable"};
+  static constexpr std::string_view kKnown[] = {"machine", "seen",     "containers", "grace",       "rollout",
+                                                "serving", "prepared", "outcome",    "unstartable", "certificates"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
@@ -147,7 +147,11 @@ Task<void> show_policy(Service& service, Exchange& exchange) {
     request.serving = Hash::from(from_hex(*serving).value_or(""));
     if (!request.serving) co_return fail(Code::invalid, "request.query", "serving", "expected a release's hash in hex");
   }
-  auto policy = co_await service.trustee.workloads().policy(exchange.caller(), std::move(id), std::move(request));
+  auto policy = co_await service.trustee.workloads().policy(exchange.caller(), id, request);
+  if (policy) {
+    service.metrics.certificates.note_https(id.workload, request.machine, query.text("certificates").value_or(""),
+                                            SystemClock().now());
+  }
   co_return respond(exchange, 200, std::move(policy));
 }
 

@@ -132,14 +132,19 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
   });
 }
 
-Task<std::string> Governance::attention(Caller caller) {
+Task<std::string> Governance::attention(Caller caller, std::vector<findings::Expiry> certificates) {
   const Result<std::string> proposed = co_await proposals(caller);
   HF_CO_TRY(const auto active, impl_->active());
-  HF_CO_CHECK(impl_->party(*active, caller));
+  HF_CO_TRY(const auto who, impl_->party(*active, caller));
+  const agreement::Role role = active->plan->parties[who].role;
+  if (role != agreement::Role::trustee && role != agreement::Role::overseer) {
+    std::erase_if(certificates, [&](const auto& each) { return !each.name.empty() && each.name != caller.name; });
+  }
   const UnixMillis now = impl_->clock.now();
   auto found =
       impl_->state->ledger([&](const ledger::Ledger& ledger) { return findings::list_for(caller.name, ledger, now); });
   findings::add_proposals(found, *active->plan, proposed.value_or(""), now);
+  findings::add_expiries(found, *active->plan, certificates, now);
   json::object out;
   out["attention"] = findings::to_json(found);
   if (findings::is_partial_for(caller.name, *active->plan)) out["attention-partial"] = true;
@@ -207,6 +212,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   });
   if (const std::string failure = impl_->role.leader().sweeper.failure(); !failure.empty())
     out["sweep-failed"] = failure;
+  impl_->role.leader().backups.add_status(out, role == agreement::Role::trustee);
   const TrustedClock::View time = impl_->clock.look();
   json::object told{{"time", to_rfc3339(time.now)}, {"machine", to_rfc3339(time.shown)}};
   for (const ClockNotice& notice : impl_->clock_notices()) told[notice.name] = notice.what;
@@ -292,6 +298,7 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   out.emplace_back("agreement_objections", active ? active->plan->objections.size() : 0);
   out.emplace_back("clock_doubted", time.doubt == TrustedClock::Doubt::none ? 0 : 1);
   out.emplace_back("log_ahead_seconds", impl_->log_ahead(time.now) / 1000);
+  impl_->role.leader().backups.add_statistics(out);
   out.emplace_back("sweep_failed", impl_->role.leader().sweeper.failure().empty() ? 0 : 1);
   return out;
 }

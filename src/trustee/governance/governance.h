@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "ledger/findings/renewals.h"
 #include "trustee/loops/task.h"
 #include "trustee/trustee.h"
 
@@ -46,7 +47,7 @@ class Governance {
   /// "complete"}]}, the newest first.
   Task<std::string> proposals(Caller caller);
   /// The findings that the caller may see: {"attention":[…]}, with "attention-partial" if it lacks some kinds.
-  Task<std::string> attention(Caller caller);
+  Task<std::string> attention(Caller caller, std::vector<findings::Expiry> certificates);
   /// As it is signed so far. not_found proposal.unknown.
   Task<std::string> proposal_note(Caller caller, std::string id);
   /// Adds the signatures of parties that stand on `text`, which signs the same document. invalid

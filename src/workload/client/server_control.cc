@@ -4,7 +4,6 @@
 
 #include <boost/json.hpp>
 
-#include "base/gateway_proof.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "workload/gateway/server_link.h"
@@ -84,7 +83,7 @@ agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
 
 ServerControl::ServerControl(Settings settings)
     : settings_(std::move(settings)),
-      snapshots_(settings_.http, settings_.server + "/v1/workloads/" + settings_.workload, settings_.proof, instance_) {
+      snapshots_(settings_.http, settings_.server + "/v1/workloads/" + settings_.workload, instance_) {
   settings_.http.timeout = kControlTimeout;
   settings_.http.connect_timeout = kControlConnectTimeout;
 }
@@ -96,7 +95,7 @@ Result<fetch::Response> ServerControl::exchange(const char* method, const std::s
   fetch::HttpClient client = std::move(idle_.back());
   idle_.pop_back();
   lock.unlock();
-  fetch::Request request{method, settings_.server + path, {{std::string(kGatewayProofField), settings_.proof}}, {}};
+  fetch::Request request{method, settings_.server + path, {}, {}};
   if (!body.empty()) {
     request.headers.push_back(json_body_headers().front());
     request.body = boost::json::serialize(body);
@@ -227,7 +226,9 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
     states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
   const std::string with_state = fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
                                              state.rollout.empty() ? "" : "&rollout=", state.rollout);
-  auto sent = send("GET", with_state + release_parameters(state));
+  const std::string with_release = with_state + release_parameters(state);
+  auto sent = send("GET", with_release + (state.certificates.empty() ? "" : "&certificates=") + state.certificates);
+  if (!sent && sent.error().slug == "request.query" && !state.certificates.empty()) sent = send("GET", with_release);
   knows_serving_ = sent.has_value();
   // A server of an earlier release refuses the parameters that it does not know.
   for (const std::string& shorter : {with_state, path}) {
@@ -251,10 +252,9 @@ workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::Server
   const auto asked = std::chrono::steady_clock::now();
   const std::uint64_t instance = instance_;
   const std::string path = instance_path() + (call.connects ? "/connections" : "/reservations");
-  const std::string proof = fmt::format("{}: {}\r\n", kGatewayProofField, settings_.proof);
   const std::string body = boost::json::serialize(
       boost::json::object{{"destination", call.destination}, {"agreement", call.agreement}, {"bytes", call.bytes}});
-  auto posted = co_await server.post(path, proof, body);
+  auto posted = co_await server.post(path, body);
   if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
   const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
   if (!parsed && parsed.error().slug == "workload.release") refused_instance_ = instance;

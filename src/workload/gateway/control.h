@@ -57,6 +57,7 @@ struct InstanceState {
   Hash serving{};                     ///< the release whose containers run
   std::string_view outcome{};         ///< under runc: "ready" or "failed", once that is decided for the started release
   std::optional<Hash> unstartable{};  ///< a newer release whose containers cannot be created
+  std::string certificates{};         ///< Gateway::certificate_validities
 };
 
 struct Totals {

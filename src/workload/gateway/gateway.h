@@ -64,9 +64,13 @@ class Gateway {
   /// Keeps attempts for the next report, without counting them in the metrics.
   void keep_blocked(const std::string& attempt, std::uint64_t count);
   void add_metrics(Exposition& out) const;
+  /// START-END in Unix seconds for each HTTPS certificate in use, separated by commas. The server announces their end.
+  std::string certificate_validities() const;
   std::uint64_t agreement_version() const { return agreement_; }
   /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
   Async<std::string> find_awaited_port();
+  /// Names the first closed port and its reason. Empty if all are open.
+  std::string describe_closed_port() const;
 
  private:
   using ConnectionPtr = std::shared_ptr<Connection>;

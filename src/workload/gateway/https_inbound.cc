@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <boost/asio/write.hpp>
+#include <set>
 
 #include "workload/gateway/gateway.h"
 #include "workload/gateway/https_port.h"
@@ -91,6 +92,16 @@ Async<void> Gateway::serve_fallback(ConnectionPtr connection) {
   connection->inside.set_option(Tcp::no_delay(true), ignored);  // NOLINT(bugprone-unused-return-value)
   start_task(loop_, copy_uncharged(connection, connection->inside, connection->outside));
   start_task(loop_, copy_uncharged(connection, connection->outside, connection->inside));
+}
+
+std::string Gateway::certificate_validities() const {
+  std::set<std::string> out;
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (!endpoint->https) continue;
+    for (const auto& [host, each] : endpoint->https->certificates())
+      out.insert(fmt::format("{}-{}", each.not_before / 1000, each.not_after / 1000));
+  }
+  return fmt::format("{}", fmt::join(out, ","));
 }
 
 }  // namespace holdfast::workload

@@ -48,6 +48,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
   std::uint64_t restarts() const { return restarts_; }
   /// Of the certificate in use that expires first; 0 without one.
   UnixMillis certificate_expiry() const;
+  const CertificateOfHost& certificates() const { return in_use_; }
   /// True while a certificate file or a configuration cannot be used.
   bool has_refused_change() const { return !certificate_problem_.empty() || refused_.has_value(); }
 

@@ -66,4 +66,5 @@ def test_the_manual_lists_every_kind():
     section = (ROOT / "docs/oversee/watch.md").read_text().split("\n## Findings\n")[1]
     manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", section, re.M))
     assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
-    assert {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")} == {"erasure.unfinished", "recovery.unsettled"}
+    unstaged = {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")}
+    assert unstaged == {"erasure.unfinished", "recovery.unsettled", "backup.overdue", "certificate.expiring"}

@@ -78,6 +78,43 @@ def test_a_program_is_told_of_an_outage_until_it_accepts(holdfast, tmp_path):
     assert [name for name in names if f"`{name}" not in manual] == []
 
 
+def test_each_party_is_reminded_of_what_it_must_renew(holdfast, tmp_path):
+    def due(party="treasury"):
+        return sorted(each["values"]["what"] for each in holdfast.client(party).call("GET", "/v1/status").json()["attention"])
+
+    def restart():
+        holdfast.stop()
+        holdfast.start(adopt=False)
+
+    authority = holdfast.dir / "tls/ca.crt"
+    shorten = ["openssl", "x509", "-in", authority, "-signkey", authority.with_suffix(".key"), "-days", "25"]
+    authority.write_bytes(subprocess.run(shorten, check=True, capture_output=True).stdout)
+    run("key", "certificate", "--server", "--days", "20", "--dir", holdfast.dir)
+    for party, days in (("app-us", "10"), ("bytedance", "1")):
+        for file in holdfast.dir.glob(f"clients/{party}.*"):
+            file.unlink()
+        run("key", "certificate", "--party", party, "--days", days, "--dir", holdfast.dir)
+    restart()
+    assert due("app-us") == ["authority", "client", "server"] and due("bytedance") == ["authority", "server"]
+    assert b'holdfast_certificates_due{what="client"} 1' in holdfast.client().call("GET", "/metrics").body
+    with Mailbox(tmp_path, tls=None) as mailbox:
+        watcher = Watcher(holdfast, tmp_path / "watch", mailbox)
+        reminders = [f"--remind={party}=ops@{party}.example" for party in ("oracle", "app-us", "bytedance", "orcale")]
+        assert "watch.remind.party" in watcher.once(*reminders).stderr and watcher.once(*reminders).stdout == ""
+        told = sorted((*mail.recipients, mail.text.count("certificate.expiring")) for mail in mailbox.mails)
+        assert told == [("duty@treasury.example", 3), ("ops@app-us.example", 1), ("ops@oracle.example", 3)]
+        assert "holdfast key authority" in mailbox.mails[0].text
+
+    # A caller that keeps its certificate from the previous authority stops when that one ends.
+    kept = holdfast.dir / "clients/treasury.crt"
+    before = kept.read_bytes()
+    run("key", "authority", "--dir", holdfast.dir)
+    run("key", "certificate", "--server", "--days", "365", "--dir", holdfast.dir)
+    kept.write_bytes(before)
+    restart()
+    assert due("oracle") == [] and due() == ["client"]
+
+
 def test_the_test_message_checks_the_login(shared, tmp_path):
     with Mailbox(tmp_path, tls="implicit", login=("watch", "right")) as mailbox:
         password = tmp_path / "password"
@@ -95,6 +132,7 @@ def test_the_test_message_checks_the_login(shared, tmp_path):
 @pytest.mark.parametrize("words, told", [
     ("--interval 5", "such as 30s"), ("--interval 0s", "zero"), ("--run absent", "watch.program.missing"), ("--mail-to a@b.example", "requires"),
     ("--mail-to a@b.example --mail-from a@b.example --smtp smtp://u:secret@127.0.0.1", "cli.watch.smtp"),
+    ("--mail-to a@b.example --mail-from a@b.example --smtp smtp://127.0.0.1 --remind a@b.example", "PARTY=ADDRESS"),
     ("--mail-to a@b.example,c@b.example --mail-from a@b.example --smtp smtp://127.0.0.1", "mail.address")])
 def test_a_wrong_option_fails_at_the_start(shared, tmp_path, words, told):
     done = Watcher(shared, tmp_path / "watch").once(*words.split(), check=False)

@@ -68,6 +68,23 @@ def test_the_gateway_passes_and_a_copy_of_its_headers_fails_after_a_suspension(s
     assert site.doctor(port).startswith("warn") and site.watch(port) == []
 
 
+@needs_root
+def test_a_certificate_that_nobody_has_renewed_is_announced_once(site):
+    def is_announced():
+        return "An HTTPS certificate of workload site expires" in site.cli("status", profile="oracle").stdout
+
+    site.certificates.issue(HOST, at="70 days ago")
+    with site.other_server() as other:
+        assert "certbot renew" in Watcher(site, site.watcher.state.with_name("outside")).once(*site.flags(other.port)).stdout
+    site.release(Image())
+    port = site.launch(options=site.certificates.flags).published()[1]
+    wait_until(is_announced)
+    assert "certbot renew" in site.watcher.once().stdout and site.watcher.once(*site.flags(port)).stdout == ""
+    assert f"warn {HOST} is certified until" in site.doctor(port)
+    site.certificates.issue(HOST)
+    wait_until(lambda: not is_announced())
+
+
 def test_what_cannot_be_checked_never_passes(site):
     with site.other_server() as other:
         other.pages["/"] = 302, [("Location", "https://secret.example/"), ("Content-Security-Policy", "default-src secret.example")]

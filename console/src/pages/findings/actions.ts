@@ -38,7 +38,7 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
   const { flow = "", party = "", proposal = "", hash = "", version = "" } = values;
   if (/\.end(ing|ed)$/.test(kind)) return [t.extend, linkTo("proposals", { write: 1 })];
   if (kind === "refusals.burst" || kind === "limit.refused") return [t.refusals, linkTo("evidence", { kind: "refused", party, flow })];
-  if (kind === "erasure.unfinished") return [t.health, linkTo("health")];
+  if (kind === "erasure.unfinished" || kind === "certificate.expiring") return [t.health, linkTo("health")];
   switch (kind.split(".")[0]) {
     case "emergency":
       return [t.releases, linkTo("evidence", { kind: "released", flow })];

@@ -104,12 +104,14 @@ export function problemsOf({ status, recent = [], backup, consoleUntil, trustee 
   for (const { id, name, state } of status.servers ?? [])
     add(state === "away", { code: "server", level: "soon", name: `${name} (${id})`, command: "holdfast store servers" });
   add(status["sweep-failed"] !== undefined, { code: "sweep", level: "soon", detail: status["sweep-failed"]!, ...reasonIn(status["sweep-failed"]) });
-  add(left(certificates?.["server-until"]) < SERVER_DAYS, {
+  // A short-lived certificate is close to its end by design. The server knows whether its renewal is late.
+  const isDue = (what: string): boolean => (status.attention ?? []).some(({ kind, values }) => kind === "certificate.expiring" && values["what"] === what);
+  add(isDue("server") && left(certificates?.["server-until"]) < SERVER_DAYS, {
     code: "certificate",
     level: "soon",
     command: "holdfast key certificate --server && systemctl reload holdfast",
   });
-  add(left(consoleUntil || undefined) < SERVER_DAYS, { code: "console", level: "soon", command: "systemctl reload holdfast" });
+  add(isDue("console") && left(consoleUntil || undefined) < SERVER_DAYS, { code: "console", level: "soon", command: "systemctl reload holdfast" });
   add(left(certificates?.["authority-until"]) < AUTHORITY_DAYS, {
     code: "authority",
     level: "soon",

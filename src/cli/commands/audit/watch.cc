@@ -14,6 +14,7 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "server/signals.h"
+#include "workdir/certificate_keeper.h"
 
 namespace holdfast::cli {
 namespace {
@@ -21,7 +22,7 @@ namespace {
 struct WatchOptions {
   EvidenceSource source;
   std::string state, metrics, smtp, mail_from;
-  std::vector<std::string> mail_to, programs;
+  std::vector<std::string> mail_to, reminders, programs;
   fetch::MailRelay relay;
   HttpsCheckFlags https;
   watch::Timing timing;
@@ -54,6 +55,14 @@ Result<std::vector<watch::Channel>> watch_channels(const WatchOptions& options, 
   for (const std::string& to : std::set(options.mail_to.begin(), options.mail_to.end())) {
     HF_TRY(const fetch::MailRelay relay, relay_of(options));
     HF_TRY(out.emplace_back(), watch::mail_channel(relay, options.mail_from, to));
+  }
+  for (const std::string& each : std::set(options.reminders.begin(), options.reminders.end())) {
+    const std::size_t end = each.find_first_of("=:@");
+    if (end == 0 || end == std::string::npos || each[end] != '=')
+      return fail(Code::invalid, "cli.usage", "--remind", "expected PARTY=ADDRESS, such as oracle=ops@oracle.example");
+    HF_TRY(const fetch::MailRelay relay, relay_of(options));
+    HF_TRY(out.emplace_back(), watch::mail_channel(relay, options.mail_from, each.substr(end + 1)));
+    out.back().name = std::string(watch::kReminderChannel) + each.substr(0, end) + ":" + each.substr(end + 1);
   }
   for (const std::string& path : std::set(options.programs.begin(), options.programs.end())) {
     HF_TRY(out.emplace_back(),
@@ -93,6 +102,17 @@ Result<int> run_watch(const WatchOptions& options, bool as_json) {
   HF_TRY(auto channels, watch_channels(options, as_json));
   HF_TRY(const https_check::Access https, https_access(options.https));
   if (options.is_test) return send_test_message(channels, as_json);
+  if (!options.is_once) server::Signals::block();  // The keeper's thread must inherit the mask.
+  std::unique_ptr<CertificateKeeper> keeper;
+  if (log.auditor) {
+    verify::AuditorAccess& auditor = *log.auditor;
+    ClientOptions own = options.source.auditor;
+    own.ca = auditor.http.ca_file;
+    own.server = auditor.log.substr(0, auditor.log.rfind("/log"));
+    HF_TRY(keeper, CertificateKeeper::start(own, options.state,
+                                            [](const std::string& line) { print_warning(to_plain(line)); }));
+    auditor.http.credentials = keeper->client().credentials;
+  }
   const SystemClock clock;
   const auto warn = [](const Error& error) { print_warning(to_plain(error.text())); };
   watch::Options wanted{std::move(log), options.state, options.metrics, options.timing, std::move(channels), warn};
@@ -103,7 +123,6 @@ Result<int> run_watch(const WatchOptions& options, bool as_json) {
     return exit_ok;
   }
   // A signal ends the process at once, because the state on disk is always complete.
-  server::Signals::block();
   const server::Signals signals;
   watcher->run(std::chrono::milliseconds(options.interval), signals.stop_token());
   return exit_ok;
@@ -117,6 +136,9 @@ void add_watch_delivery(CLI::App& command, WatchOptions& options) {
   to->needs(add("--mail-from", options.mail_from, "Sender's address")->needs(to));
   to->needs(
       add("--smtp", options.smtp, "Mail relay: smtp://HOST[:587] with STARTTLS, or smtps://HOST[:465]")->needs(to));
+  add("--remind", options.reminders, "Mail a party only what it must renew; repeat for more")
+      ->type_name("PARTY=ADDRESS")
+      ->needs(to);
   add("--smtp-ca", options.relay.ca_file, "CA certificate of the relay (default: the system trust store)")->needs(to);
   CLI::Option* const user = add("--smtp-user", options.relay.user, "User name at the relay")->needs(to);
   user->needs(add("--smtp-password-file", options.relay.password_file, "File with that user's password")->needs(user));

@@ -14,8 +14,6 @@
 namespace holdfast::cli {
 namespace {
 
-constexpr UnixMillis kHttpsRenewalDueMs = std::chrono::milliseconds(std::chrono::weeks(1)).count();
-
 boost::json::object https_row(const char* check, const char* grade, const std::string& found,
                               std::string_view fix = {}) {
   boost::json::object out{{"check", check}, {"grade", grade}, {"found", to_plain(found)}};
@@ -108,7 +106,7 @@ Result<boost::json::array> examine_https_ports(const ClientOptions& options, con
   for (const https_check::HostResult& result : https_check::check_ports(ports, access)) {
     out.push_back(grade_https_host(result));
     if (result.certificate_expiry == 0) continue;
-    const bool is_due = result.certificate_expiry < SystemClock().now() + kHttpsRenewalDueMs;
+    const bool is_due = SystemClock().now() >= result.renewal_due;
     out.push_back(https_row("https certificate", is_due ? "warn" : "ok",
                             fmt::format("{} is certified until {}.", result.id.substr(result.id.rfind('/') + 1),
                                         to_rfc3339(result.certificate_expiry).substr(0, 10)),
