@@ -19,6 +19,7 @@ rocksdb:                            # memory of the single-machine store; no eff
   cache: 88MiB                      # recently read data, and the indexes and filters of the store's files
   memtables: 48MiB                  # recent writes
 # rados: {pool: holdfast, user: holdfast, conf: /etc/ceph/ceph.conf, keyring: /etc/ceph/ceph.client.holdfast.keyring, namespace: holdfast, takeover: 1500ms}
+# backups: {records: /backup, keys: /keys-backup, keep: 7d, timer: on}   # for holdfast-backup.timer; default: in backups/
 root-keys: keys/root.keys           # required to decrypt data/; keep a copy separate from your backups
 log-key: keys/log.key
 log-level: warn                     # debug (every request), info (refusals), warn, error

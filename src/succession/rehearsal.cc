@@ -14,10 +14,9 @@
 #include "succession/scratch_folder.h"
 #include "trustee/upkeep/whole.h"
 #include "vault/files/completeness.h"
-#include "vault/files/file_segments.h"
+#include "vault/files/decryption.h"
 #include "vault/files/snapshot_shelf.h"
 #include "vault/lifecycle/lifecycle.h"
-#include "vault/records/records.h"
 
 namespace holdfast::succession {
 namespace {
@@ -25,62 +24,22 @@ namespace {
 /// Everybody who has a key in the backup, and whether they have a record.
 using People = std::unordered_map<Pseudonym, bool, FixedHasher>;
 
-Result<void> decrypt_file(const storage::Store& store, StoredFile file, Rehearsal& out) {
-  const std::uint64_t size = file.size_bytes;
-  vault::FileReader reader(store.files(), std::move(file));
-  for (std::uint64_t offset = 0; offset < size;) {
-    const auto segments = reader.read(offset, size);
-    if (!segments) {
-      HF_TRY(const bool is_lost, vault::is_loss_accepted(store, reader.file().id));
-      if (!is_lost) HF_CHECK(segments);
-      ++out.lost_files;
-      return {};
-    }
-    for (const Bytes& segment : *segments) offset += segment.size();
-  }
-  ++out.files;
-  out.file_bytes += size;
-  return {};
-}
-
-/// Returns whether the subject has a record.
-Result<bool> decrypt_subject(const storage::Store& store, const vault::Vault& vault, const vault::Subject& subject,
-                             Rehearsal& out) {
-  const std::uint64_t before = out.records;
-  std::vector<StoredFile> files;
-  const auto visit = [&](vault::CollectionId, const auto& stored) {
-    ++out.records;
-    for (const vault::FieldValue& field : stored.record.values) {
-      if (auto file = StoredFile::decode(field.value)) files.push_back(*std::move(file));
-    }
-    return true;
-  };
-  HF_CHECK(vault.records().read_all(subject, visit, visit));
-  for (StoredFile& file : files) HF_CHECK(decrypt_file(store, std::move(file), out));
-  return out.records > before;
-}
-
 /// Returns the number of lockers that have records and no key.
-Result<std::uint64_t> decrypt_records(const storage::Store& store, const vault::Vault& vault,
-                                      const log_copy::OnProgress& progress, People& people, Rehearsal& out) {
-  constexpr std::size_t kLockersAtOnce = 256;
-  std::uint64_t keyless = 0;
-  for (std::optional<LockerId> after;; progress(out.people, people.size())) {
-    HF_TRY(const std::vector<LockerId> lockers, vault.list(after, kLockersAtOnce));
-    if (lockers.empty()) return keyless;
-    after = lockers.back();
-    for (const LockerId& locker : lockers) {
-      const auto subject = vault.open_locker(locker);
-      if (!subject && vault::is_unknown(subject.error())) {
-        keyless += vault::is_hold_locker(locker) ? 0U : 1U;
-        continue;
-      }
-      if (!subject) return tl::unexpected(subject.error());
-      HF_TRY(const bool has_records, decrypt_subject(store, vault, *subject, out));
-      people[subject->pseudonym()] = has_records;
-      out.people += has_records && !subject->is_hold() ? 1U : 0U;
-    }
-  }
+Result<std::uint64_t> decrypt_people(const storage::Store& store, const vault::Vault& vault,
+                                     const log_copy::OnProgress& progress, People& people, Rehearsal& out) {
+  std::uint64_t done = 0;
+  const auto on_subject = [&](const vault::Subject& subject, bool has_records) {
+    people[subject.pseudonym()] = has_records;
+    progress(++done, people.size());
+    return Result<void>();
+  };
+  HF_TRY(const vault::Decrypted read, vault::decrypt_records(store, vault, on_subject));
+  out.people = read.people;
+  out.records = read.records;
+  out.files = read.files;
+  out.file_bytes = read.file_bytes;
+  out.lost_files = read.lost_files;
+  return read.keyless;
 }
 
 /// The person whom an entry shows to be in the store. An import's entry names nobody.
@@ -160,7 +119,7 @@ Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& lo
     people.emplace(each.pseudonym, false);
     return true;
   }));
-  HF_TRY(const auto keyless, decrypt_records(store, *vault, reporter.progress("decrypt", "people"), people, out));
+  HF_TRY(const auto keyless, decrypt_people(store, *vault, reporter.progress("decrypt", "people"), people, out));
   HF_CHECK(check_snapshots(vault::SnapshotShelf(store, *vault), log.ledger(), out));
   return compare_with_log(log, people, keyless, vault->lifecycle().restored_at().value_or(0), out);
 }

@@ -16,6 +16,7 @@
 #include "trustee/read/aggregate_tables.h"
 #include "trustee/refusals.h"
 #include "trustee/rights/erasure_queue.h"
+#include "trustee/upkeep/backups.h"
 #include "trustee/upkeep/key_upkeep.h"
 #include "trustee/upkeep/mirror_reports.h"
 #include "trustee/upkeep/sweeper.h"
@@ -47,6 +48,7 @@ struct LeaderRole {
   boost::asio::thread_pool signing{1};
   ErasureQueue erasures;
   KeyUpkeep key_upkeep;
+  Backups backups;
   Sweeper sweeper;
   FileWork files;
   /// Runs the parts of batches at low priority. They outnumber the cores, because a part often waits for a sync.

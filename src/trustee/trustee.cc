@@ -45,6 +45,7 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
       expiries(self),
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
       key_upkeep(self),
+      backups(self),
       sweeper(self),
       files(self),
       batch_threads(std::max(8u, 2 * std::thread::hardware_concurrency())) {}
@@ -203,6 +204,7 @@ Result<void> Trustee::Impl::start() {
   HF_CHECK(escrow::create_seed(store, state->active() != nullptr));
   if (!state->active()) return recover_from_restore(*this);
   HF_CHECK(start_clock());
+  HF_CHECK(role.leader().backups.load());
   const bool went_back = log_ahead(clock.now()) > 0;
   HF_TRY(const bool restored, is_restored(store));
   const std::string software = options.software + std::string(restored ? evidence::ServerStarted::kRestored : "");

@@ -46,6 +46,16 @@ struct ClockNotice {
   bool urgent = false;    ///< something is refused until it is mended
 };
 
+/// For the backup timer. The paths are absolute.
+struct BackupSettings {
+  bool has_timer = false;
+  std::string records, keys;  ///< If they are empty, both go into `fallback`.
+  std::string fallback, data;
+  std::chrono::seconds keep{};  ///< 0: by the agreement
+  /// As storage::open_backup.
+  std::function<Result<std::unique_ptr<storage::Store>>(const std::string& records, const std::string& keys)> open;
+};
+
 struct TrusteeOptions {
   std::chrono::seconds sweep_every{3600};
   unsigned job_threads = 4;
@@ -68,6 +78,7 @@ struct TrusteeOptions {
   std::string moved_to;  ///< If set, every request is refused with this address of a successor.
   std::shared_ptr<LedgerHandover> handover;  ///< handover.h; null outside a cluster
   const KeyMonitor* keys = nullptr;  ///< upkeep/key_monitor.h; must outlive the trustee. Null: nothing to report
+  BackupSettings backups{};
 };
 
 /// Opens and closes what a server works on, reports its status, and gives access to the operations. They are grouped in

@@ -82,6 +82,20 @@ def clocked(tmp_path):
     one.stop()
 
 
+def test_backups_become_overdue_without_their_timer_and_a_wrong_clock_prunes_none(clocked):
+    def rotate(*more):
+        return json.loads(clocked.cli("backup", "--rotate", "--json", *more, profile="oracle").stdout)
+
+    rotate()
+    clocked.set_clock(30 * DAY)
+    assert rotate()["pruned"] == []
+    clocked.set_clock(0)
+    clocked.restart(2 * DAY)
+    clocked.wait_for(lambda: "backup.overdue" in str(clocked.status()["attention"]))
+    assert clocked.doctor()["backup"]["found"].startswith("overdue: the last checked one is 2 days old")
+    assert rotate("--if-due")["taken"] and "backup" not in clocked.doctor()
+
+
 def test_a_start_years_ahead_removes_nobody_and_poisons_no_limit(clocked):
     before = clocked.status()["limits"]
     clocked.restart(6 * 365 * DAY)

@@ -30,6 +30,7 @@
 #include "workdir/config/config.h"
 #include "workdir/config/rules_folder.h"
 #include "evidence/formats/checkpoint.h"
+#include "evidence/names.h"
 #include "keys/stored_root_keys.h"
 #include "keys/token_log_key.h"
 #include "ledger/governance/lineage.h"
@@ -37,14 +38,18 @@
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/console/code_mailer.h"
+#include "server/doctor/checks.h"
+#include "server/doctor/copies.h"
 #include "server/http/tls.h"
 #include "storage/errors.h"
 #include "storage/local/disk.h"
+#include "storage/rocksdb/store.h"
 #include "trustee/upkeep/whole.h"
 #include "vault/keys/root_keys.h"
 #include "vault/vault.h"
 #include "workdir/certificates.h"
 #include "workdir/client.h"
+#include "workdir/pki/enrolment.h"
 #include "workdir/profile.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"
@@ -55,12 +60,8 @@ namespace {
 namespace json = boost::json;
 namespace fs = std::filesystem;
 
-constexpr UnixMillis kExpiresSoonMs = UnixMillis{30} * 86'400'000;  ///< 30 days
-constexpr std::uint64_t kDiskLowBytes = 2ull << 30, kDiskFullBytes = 200ull << 20;
-constexpr double kLogAheadSeconds = 60, kWitnessBehindSeconds = 60;
 constexpr std::uint64_t kFilesBeside = 1024;  ///< what the engine opens beside the connections
 
-constexpr const char* kFilesMend = "mount their disk, or follow 'Missing files' in operate/backup.md";
 constexpr const char* kTokenMend = "follow the advice in the message; operate/hsm.md explains each error";
 
 class Doctor {
@@ -77,6 +78,7 @@ class Doctor {
       examine_store_memory();
       examine_limits();
       if (!examine_server()) examine_store();
+      examine_former_stores();
     }
     examine_clock();
     examine_cores();
@@ -94,6 +96,7 @@ class Doctor {
   void bad(std::string name, std::string found, std::string mend) {
     checks_.push_back({std::move(name), Grade::bad, std::move(found), std::move(mend)});
   }
+  void add(const std::vector<Check>& more) { checks_.insert(checks_.end(), more.begin(), more.end()); }
 
   bool examine_profile();
   bool examine_config();
@@ -102,7 +105,6 @@ class Doctor {
   void examine_root_keys();
   void examine_log_key();
   void examine_token_log_key(const keys::TokenLogKey& key);
-  void examine_server_keys(const std::string& metrics);
   void examine_tls();
   void examine_rules();
   void examine_console();
@@ -111,6 +113,9 @@ class Doctor {
   /// `renewal` replaces `mend` while the certificate is still valid.
   void examine_certificate(const std::string& name, const std::string& path, const std::string& mend,
                            const std::string& renewal = {});
+  /// For a certificate of this directory. `renewal` and `who` apply if the server can renew it.
+  void examine_issued(const std::string& name, const std::string& path, const std::string& mend,
+                      const std::string& renewal, std::string_view who);
   void examine_certificates();
   void examine_disk();
   void examine_store_memory();
@@ -118,15 +123,12 @@ class Doctor {
   void examine_clock();
   void examine_jail();
   bool examine_server();
-  void examine_put_back(fetch::HttpClient& client, const std::string& url);
-  void examine_server_clock(const std::string& metrics);
-  void examine_witnesses(const std::string& metrics);
-  void examine_cluster(const std::string& metrics);
   void examine_agreement(const std::string& metrics);
   void examine_custody(const agreement::Plan& plan);
   void examine_recovery(JsonObjectRef status);
   bool examine_retirement();
   void examine_store();
+  void examine_former_stores();
   std::string mend_of(const Error& of_store) const;
 
   const WorkDir& dir_;
@@ -149,6 +151,8 @@ bool Doctor::examine_profile() {
                            shell_word(dir_.path()) + "', which keeps your signing key";
   examine_certificate("client certificate", dir_.client_certificate(profile->name), mend,
                       "run 'holdfast key renew' before then");
+  if (checks_.back().grade == Grade::good)
+    checks_.back().found += "; a service that uses this profile renews it, if the server has enrolment on";
   examine_certificate("server's authority", dir_.authority_certificate(), mend,
                       "have the trustee run 'holdfast key authority', and run 'holdfast key renew' before then");
   return true;
@@ -299,24 +303,29 @@ void Doctor::examine_certificate(const std::string& name, const std::string& pat
   if (!pem) return bad(name, pem.error().text(), is_readable ? mend : "run this again as the server's user");
   const auto facts = read_certificate(*pem);
   if (!facts) return bad(name, path + ": " + facts.error().what, mend);
-  const UnixMillis left = facts->not_after - SystemClock().now();
-  const std::string day = to_rfc3339(facts->not_after).substr(0, 10);
-  if (left <= 0) {
-    // A certificate that is made while the clock is ahead shuts everybody out once it is right.
-    const std::string today = to_rfc3339(SystemClock().now()).substr(0, 10);
-    return bad(name, fmt::format("{} expired on {}", path, day),
-               fmt::format("if today is not {}, only correct the clock. Otherwise: {}", today, mend));
-  }
-  if (facts->not_before > SystemClock().now()) return bad(name, path + " is not valid yet", "correct the clock");
-  if (left < kExpiresSoonMs)
-    return warn(name, fmt::format("{} expires on {}", path, day), renewal.empty() ? mend : renewal);
-  good(name,
-       fmt::format("{}, until {}{}{}", path, day, facts->names.empty() ? "" : ": ", fmt::join(facts->names, ", ")));
+  checks_.push_back(check_certificate(name, path, *facts, SystemClock().now(), mend, renewal));
+}
+
+void Doctor::examine_issued(const std::string& name, const std::string& path, const std::string& mend,
+                            const std::string& renewal, std::string_view who) {
+  const std::string pem = read_file(path).value_or("");
+  const auto facts = read_certificate(pem);
+  if (facts && pki::is_renewable(config_, pem))
+    return checks_.push_back(check_renewable(name, path, *facts, SystemClock().now(), mend, renewal, who));
+  const auto authorities = read_file(dir_.authority_certificate());
+  const bool is_foreign = facts && authorities && path == config_.tls.certificate && !is_issued_by(pem, *authorities);
+  examine_certificate(name, path, is_foreign ? "renew it where it was issued, and replace the files" : mend);
+  if (checks_.back().grade == Grade::good) checks_.back().found += "; it does not renew itself";
 }
 
 void Doctor::examine_certificates() {
-  examine_certificate("server certificate", config_.tls.certificate,
-                      "holdfast key certificate --server, then send the server SIGHUP to reload it without a restart");
+  examine_issued("server certificate", config_.tls.certificate, "holdfast key certificate --server",
+                 "the server renews it while it runs; if it is running, see 'tls.renewal' in its log",
+                 "the server renews it");
+  if (config_.enrolment && ::access(config_.enrolment->ca_key.c_str(), R_OK) != 0) {
+    warn("enrolment", config_.enrolment->ca_key + " cannot be read, so this server renews no certificate",
+         "restore the file, or copy it from another server of the cluster");
+  }
   examine_certificate("client authority", config_.tls.client_ca,
                       "restore it if it is missing, because no caller can be authenticated without it; 'holdfast key "
                       "authority' creates a new authority and lists the files to distribute");
@@ -335,13 +344,15 @@ void Doctor::examine_certificates() {
     if (fs::exists(key, ignored) && !require_private(key)) {
       warn("client certificate", key + " can be read or written by others", "chmod 600 " + key);
     }
-    examine_certificate(
-        "client certificate", path,
-        party.starts_with("subject-")
-            ? fmt::format("move {} and its key elsewhere; if the subject still needs access: holdfast key certificate "
-                          "--subject ID",
-                          path)
-            : fmt::format("move {} and its key elsewhere, then: holdfast key certificate --party {}", path, party));
+    const std::string move = fmt::format("move {} and its key elsewhere", path);
+    if (party.starts_with("subject-")) {
+      examine_certificate("client certificate", path,
+                          move + "; if the subject still needs access: holdfast key certificate --subject ID");
+      continue;
+    }
+    examine_issued("client certificate", path, move + ", then: holdfast key certificate " + certificate_option(party),
+                   fmt::format("holdfast key renew --as {} --dir {}", shell_word(party), shell_word(dir_.path())),
+                   "a service that uses this file renews it");
   }
 }
 
@@ -358,11 +369,7 @@ void Doctor::examine_disk() {
   std::error_code wrong;
   const auto space = fs::space(config_.data, wrong);
   if (wrong) return warn("disk", "cannot determine the free space: " + wrong.message(), "check it manually");
-  const std::string found = size_text(space.available) + " free";
-  if (space.available < kDiskFullBytes)
-    return bad("disk", found, "free up space: a full disk stops every deposit and release");
-  if (space.available < kDiskLowBytes) return warn("disk", found, "free up space soon");
-  good("disk", found);
+  checks_.push_back(check_free_space(space.available));
 }
 
 /// The cache fills slowly, so a size that does not fit would end the server long after its start.
@@ -420,12 +427,6 @@ void Doctor::examine_cores() {
                    CPU_COUNT(&there)));
 }
 
-double statistic_in(const std::string& metrics, std::string_view name) {
-  const std::string line = fmt::format("holdfast_statistic{{name=\"{}\"}} ", name);
-  const std::size_t at = metrics.find(line);
-  return at == std::string::npos ? 0.0 : std::strtod(metrics.c_str() + at + line.size(), nullptr);
-}
-
 /// The running server's own report comes first, because its unit or container can forbid what this shell may do.
 void Doctor::examine_jail() {
   constexpr const char* kServiceMend =
@@ -461,66 +462,6 @@ void Doctor::examine_clock() {
     return warn("clock", to_rfc3339(now) + ", not synchronised", "synchronise it with chrony or systemd-timesyncd");
   }
   good("clock", to_rfc3339(now));
-}
-
-/// What the server mended by itself goes on happening until somebody finds out why.
-void Doctor::examine_put_back(fetch::HttpClient& client, const std::string& url) {
-  constexpr std::string_view kCount = "holdfast_statistic{name=\"files_put_back\"} ";
-  const auto metrics = client.get(url + "/metrics");
-  const std::size_t at = metrics && metrics->ok() ? metrics->body.find(kCount) : std::string::npos;
-  if (at == std::string::npos || metrics->body.compare(at + kCount.size(), 2, "0\n") == 0) return;
-  warn("store", "the running server restored files that had disappeared from the store",
-       "find out who or what removes files in " + config_.data + "; the server's log lists them (storage.file.back)");
-}
-
-void Doctor::examine_cluster(const std::string& metrics) {
-  const double all = statistic_in(metrics, "servers"), away = statistic_in(metrics, "servers_away");
-  if (all == 0) return;
-  if (away == 0) return good("servers", fmt::format("{:.0f} on Ceph, none unreachable", all));
-  warn("servers", fmt::format("{:.0f} of {:.0f} unreachable, with keys that can undo later erasures", away, all),
-       "'holdfast store servers' lists them; start each one, or wipe its disk and run 'holdfast store forget'");
-}
-
-/// The server may be unable to reach a token that this command can.
-void Doctor::examine_server_keys(const std::string& metrics) {
-  if (statistic_in(metrics, "keys_unavailable") + statistic_in(metrics, "servers_keys_unavailable") == 0) return;
-  bad("server's keys", "a running server cannot use its token or its key files",
-      "holdfast status --as TRUSTEE gives the cause; the server recovers without a restart");
-}
-
-/// What the server makes of the clock, from its metrics, for which no certificate is asked.
-void Doctor::examine_server_clock(const std::string& metrics) {
-  if (statistic_in(metrics, "clock_doubted") > 0) {
-    bad("server's clock",
-        "it was changed while the server was running, or is far from the time when the server last ran",
-        "correct it, or if it is already correct: holdfast clock confirm --as TRUSTEE. For details: holdfast status "
-        "--as TRUSTEE");
-  }
-  if (const double ahead = statistic_in(metrics, "log_ahead_seconds"); ahead >= kLogAheadSeconds) {
-    warn("evidence",
-         fmt::format("its newest entry is {} ahead of the clock, and limits count by that entry's time",
-                     rough_span(static_cast<UnixMillis>(ahead * 1000))),
-         "wait, if the gap is short; otherwise 'holdfast status --as TRUSTEE' explains how to free up the limits "
-         "sooner");
-  }
-}
-
-/// Of each witness how long it has lacked a checkpoint, from the same metrics.
-void Doctor::examine_witnesses(const std::string& metrics) {
-  constexpr std::string_view kLine = "\nholdfast_witness_behind_seconds{witness=\"";
-  std::size_t there = 0, behind = 0;
-  for (std::size_t at = metrics.find(kLine); at != std::string::npos; at = metrics.find(kLine, at + 1), ++there) {
-    const std::size_t name = at + kLine.size(), end = metrics.find("\"} ", name);
-    if (end == std::string::npos) return;
-    const double seconds = std::strtod(metrics.c_str() + end + 3, nullptr);
-    if (seconds < kWitnessBehindSeconds) continue;
-    ++behind;
-    warn("witness",
-         fmt::format("'{}' has cosigned nothing new for {}", metrics.substr(name, end - name),
-                     rough_span(static_cast<UnixMillis>(seconds * 1000))),
-         "'holdfast status --as TRUSTEE' gives the cause; 'witnessed' flows may be waiting for this witness");
-  }
-  if (there > 0 && behind == 0) good("witnesses", fmt::format("{} up to date with the evidence", there));
 }
 
 void Doctor::examine_agreement(const std::string& metrics) {
@@ -667,7 +608,7 @@ bool Doctor::examine_server() {
     bad("server", alive.error().text(),
         alive.error().code == Code::unavailable ? "holdfast serve --dir " + dir_.path()
         : fetch::is_out_of_date(alive.error())
-            ? "follow the advice in the message, then send the server SIGHUP"
+            ? "follow the advice in the message"
             : "if another server uses this address, set listen: in holdfast.yaml to a free one; otherwise give the "
               "server a certificate from this directory's authority");
     return false;
@@ -675,21 +616,11 @@ bool Doctor::examine_server() {
   if (!alive->ok())
     return bad("server", fmt::format("{} returned status {}", *url, alive->status), "check the server's log"), true;
   good("server", *url);
-  examine_put_back(client, *url);
   const auto metrics = client.get(*url + "/metrics");
   if (metrics && metrics->ok()) {
     server_metrics_ = metrics->body;
-    examine_server_clock(metrics->body);
-    examine_witnesses(metrics->body);
-    examine_cluster(metrics->body);
-    examine_server_keys(metrics->body);
-    if (statistic_in(metrics->body, "recovery_unsettled") > 0) {
-      bad("recovery", "flows withhold everybody who is not in the recovered backup",
-          "repeat the requests that 'holdfast status --as TRUSTEE' lists, then run 'holdfast store settle --as "
-          "TRUSTEE'");
-    }
-    if (const double missing = statistic_in(metrics->body, "uploaded_files_missing"); missing > 0)
-      bad("uploaded files", fmt::format("missing or truncated: {:.0f}", missing), kFilesMend);
+    add(check_metrics(server_metrics_, config_.data));
+    checks_.push_back(check_backups(backup_health_in(server_metrics_)));
   }
   const auto plan = read_published_plan(client, *url, config_.rules);
   if (plan) examine_custody(*plan);
@@ -704,6 +635,19 @@ bool Doctor::examine_server() {
     bad("server", "is not ready: " + why.text(), "follow the advice in the message; the server's log has details");
   }
   return true;
+}
+
+void Doctor::examine_former_stores() {
+  add(check_former_stores(dir_.path(), config_.data, [this](const std::string& path) {
+    const SystemClock clock;
+    const auto store = storage::open_rocksdb(path, {.read_only = true});
+    // The folder of a cluster's server has no log.
+    if (!store || (*store)->end(evidence::kJournal).value_or(0) == 0) return false;
+    // A copy of the whole working directory stays readable after a rotation of the root key.
+    const auto copied_key = read_file(WorkDir(fs::path(path).parent_path()).log_verifier_key());
+    if (copied_key && read_file(dir_.log_verifier_key()) == *copied_key) return true;
+    return root_keys_ && vault::Vault::create(**store, *root_keys_, clock).has_value();
+  }));
 }
 
 std::string Doctor::mend_of(const Error& of_store) const {
@@ -757,6 +701,7 @@ void Doctor::examine_store() {
   const auto vault = vault::Vault::create(**store, *root_keys_, clock);
   if (!vault) return bad("store", vault.error().text(), "restore the root keys that this data was encrypted with");
   good("store", "records, keys and evidence are present");
+  if (const auto state = backups::load_state(**store)) checks_.push_back(check_backups(state->health(clock.now())));
   const auto files = require_uploaded_files(**store, config_.rados ? "" : config_.data, "Their downloads fail.");
   if (!files) bad("uploaded files", files.error().text(), kFilesMend);
 }

@@ -1,5 +1,6 @@
 #include "server/lifecycle/serving.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
@@ -11,11 +12,13 @@
 
 #include "base/build_kind.h"
 #include "base/clock.h"
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/machine_time.h"
 #include "base/pause.h"
 #include "base/retry.h"
+#include "base/service_status.h"
 #include "server/lifecycle/cluster.h"
 #include "server/lifecycle/serve_keys.h"
 #include "server/lifecycle/retirement.h"
@@ -31,6 +34,7 @@
 #include "server/server.h"
 #include "server/signals.h"
 #include "storage/memory.h"
+#include "storage/rocksdb/store.h"
 #include "trustee/handover.h"
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
@@ -130,6 +134,17 @@ std::optional<sealed::Options> sealed_options(const server::Config& config, cons
   return out;
 }
 
+trustee::BackupSettings backup_settings_of(const server::Config& config) {
+  const auto full = [](const std::string& path) { return path.empty() ? path : std::filesystem::absolute(path).string(); };
+  return {.has_timer = config.backups.has_timer,
+          .records = full(config.backups.records),
+          .keys = full(config.backups.keys),
+          .fallback = full(config.backups.fallback),
+          .data = full(config.data),
+          .keep = config.backups.keep,
+          .open = storage::open_backup};
+}
+
 /// Borrows all but `terminal`.
 Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config, const server::AccessLog& log,
                                                    const Clock& clock, const Clock& running, const ServerTerminal& terminal) {
@@ -138,6 +153,7 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
   trustee_options.packs = server::packs_in(config.rules);
   trustee_options.sealed = sealed_options(config, terminal);
   trustee_options.running = &running;
+  trustee_options.backups = backup_settings_of(config);
   trustee_options.is_synchronised = is_synchronised;
   trustee_options.notice = [&log](const trustee::ClockNotice& notice) {
     log.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.name, notice.what);
@@ -154,6 +170,38 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
   }
   HF_TRY(trustee_options.binary, own_digest());
   return trustee_options;
+}
+
+bool has_room_again(const server::Config& config, const Error& error) {
+  constexpr off_t kProbeBytes = 4 << 20;
+  std::filesystem::path place = error.where.empty() ? config.data + "/log" : error.where;
+  if (!is_out_of_space(error) || !DiskSpace::at(place).has_room()) return false;
+  // Only an allocation shows that a quota is used up.
+  if (std::error_code unknown; !is_directory(place, unknown)) place = place.parent_path();
+  const Descriptor probe(::open(place.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  const int reason = probe ? ::posix_fallocate(probe.get(), 0, kProbeBytes) : errno;
+  return reason != ENOSPC && reason != EDQUOT;
+}
+
+/// Only opening the store shows how much of a failed write is on disk. This stops the server for that once there is
+/// room, and sets `failure`. Until then, the server serves what needs no write.
+std::jthread watch_full_disk(const server::Config& config, const storage::Store& store, const trustee::Trustee& trustee,
+                             server::Server& server, Result<void>& failure) {
+  return std::jthread([&](const std::stop_token& stop) {
+    constexpr int kChecksWithRoom = 5;  // Another program may free the disk and fill it again.
+    for (int checks = 0; pause_for(std::chrono::milliseconds(500), stop);) {
+      try {
+        Result<void> health = store.health();
+        if (health) health = trustee.ready();
+        checks = !health && has_room_again(config, health.error()) ? checks + 1 : 0;
+        if (checks < kChecksWithRoom) continue;
+        failure = std::move(health);
+        return server.stop();
+      } catch (const std::bad_alloc&) {
+        continue;
+      }
+    }
+  });
 }
 
 /// A server from its start to its stop.
@@ -212,7 +260,39 @@ class Serving {
     return {};
   }
 
+  /// A start in a terminal reports its failure instead.
+  bool may_wait_after(const Error& error) const {
+    if (is_out_of_space(error)) return is_announced_ || has_service_manager();
+    if (!config_.rados || error.code != Code::unavailable) return false;
+    return is_announced_ || (has_service_manager() && (error.slug.starts_with("storage.rados.") || error.slug == "storage.full"));
+  }
+
+  /// Returns false if the server is to stop.
+  bool wait_after(const Error& error) {
+    const bool is_full = is_out_of_space(error);
+    if (waiting_.set(error, "the cluster")) {
+      if (is_full && has_room_again(config_, error)) {
+        log_.event(server::LogLevel::warn, "server.reopening", "a write found the disk full; opening the store again");
+      } else {
+        log_.event(server::LogLevel::error, is_full ? "server.not-ready" : "cluster.retry", describe_wait(error, "the cluster"));
+      }
+    }
+    do {
+      if (!pause_for(std::chrono::seconds(1), signals_.stop_token())) return false;
+    } while (is_full && !has_room_again(config_, error));
+    return true;
+  }
+
   Result<void> alone() {
+    while (true) {
+      Result<void> served = open_and_lead();
+      if (served || !may_wait_after(served.error())) return served;
+      if (!wait_after(served.error()) || is_retired()) return {};
+    }
+  }
+
+  /// The store may have been replaced while it was closed, so the new options make this ask the witnesses again.
+  Result<void> open_and_lead() {
     HF_TRY(const auto store, open_store(config_, store_options_));
     HF_CHECK(require_files_disk(*store, config_.data));
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, terminal_));
@@ -228,15 +308,9 @@ class Serving {
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, terminal_));
     HF_TRY(const auto relay, server::Relay::create(config_, signals_.stop_token()));
     Result<void> done = take_turn(*relay);
-    while (!relay->is_stopping() && !is_retired() && (done || (is_announced_ && done.error().code == Code::unavailable))) {
+    while (!relay->is_stopping() && !is_retired() && (done || may_wait_after(done.error()))) {
       relay->follow({}, "");
-      if (!done) {
-        log_.event(server::LogLevel::error, "cluster.retry", done.error().text());
-        if (!pause_for(std::chrono::seconds(1), signals_.stop_token())) {
-          done = {};
-          break;
-        }
-      }
+      if (!done && !wait_after(done.error())) return {};
       done = take_turn(*relay);
     }
     return done;
@@ -249,6 +323,7 @@ class Serving {
     HF_TRY(const std::uint64_t entries_before, store->end(evidence::kJournal));
     const auto on_ready = [&]() -> Result<void> {
       if (!is_announced_) HF_CHECK(require_root_keys(*store));
+      if (auto health = store->health(); !health && has_room_again(config_, health.error())) return health;
       return say_ready(relay.ports(), config_.console ? config_.console->url : "", true);
     };
     trustee_options_.handover = std::make_shared<trustee::LedgerHandover>();
@@ -303,12 +378,16 @@ class Serving {
     mark_used(config_, *trustee);
     HF_CHECK(say_ready(server->ports(), server->console_url(), trustee->has_agreement()));
     const auto watch = relay ? watch_term(*storage::shared(store), *trustee, *server, log_) : std::jthread();
-    auto served = server->run();
+    Result<void> full_disk;
+    std::jthread disk_watch = watch_full_disk(config_, store, *trustee, *server, full_disk);
+    const Result<void> served = server->run();
+    disk_watch = {};
     mark_used(config_, *trustee);
-    return served;
+    return served && !signals_.stop_token().stop_requested() ? full_disk : served;
   }
 
   Result<void> say_ready(const server::Server::Ports& ports, const std::string& console_url, bool has_agreement) {
+    if (waiting_.clear()) log_.event(server::LogLevel::warn, "server.ready", "the wait is over, and the store is open");
     if (is_announced_) return {};
     const Ready ready = ready_of(config_, ports, console_url);
     // A stop has to remove a ready file. A pipe needs no removal, and its reader may never come.
@@ -340,6 +419,7 @@ class Serving {
   RunningTime running_;
   storage::RocksOptions store_options_;
   trustee::TrusteeOptions trustee_options_;
+  WaitStatus waiting_;
   bool is_announced_ = false;
 };
 

@@ -2,6 +2,7 @@
 #include "server/routes/routes.h"
 #include "trustee/rights/console_sessions.h"
 #include "trustee/trustee.h"
+#include "trustee/upkeep/upkeep.h"
 
 namespace holdfast::server {
 namespace {
@@ -21,6 +22,10 @@ Task<void> ready(Service& service, Exchange& exchange) {
 Task<void> metrics(Service& service, Exchange& exchange) {
   exchange.set_field("Cache-Control", "no-store");
   std::string text = service.metrics.text(service.trustee);
+  if (const std::string party = service.trustee.upkeep().trustee_name(); !party.empty()) {
+    text += "# HELP holdfast_trustee_info The trustee's name in the agreement.\n# TYPE holdfast_trustee_info gauge\n";
+    text += "holdfast_trustee_info{party=\"" + party + "\"} 1\n";
+  }
   if (service.console && service.console->mailer && exchange.caller().kind == Caller::Kind::party &&
       exchange.caller().staff_key.empty()) {
     const auto standing = service.trustee.console_sessions().standing(exchange.caller().name);

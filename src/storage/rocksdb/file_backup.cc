@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <fstream>
+#include <functional>
 #include <utility>
 
 #include "storage/rocksdb/copy_places.h"
@@ -36,6 +37,21 @@ tl::unexpected<Error> incomplete_backup(const fs::path& path) {
               "'files' too, or use another backup");
 }
 
+Result<void> visit_manifest(const FileFolder& files, std::uint64_t count,
+                            const std::function<Result<void>(const StoredFileId&)>& visit) {
+  std::ifstream manifest(files.folder() / kFileManifest, std::ios::binary);
+  for (Bytes row(kManifestRowBytes, '\0'); count > 0; --count) {
+    if (!manifest.read(row.data(), kManifestRowBytes)) return incomplete_backup(files.folder() / kFileManifest);
+    ByteReader in(row);
+    const StoredFileId id = StoredFileId::from(in.take(StoredFileId::kSize)).value_or(StoredFileId());
+    std::error_code failed;
+    // An upload that went on after the backup may have made a linked file longer.
+    if (fs::file_size(files.path_of(id), failed) < in.u64() || failed) return incomplete_backup(files.path_of(id));
+    HF_CHECK(visit(id));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::uint64_t> back_up_files(const FileFolder& files, const fs::path& backup) {
@@ -65,22 +81,20 @@ Result<std::uint64_t> back_up_files(const FileFolder& files, const fs::path& bac
   return count;
 }
 
+Result<void> check_backed_up_files(const fs::path& backup, std::uint64_t count) {
+  return visit_manifest(FileFolder(backup / kFilesFolder), count, [](const StoredFileId&) { return Result<void>(); });
+}
+
 Result<void> restore_files(const fs::path& backup, std::uint64_t count, const fs::path& store) {
   const FileFolder files(backup / kFilesFolder);
   FileFolder copy(store / kFilesFolder);
-  std::ifstream manifest(files.folder() / kFileManifest, std::ios::binary);
   std::vector<StoredFileId> batch;
-  for (Bytes row(kManifestRowBytes, '\0'); count > 0; --count) {
-    if (!manifest.read(row.data(), kManifestRowBytes)) return incomplete_backup(files.folder() / kFileManifest);
-    ByteReader in(row);
-    const StoredFileId id = StoredFileId::from(in.take(StoredFileId::kSize)).value_or(StoredFileId());
-    std::error_code failed;
-    // An upload that went on after the backup may have made a linked file longer.
-    if (fs::file_size(files.path_of(id), failed) < in.u64() || failed) return incomplete_backup(files.path_of(id));
+  HF_CHECK(visit_manifest(files, count, [&](const StoredFileId& id) -> Result<void> {
     HF_CHECK(copy_upload(files.path_of(id), copy, id, false));
     batch.push_back(id);
     if (batch.size() == kFilesPerListing) HF_CHECK(sync_uploads(copy, std::exchange(batch, {})));
-  }
+    return {};
+  }));
   return sync_uploads(copy, batch);
 }
 

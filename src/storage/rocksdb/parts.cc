@@ -63,7 +63,10 @@ Result<void> RocksParts::verify() const {
 }
 
 Result<RocksParts> open_parts(const std::string& directory, const RocksOptions& options) {
-  const auto parts = parts_in(directory);
+  return open_parts_at(parts_in(directory), options);
+}
+
+Result<RocksParts> open_parts_at(const std::array<std::string, 3>& parts, const RocksOptions& options) {
   const std::string folder = journals_of(parts[2]);
   RocksParts out{RocksShared::create(options),
                  {.read_only = options.read_only, .drop_damaged = options.drop_damaged_tail},

@@ -35,5 +35,10 @@ struct RocksParts {
 /// Looks at all of them before it opens the first. Writes nothing but what makes an unclean end a clean one. Errors: as
 /// open_rocksdb.
 Result<RocksParts> open_parts(const std::string& directory, const RocksOptions& options);
+/// The same for parts in separate places, in the order of parts_in.
+Result<RocksParts> open_parts_at(const std::array<std::string, 3>& parts, const RocksOptions& options);
+/// Opens a backup's parts, after all checks of a restore. `options` must be read-only.
+Result<RocksParts> open_backup_parts(const std::string& directory, const std::string& keys_directory,
+                                     const RocksOptions& options);
 
 }  // namespace holdfast::storage

@@ -125,6 +125,17 @@ Result<void> make_store(const std::string& directory) {
 
 }  // namespace
 
+Result<RocksParts> open_backup_parts(const std::string& directory, const std::string& keys_directory,
+                                     const RocksOptions& options) {
+  const BackupCopies copies{directory + "/records", directory + "/log", keys_directory + "/keys"};
+  HF_CHECK(require_backup(copies));
+  HF_TRY(FileList marks, read_list_if_any(copies.log / kListFile));
+  HF_CHECK(check_backed_up_files(directory, marks[kFileCountMark]));
+  HF_TRY(RocksParts parts, open_parts_at({copies.records, copies.keys, copies.log}, options));
+  HF_CHECK(parts.verify());
+  return parts;
+}
+
 Result<void> restore_rocksdb(const std::string& directory, const std::string& keys_directory,
                              const std::string& target) {
   std::error_code failed;

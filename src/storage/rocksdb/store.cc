@@ -290,6 +290,12 @@ Result<std::unique_ptr<Store>> open_rocksdb(const std::string& directory, RocksO
   return store;
 }
 
+Result<std::unique_ptr<Store>> open_backup(const std::string& directory, const std::string& keys_directory) {
+  const RocksOptions options{.cache_bytes = 16u << 20, .read_only = true};
+  HF_TRY(RocksParts parts, open_backup_parts(directory, keys_directory, options));
+  return std::make_unique<RocksStore>(std::move(parts), options);
+}
+
 Result<void> verify_rocksdb(const std::string& directory, RocksOptions options) {
   HF_TRY(const RocksParts parts, open_parts(directory, options));
   if (!options.drop_damaged_tail) HF_CHECK(parts.require_marks());

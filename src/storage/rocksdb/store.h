@@ -55,6 +55,9 @@ struct Loss {
 /// mends.
 Result<std::vector<Loss>> losses_of(const std::string& directory);
 
+/// Makes the checks of restore_rocksdb without a copy, and opens the backup read-only. Errors: as restore_rocksdb.
+Result<std::unique_ptr<Store>> open_backup(const std::string& directory, const std::string& keys_directory);
+
 /// Makes `target` (absent or empty: else conflict, "storage.restore.target"; outside of the backup: else invalid,
 /// "storage.restore.inside"; where one can be made: else invalid, "storage.place") a store with the content of a
 /// backup. Copies aside, opens the copy and reads every block against its checksum, and only then puts it in place.

@@ -134,6 +134,7 @@ void Sweeper::run() {
 void Sweeper::watch_time() {
   report_clock();
   self_.role.leader().expiries.check();
+  self_.role.leader().backups.record();
 }
 
 void Sweeper::report_clock() {

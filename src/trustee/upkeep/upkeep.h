@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,6 +19,10 @@ class Upkeep {
   Task<std::uint64_t> rotate_root_key(Caller caller);
   /// Trustee only: a consistent copy, keys apart.
   Task<void> backup(Caller caller, std::string directory, std::string keys_directory);
+  /// Trustee only: Backups::rotate.
+  Task<std::string> rotate_backups(Caller caller, bool only_if_due, const std::atomic<bool>& stop);
+  /// Empty without an agreement.
+  std::string trustee_name() const;
   /// Trustee only: the machine's clock is right, and whatever was refused or kept for its sake goes on by it. `said`:
   /// the time that whoever confirms was shown. Answers the index of its entry. conflict "clock.other" when the clock
   /// shows another by now.

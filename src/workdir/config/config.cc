@@ -370,6 +370,25 @@ void read_rocksdb(Reader& reader, const Node& node, Config& config) {
               {"memtables", false, [&](const Node& n) { config.write_buffer_bytes = reader.memory(n, 16, 1); }}});
 }
 
+void read_backups(Reader& reader, const Node& node, BackupsConfig& backups) {
+  const auto keep = [&](const Node& n) {
+    backups.keep = agreement::parse_duration(n.text).value_or(std::chrono::seconds(0));
+    if (backups.keep.count() == 0) reader.note("config.value", n.at, "expected hours, days or years, such as 36h or 7d");
+  };
+  const auto timer = [&](const Node& n) {
+    backups.has_timer = n.text == "on";
+    if (n.text != "on" && n.text != "off") reader.note("config.value", n.at, "expected on or off");
+  };
+  reader.map(node, "backups",
+             {{"records", false, [&](const Node& n) { reader.path(n, backups.records); }},
+              {"keys", false, [&](const Node& n) { reader.path(n, backups.keys); }},
+              {"keep", false, keep},
+              {"timer", false, timer}});
+  if (reader.error() || (backups.records.empty() && backups.keys.empty())) return;
+  if (backups.records.empty() || backups.keys.empty() || backups.records == backups.keys)
+    reader.note("config.value", node.at, "give both 'records' and 'keys', as two different folders");
+}
+
 void read_rados(Reader& reader, const Node& node, RadosConfig& rados) {
   reader.map(node, "rados",
              {{"pool", true, [&](const Node& n) { reader.text(n, rados.pool); }},
@@ -397,6 +416,7 @@ void check_store(Reader& reader, const Node& root, const Config& config) {
 
 void read_all(Reader& reader, const Node& root, Config& config) {
   std::string store;
+  config.backups.fallback = reader.beside("backups");
   reader.map(root, "the configuration",
              {{"origin", true, [&](const Node& n) { reader.text(n, config.origin); }},
               {"trust-domain", true, [&](const Node& n) { reader.text(n, config.trust_domain); }},
@@ -409,6 +429,7 @@ void read_all(Reader& reader, const Node& root, Config& config) {
               {"store", false, [&](const Node& n) { reader.text(n, store); }},
               {"rocksdb", false, [&](const Node& n) { read_rocksdb(reader, n, config); }},
               {"rados", false, [&](const Node& n) { read_rados(reader, n, config.rados.emplace()); }},
+              {"backups", false, [&](const Node& n) { read_backups(reader, n, config.backups); }},
               {"root-keys", true, [&](const Node& n) { reader.path(n, config.root_keys); }},
               {"log-key", true, [&](const Node& n) { reader.path(n, config.log_key); }},
               {"witnesses", false, [&](const Node& n) { read_witnesses(reader, n, config); }},

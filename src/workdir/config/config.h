@@ -95,6 +95,14 @@ struct EnrolmentConfig {
   std::string trustee_key;             ///< file with the public key that must sign the first agreement; may be empty
 };
 
+/// For `holdfast backup --rotate`.
+struct BackupsConfig {
+  bool has_timer = true;
+  std::string records, keys;  ///< directories; if they are empty, both go into `fallback`
+  std::string fallback;
+  std::chrono::seconds keep{};  ///< 0: by the agreement
+};
+
 /// A working directory's `holdfast.yaml`.
 struct Config {
   std::string origin;        ///< the log's name in its checkpoints: "log.example/evidence"
@@ -119,6 +127,7 @@ struct Config {
   /// RocksDB's cache and memtables. 0: the engine's default.
   std::size_t cache_bytes = 0, write_buffer_bytes = 0;
   Bounds bounds;
+  BackupsConfig backups;
   sealed::Options sealed;  ///< how sealed modules are run; its `pool.program` is left empty
   LogLevel log_level = LogLevel::warn;
 };

@@ -74,6 +74,14 @@ def test_a_snapshot_that_has_ended_is_unreadable_in_backups_of_the_records(gatew
     assert gateway.read_snapshot(snapshot).body == ROWS
 
 
+def test_the_backup_timer_decrypts_snapshots(gateway):
+    gateway.save(ROWS, PICTURE)
+    assert "1 snapshot " in gateway.server.cli("backup", "--rotate", profile="oracle").stdout
+    picture = max(stored_files(gateway.server), key=os.path.getsize)
+    picture.write_bytes(picture.read_bytes()[::-1])
+    assert "vault.file.damaged" in gateway.server.cli("backup", "--rotate", profile="oracle", check=False).stderr
+
+
 def test_a_successor_recovers_a_snapshot_from_escrow(gateway):
     snapshot, new = gateway.save(ROWS, PICTURE), gateway.server.successor()
     new.sign()

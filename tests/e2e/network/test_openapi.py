@@ -259,6 +259,7 @@ def exercise(call, one, app, oracle, operator, nobody):
         call(client, "POST", "/v1/console/links")
     time = json.dumps({"time": oracle.call("GET", "/v1/status").json()["clock"]["machine"]})
     call(oracle, "POST", "/v1/clock", json.dumps({"time": "2020-01-01T00:00:00Z"}), JSON)
+    call(oracle, "POST", "/v1/backup", json.dumps({"rotate": "always"}), JSON)
     for path, body in (("/v1/root-key/rotation", None), ("/v1/recovery/settlement", None), ("/v1/clock", time), ("/v1/backup", json.dumps(
             {"directory": str(one.folder / "copy"), "keys_directory": str(one.folder / "copy-keys")}))):
         headers = JSON if body else {}

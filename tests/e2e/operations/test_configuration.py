@@ -7,7 +7,8 @@ import yaml
 from holdfast import ROOT, run
 from witnesses import Witness
 
-SECTIONS = ("", "rocksdb", "rados", "enrolment", "console", "console tls", "console mail", "console sign-in", "witnesses", "tls", "bounds", "sealed")
+SECTIONS = ("", "rocksdb", "rados", "enrolment", "console", "console tls", "console mail", "console sign-in", "witnesses", "tls", "bounds", "sealed",
+            "backups")
 UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), "KiB": ("B", 1024), "MiB": ("KiB", 1024),
          "GiB": ("MiB", 1024), "": ("", 1)}
 

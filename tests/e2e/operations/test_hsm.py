@@ -306,6 +306,7 @@ def test_a_wrong_pin_is_tried_once_however_often_the_server_reconnects_or_restar
 
 def test_a_backup_is_restored_on_another_machine_with_a_copy_of_the_token(server, hsm, tmp_path, monkeypatch):
     move(server, "--token", hsm.uri(module=MODULE))
+    assert "backed up and checked" in server.cli("backup", "--rotate", profile="oracle").stdout
     server.cli("backup", tmp_path / "records", "--keys", tmp_path / "key-backup", profile="oracle")
     server.stop()
     other, there = server.moved(tmp_path / "other"), SoftHsm(tmp_path / "other-hsm").use(monkeypatch)

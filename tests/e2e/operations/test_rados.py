@@ -11,6 +11,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from enrolling import turn_on_enrolment
 from event_model import Events
 from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, free_port, run
 from media import Media, content, stored_files, with_media
@@ -22,6 +23,7 @@ from social_model import Change, Circle, caller
 from softhsm import SoftHsm
 from test_orders import is_shut_out
 from test_private_log import PRIVATE, commits_to
+from test_renewal import DAY, age, served_until
 from test_runs import built
 from test_service import manager, notification, send_until  # noqa: F401
 from transfers import LARGE_BYTES, StalledDownload
@@ -156,6 +158,19 @@ def test_a_failover_keeps_the_followers_ledger_instead_of_replaying_the_log(serv
     read_after_kill(leader, follower, "/v1/flows/account/subjects/una")
     assert disclose(follower.client("bytedance"), "support", "rita").code == "subject.restricted"
     assert follower.deposit(follower.client("app-us"), "new").status == 201
+
+
+@pytest.mark.full
+def test_each_server_renews_its_own_certificate(tmp_path, ceph):
+    first = use(Holdfast(tmp_path), ceph, tmp_path.name, TAKEOVER)
+    turn_on_enrolment(first)
+    both = Servers(first.start(), count=2)
+    try:
+        for server in reversed(both.settle()):
+            end = age(server, "tls/server")
+            server.wait_for(lambda: end < served_until(server) < end + 30 * DAY)
+    finally:
+        both.stop()
 
 
 def test_a_follower_tells_systemd_that_it_is_ready_and_takes_over_during_reloads(tmp_path, ceph, manager, monkeypatch):  # noqa: F811
@@ -523,6 +538,22 @@ def test_nothing_is_lost_or_overspent_whichever_server_fails(tmp_path, ceph):
             assert one.run(kind) == [], kind
     finally:
         one.servers.stop()
+
+
+@pytest.mark.full
+def test_the_backup_timer_needs_configured_folders(tmp_path, ceph):
+    one = use(Holdfast(tmp_path), ceph, "timer").start()
+    try:
+        assert one.deposit(one.client("app-us"), "una").status == 201
+        assert "backup.cluster" in one.cli("backup", "--rotate", profile="oracle", check=False).stderr
+        one.stop()
+        for name in "bk":
+            (tmp_path / name).mkdir()
+        with open(one.dir / "holdfast.yaml", "a") as file:
+            file.write("backups: {records: ../b, keys: ../k}\n")
+        assert "checked 1 record," in one.start().cli("backup", "--rotate", profile="oracle").stdout
+    finally:
+        one.stop()
 
 
 def test_a_backup_is_taken_while_it_serves_and_restored_to_either_engine(tmp_path, ceph):

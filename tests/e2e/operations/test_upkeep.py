@@ -583,6 +583,7 @@ def test_dashboard_and_alerts_use_metrics_that_the_server_has(holdfast):
         name = re.split(r"[{ ]", line, maxsplit=1)[0]
         labels[name] |= set(re.findall(r'(\w+)="', line.split("}")[0])) if "{" in line else set()
     statistics = set(re.findall(r'holdfast_statistic\{name="([^"]+)"', told))
+    statistics.add("backup_age_seconds")  # It appears with the first backup: test_backup_timer.py.
 
     dashboard = json.loads((ROOT / "packaging/grafana/holdfast.json").read_text())
     rules = yaml.safe_load((ROOT / "packaging/prometheus/alerts.yaml").read_text())

@@ -4,17 +4,16 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <filesystem>
-#include <future>
 #include <memory>
 #include <vector>
 
 #include "base/plain.h"
+#include "cli/commands/admin/backup_rotate.h"
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/progress.h"
 #include "workdir/config/config.h"
 #include "storage/local/disk.h"
 #include "storage/rocksdb/history.h"
@@ -31,29 +30,19 @@ namespace json = boost::json;
 
 struct BackupOptions {
   std::string directory, keys, to;
-  bool yes = false;
+  bool yes = false, rotate = false, only_if_due = false;
   ClientOptions client;
 };
 
 std::string absolute(const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); }
 
-/// The server responds when it has copied everything, which can take hours.
-Result<void> request_backup(const ClientOptions& options, const json::object& places) {
-  HF_TRY(fetch::HttpOptions http, find_credentials(options));
-  HF_TRY(const std::string server, find_server(options));
-  http.timeout = {};  // no limit
-  auto pending = std::async(std::launch::async, [&] {
-    return fetch::HttpClient(http).send(
-        {"POST", server + "/v1/backup", {{"Content-Type", "application/json"}}, json::serialize(places)});
-  });
-  Progress progress("backing up", "", std::nullopt);
-  while (pending.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) progress.update(0, 0);
-  HF_TRY(const fetch::Response response, pending.get());
-  if (!response.ok()) return tl::unexpected(error_of(response));
-  return {};
-}
-
 Result<int> backup(const BackupOptions& options, bool as_json) {
+  if (options.rotate && options.directory.empty() && options.keys.empty())
+    return rotate_backups(options.client, options.only_if_due, as_json);
+  if (options.rotate)
+    return fail(Code::invalid, "cli.usage", "--rotate", "set its folders under 'backups' in holdfast.yaml, and omit DIR and --keys");
+  if (options.directory.empty() || options.keys.empty())
+    return fail(Code::invalid, "cli.usage", "", "DIR and --keys are required, unless you give --rotate");
   const json::object places{{"directory", absolute(options.directory)}, {"keys_directory", absolute(options.keys)}};
   HF_CHECK(request_backup(options.client, places));
   if (as_json) {
@@ -102,7 +91,8 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
     print_line(fmt::format(
         "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml, and use the "
         "root key file from the time of the backup. All changes after the backup are lost, including orders that "
-        "suspended a party or revoked a certificate. See 'After a restore' in operate/backup.md for what to repeat.",
+        "suspended a party or revoked a certificate. See 'After a restore' in operate/backup.md for what to repeat. "
+        "Then delete the former store, which erasures do not reach.",
         absolute(options.to)));
   }
   return exit_ok;
@@ -217,10 +207,13 @@ void add_backup(CLI::App& program, Session& session) {
   const auto options = std::make_shared<BackupOptions>();
   CLI::App* backing = add_command(program, session, "backup", "Back up a running server, storing the keys separately",
                                   "  holdfast backup /backup/2026-11-23 --keys /vault/2026-11-23 --as oracle\n"
-                                  "  holdfast backup ./b --keys ./k --as oracle --dir /srv/holdfast --json",
+                                  "  holdfast backup --rotate --dir /srv/holdfast --json",
                                   [&session, options] { return backup(*options, session.json); });
-  backing->add_option("DIR", options->directory, "New directory for the records, on the server's machine")->required();
-  backing->add_option("--keys", options->keys, "Directory for the keys, preferably on another disk")->required();
+  backing->add_option("DIR", options->directory, "New directory for the records, on the server's machine");
+  backing->add_option("--keys", options->keys, "Directory for the keys, preferably on another disk");
+  CLI::Option* const rotate = backing->add_flag(
+      "--rotate", options->rotate, "Back up to the timer's folders, check the backup, then delete the expired ones there");
+  backing->add_flag("--if-due", options->only_if_due, "Take no backup while the last one is recent")->needs(rotate);
   add_client_options(*backing, options->client);
 
   CLI::App* restoring =

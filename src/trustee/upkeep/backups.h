@@ -1,0 +1,44 @@
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include "trustee/backup/state.h"
+#include "trustee/trustee.h"
+
+namespace holdfast::trustee {
+
+/// Takes backups, and reports on them. Thread-safe.
+class Backups {
+ public:
+  explicit Backups(Trustee::Impl& self) : self_(self) {}
+
+  /// Requires an agreement.
+  Result<void> load();
+  Result<void> take_manual(const std::string& directory, const std::string& keys_directory);
+  /// One run of the timer. Returns JSON (`backup` in docs/openapi.yaml). `stop` ends a check early.
+  Result<std::string> rotate(bool only_if_due, const std::atomic<bool>& stop);
+  /// Saves a changed state, and logs whether backups are overdue. The next call repeats what fails, as on a full disk.
+  void record();
+
+  void add_status(boost::json::object& out, bool is_trustee) const;
+  void add_statistics(std::vector<std::pair<std::string, std::uint64_t>>& out) const;
+
+ private:
+  class Rotation;  ///< backup_rotation.cc
+
+  Result<void> copy(const std::string& directory, const std::string& keys_directory);
+  /// The same after a restore and on all servers of a cluster, but not for a successor.
+  std::string series() const;
+  /// With the retention that applies at present.
+  backups::State state() const;
+  void change(const std::function<void(backups::State&)>& edit);
+
+  Trustee::Impl& self_;
+  mutable std::mutex mutex_;  ///< guards state_
+  backups::State state_;
+  std::mutex recording_;  ///< guards saved_, and is taken before mutex_
+  backups::State saved_;
+};
+
+}  // namespace holdfast::trustee
