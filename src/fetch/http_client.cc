@@ -13,6 +13,7 @@
 #include "base/certificate_time.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/gateway_proof.h"
 #include "base/key_kind.h"
 #include "fetch/proxy.h"
 
@@ -299,6 +300,7 @@ struct HttpClient::Handle {
   CURL* curl = nullptr;
   char detail[CURL_ERROR_SIZE] = {};
   std::optional<OutOfDate> out_of_date;  ///< outlives the connections, which know where it is
+  std::shared_ptr<const TlsCredentials> credentials;  ///< of the connections
 
   explicit Handle(HttpOptions wanted) : options(std::move(wanted)) {
     static std::once_flag once;
@@ -314,10 +316,41 @@ struct HttpClient::Handle {
   void set(CURLoption option, T value) {
     curl_easy_setopt(curl, option, value);
   }
+  void refresh_credentials();
+  void set_credentials();
   void prepare(const Request& request, Exchange& exchange, curl_slist* headers);
   Result<Response> perform(const Request& request, const BodySource* source, const BodySink* sink,
                            const HeaderSink& on_header = {});
 };
+
+void HttpClient::Handle::refresh_credentials() {
+  auto current = options.credentials ? options.credentials() : nullptr;
+  if (current == credentials) return;
+  // Kept connections and resumed TLS sessions would go on under the former certificate.
+  curl_easy_cleanup(std::exchange(curl, curl_easy_init()));
+  HF_ASSERT(curl != nullptr);
+  credentials = std::move(current);
+}
+
+void HttpClient::Handle::set_credentials() {
+  if (!options.ca_file.empty()) {
+    set(CURLOPT_CAINFO, options.ca_file.c_str());
+    set(CURLOPT_CAPATH, static_cast<char*>(nullptr));  // that one only, not the system's as well
+    set(CURLOPT_CA_CACHE_TIMEOUT, 0L);                 // libcurl would ignore a replaced file for a day
+  }
+  if (!credentials) {
+    if (!options.cert_file.empty()) set(CURLOPT_SSLCERT, options.cert_file.c_str());
+    if (!options.key_file.empty()) set(CURLOPT_SSLKEY, options.key_file.c_str());
+    return;
+  }
+  const auto set_text = [this](CURLoption option, const std::string& pem) {
+    curl_blob blob{const_cast<char*>(pem.data()), pem.size(), CURL_BLOB_NOCOPY};
+    if (!pem.empty()) set(option, &blob);
+  };
+  set_text(CURLOPT_CAINFO_BLOB, credentials->authority);
+  set_text(CURLOPT_SSLCERT_BLOB, credentials->certificate);
+  set_text(CURLOPT_SSLKEY_BLOB, credentials->key);
+}
 
 void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, curl_slist* headers) {
   curl_easy_reset(curl);  // keeps connections and the TLS session
@@ -347,12 +380,7 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   } else {
     set(CURLOPT_TIMEOUT_MS, static_cast<long>(options.timeout.count()));
   }
-  if (!options.ca_file.empty()) {
-    set(CURLOPT_CAINFO, options.ca_file.c_str());
-    set(CURLOPT_CAPATH, static_cast<char*>(nullptr));  // that one only, not the system's as well
-  }
-  if (!options.cert_file.empty()) set(CURLOPT_SSLCERT, options.cert_file.c_str());
-  if (!options.key_file.empty()) set(CURLOPT_SSLKEY, options.key_file.c_str());
+  set_credentials();
   set(CURLOPT_SSL_CTX_FUNCTION, &on_tls);
   set(CURLOPT_SSL_CTX_DATA, &out_of_date);
   set(CURLOPT_HTTPHEADER, headers);
@@ -377,6 +405,7 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
 
 Result<Response> HttpClient::Handle::perform(const Request& request, const BodySource* source, const BodySink* sink,
                                              const HeaderSink& on_header) {
+  refresh_credentials();
   Exchange exchange;
   exchange.source = source;
   exchange.sink = sink;
@@ -398,6 +427,8 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
     }
     listed = listed && append(headers, value.empty() ? name + ";" : name + ": " + value);
   }
+  if (credentials && !credentials->gateway_proof.empty())
+    listed = listed && append(headers, std::string(kGatewayProofField) + ": " + credentials->gateway_proof);
   if (!listed) return fail(Code::exhausted, "http.memory", request.url, "out of memory");
   detail[0] = '\0';
   out_of_date.reset();

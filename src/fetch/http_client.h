@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/tls_credentials.h"
 
 namespace holdfast::fetch {
 
@@ -20,6 +21,8 @@ struct HttpOptions {
   std::chrono::milliseconds timeout{60'000};  ///< of a whole buffered exchange; of standstill when streaming
   std::size_t body_bytes_max = 64u << 20;     ///< of a buffered answer, decoded
   unsigned attempts = 3;                      ///< of a get(), when the peer is away or answers 502, 503 or 504
+  /// Asked before each request. Unless it returns null, it replaces the three files, and adds a gateway's proof.
+  CredentialSource credentials = {};
 };
 
 /// Before anything connects: is `ca_file` (may be empty) there, with a certificate in it? Errors: of read_file; invalid

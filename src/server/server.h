@@ -45,7 +45,7 @@ class Server {
   /// The same, and ends the connections whose requests are under way.
   void abort();
   /// Takes certificate, key and client authorities from their files again, for connections from now on. An error
-  /// leaves everything as it was. From any thread.
+  /// leaves that address as it was. From any thread.
   Result<void> reload();
 
   struct Ports {

@@ -48,6 +48,14 @@ std::string subject_profile(std::string_view subject_id) {
   return "subject-" + encoded;
 }
 
+std::string certificate_option(std::string_view profile) {
+  for (const std::string_view prefix : {"subject-", "gateway-"}) {
+    if (!profile.starts_with(prefix)) continue;
+    return fmt::format("--{} {}", prefix.substr(0, prefix.size() - 1), profile.substr(prefix.size()));
+  }
+  return fmt::format("--party {}", agreement::is_name(profile) ? profile : "NAME");
+}
+
 Result<std::string> read_serial(std::string_view pem) {
   HF_TRY(CertificateFacts facts, read_certificate(pem));
   return std::move(facts.serial);

@@ -22,6 +22,8 @@ Result<void> check_trust_domain(std::string_view name);
 /// The name of a caller's files in clients/: the party's name, or "subject-<id, percent-encoded>". Of an id that is too
 /// long for a file's name its SHA-256 stands there.
 std::string subject_profile(std::string_view subject_id);
+/// The option of `key certificate` that makes this profile, such as "--gateway site-us".
+std::string certificate_option(std::string_view profile);
 
 using pki::Authority;
 using pki::CertificateFacts;

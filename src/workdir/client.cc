@@ -59,15 +59,6 @@ std::string profiles_in(const WorkDir& dir, const std::string& wanted) {
   return names.empty() ? "" : fmt::format("; available: {}", fmt::join(names, ", "));
 }
 
-/// The option of `key certificate` that makes this profile.
-std::string certificate_option(std::string_view profile) {
-  for (const std::string_view prefix : {"subject-", "gateway-"}) {
-    if (!profile.starts_with(prefix)) continue;
-    return fmt::format("--{} {}", prefix.substr(0, prefix.size() - 1), profile.substr(prefix.size()));
-  }
-  return "--party NAME";
-}
-
 /// The files of --as, where no file was named by itself.
 Result<ClientOptions> complete(ClientOptions options) {
   const WorkDir dir(options.dir);
@@ -156,6 +147,7 @@ Result<fetch::HttpOptions> find_credentials(const ClientOptions& options) {
   http.ca_file = files.ca;
   http.cert_file = files.cert;
   http.key_file = files.key;
+  http.credentials = options.credentials;
   return http;
 }
 

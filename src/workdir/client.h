@@ -15,6 +15,7 @@ struct ClientOptions {
   std::string as;      ///< profile in it: clients/<as>.crt and .key
   std::string server;  ///< URL; empty: $HOLDFAST_SERVER, the running server of the directory, its configuration
   std::string cert, key, ca;
+  CredentialSource credentials = {};  ///< set by a CertificateKeeper
 };
 
 /// Says that the ids of a request were written by people, or stand in a table: docs/openapi.yaml.

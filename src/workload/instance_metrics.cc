@@ -75,8 +75,9 @@ std::vector<ContainerState> containers_of_pods(const boost::json::array& pods) {
 
 std::string InstanceMetrics::render(const Gateway& gateway, const Runtime& runtime) {
   Exposition out = begin_metrics(launch_, true);
+  const std::optional<VaultAccess>& vault = launch_.gateway.vault;
   out.single("gateway_certificate_expiry_timestamp_seconds", "When the gateway's own certificate expires.",
-             launch_.certificate_expiry / 1000);
+             vault ? vault->credentials()->not_after / 1000 : 0);
   gateway.add_metrics(out);
   const RuntimeHealth health = runtime.health();
   if (health.containers) {

@@ -27,7 +27,6 @@ struct Launch {
   const SnapshotSetup* snapshots = nullptr;  ///< null for a trial, and for a cluster's second gateway
   std::string machine;                       ///< its name in the log
   std::string metrics_file;                  ///< empty for a trial
-  UnixMillis certificate_expiry = 0;         ///< of the certificate that the gateway shows to the server
 };
 
 /// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of

@@ -5,7 +5,6 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import sys
 
@@ -60,8 +59,6 @@ def test_trustee_and_overseer_are_told_when_the_console_s_own_certificate_ends(t
 
         assert [told(party) for party in ("oracle", "treasury", "bytedance")] == [end, end, ""]
         renewed = issue(50)
-        assert told("oracle") == end, "browsers are still shown the old one"
-        holdfast.process.send_signal(signal.SIGHUP)
         holdfast.wait_for(lambda: told("oracle") == renewed)
     finally:
         holdfast.stop()

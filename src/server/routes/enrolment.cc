@@ -3,9 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <mutex>
 
+#include "base/certificate_serial.h"
 #include "base/errors.h"
 #include "base/file.h"
 #include "server/http/tls.h"
@@ -78,6 +80,13 @@ Task<void> enrol_invited(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+/// A certificate that lasts less than an hour gets the hourly number of renewals in each lifetime.
+std::chrono::seconds take_renewal(Service& service, const Caller& caller, const Peer& peer) {
+  const UnixMillis lifetime = certificate_lifetime(peer.serial, peer.issued, UnixMillis{peer.not_after} * 1000);
+  const auto per_hour = kRenewalsPerHour * static_cast<std::uint32_t>(std::max<UnixMillis>(1, 3'600'000 / lifetime));
+  return service.subject_rates.take("renewal " + caller.name, per_hour, RateLimiter::Clock::now());
+}
+
 /// Returns the response's body, which is empty if the certificate is not due.
 Result<std::string> renew_presented(Service& service, const Exchange& exchange) {
   const std::string& query = exchange.match().query;
@@ -91,7 +100,7 @@ Result<std::string> renew_presented(Service& service, const Exchange& exchange) 
          without_local_details(service, files, pki::Authority::load(files.ca_certificate, files.ca_key)));
   if (!query.empty() && !authority.is_due(peer->certificate, SystemClock().now())) return std::string();
   // Only real renewals count, because all of a party's machines may check at the same time each day.
-  const auto wait = service.subject_rates.take("renewal " + caller.name, kRenewalsPerHour, RateLimiter::Clock::now());
+  const auto wait = take_renewal(service, caller, *peer);
   if (wait.count() > 0) {
     return fail(Code::exhausted, "certificate.renewal.rate", "", "this party has asked for too many renewals",
                 static_cast<int>(wait.count()));

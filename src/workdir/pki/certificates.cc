@@ -165,11 +165,13 @@ CertificateFacts facts_of(X509* certificate) {
   facts.serial = hex ? hex : "";
   OPENSSL_free(hex);
   facts.public_key = public_der(X509_get0_pubkey(certificate));
-  const UnixMillis span_days = (facts.not_after - facts.not_before + kDayMillis / 2) / kDayMillis;
-  facts.days = std::clamp(serial_lifetime_days(facts.serial).value_or(static_cast<int>(span_days)), 1, 3650);
+  facts.lifetime = certificate_lifetime(facts.serial, facts.not_before, facts.not_after);
+  facts.days = std::max(1, static_cast<int>(facts.lifetime / kDayMillis));
   std::array<char, 256> name{};
   X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name.data(), name.size());
   facts.common_name = name.data();
+  if (X509_NAME_get_text_by_NID(X509_get_issuer_name(certificate), NID_commonName, name.data(), name.size()) > 0)
+    facts.issuer = name.data();
   const NamesPtr names(
       static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
@@ -179,6 +181,10 @@ CertificateFacts facts_of(X509* certificate) {
 }
 
 }  // namespace
+
+UnixMillis CertificateFacts::due_at() const { return renewal_due_at(not_after, lifetime); }
+
+UnixMillis CertificateFacts::overdue_at() const { return renewal_overdue_at(not_after, lifetime); }
 
 Result<void> check_host(std::string_view host) {
   if (!host.empty() && host.size() <= kHostBytesMax &&
@@ -203,6 +209,8 @@ struct Authority::Impl {
 
   /// `renews` is the serial number of the certificate that this one extends.
   Result<CertPtr> certify(EVP_PKEY* holder, const CertificateWish& wish, std::string_view renews = {}) const;
+  /// `wish` gives the names, and `present` all else.
+  Result<std::string> renew(X509* present, CertificateWish wish) const;
 };
 
 Authority::Authority(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -261,11 +269,12 @@ Result<CertPtr> Authority::Impl::certify(EVP_PKEY* holder, const CertificateWish
   X509* issuer = certificate.get();
   const char* purposes = wish.uri.empty() ? "serverAuth" : "serverAuth,clientAuth";  // X509-SVID §4.4 wants both
   const long since = wish.uri.empty() ? -3600 : 0;
+  const std::time_t until = wish.seconds > 0 ? std::time(nullptr) + wish.seconds : in_days(wish.days);
   const bool made =
-      holder && raw && fill(raw, holder, in_days(wish.days), since) && add_common_name(raw, wish.common_name) &&
+      holder && raw && fill(raw, holder, until, since) && add_common_name(raw, wish.common_name) &&
       X509_set_issuer_name(raw, X509_get_subject_name(issuer)) == 1 && add_usage(raw, issuer, false, purposes) &&
       add_extension(raw, issuer, NID_authority_key_identifier, "keyid:always") && add_names(raw, wish) &&
-      (!wish.not_before || make_renewable(raw, *wish.not_before, renewable_serial(renews, wish.days))) &&
+      (!wish.not_before || make_renewable(raw, *wish.not_before, renewable_serial(renews, wish.days, wish.seconds))) &&
       X509_sign(raw, key.get(), EVP_sha256()) != 0;
   if (!made) return library_error("create a certificate");
   return out;
@@ -294,22 +303,35 @@ Result<std::string> Authority::certify(ByteView public_key, const CertificateWis
   return pem_of(certificate.get());
 }
 
-Result<std::string> Authority::renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const {
-  const CertPtr present = from_der(certificate);
-  // Successive authorities share one name. The file may also list others, whose certificates are theirs to renew.
-  const bool is_ours =
-      present &&
-      X509_NAME_cmp(X509_get_issuer_name(present.get()), X509_get_subject_name(impl_->certificate.get())) == 0 &&
-      is_issued_by(pem_of(present.get()).value_or(""), impl_->certificates);
-  if (!is_ours) {
+Result<std::string> Authority::Impl::renew(X509* present, CertificateWish wish) const {
+  if (!present || !is_own_certificate(pem_of(present).value_or(""), certificates)) {
     return fail(Code::refused, "certificate.foreign", "",
                 "another authority issued this certificate; renew it where it was issued");
   }
-  const CertificateFacts facts = facts_of(present.get());
-  CertificateWish wish = wish_of(caller, trust_domain, facts.days);
+  const CertificateFacts facts = facts_of(present);
+  wish.days = facts.days;
+  if (facts.lifetime < kDayMillis) wish.seconds = static_cast<int>(facts.lifetime / 1000);
+  // A server's certificate keeps its start too. A renewal under a clock that is ahead then locks nobody out.
   wish.not_before = facts.not_before;
-  HF_TRY(const CertPtr renewed, impl_->certify(X509_get0_pubkey(present.get()), wish, facts.serial));
+  HF_TRY(const CertPtr renewed, certify(X509_get0_pubkey(present), wish, facts.serial));
   return pem_of(renewed.get());
+}
+
+Result<std::string> Authority::renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const {
+  return impl_->renew(from_der(certificate).get(), wish_of(caller, trust_domain, 0));
+}
+
+Result<std::string> Authority::extend(std::string_view pem) const {
+  HF_TRY(const CertificateFacts facts, read_certificate(pem));
+  if (facts.names.empty()) return fail(Code::invalid, "certificate.malformed", "", "this certificate has no names");
+  const std::string& first = facts.names.front();
+  CertificateWish wish{facts.common_name.empty() ? first : facts.common_name, "", facts.names};
+  if (first.starts_with("spiffe://")) {
+    wish.uri = first;
+    wish.hosts.erase(wish.hosts.begin());
+  }
+  HF_TRY(const std::string renewed, impl_->renew(read_one(reading(pem).get()).get(), std::move(wish)));
+  return renewed + others_in_force(pem);
 }
 
 bool Authority::is_due(ByteView certificate, UnixMillis now) const {
@@ -317,8 +339,7 @@ bool Authority::is_due(ByteView certificate, UnixMillis now) const {
   const bool is_current = present && X509_verify(present.get(), X509_get0_pubkey(impl_->certificate.get())) == 1;
   ERR_clear_error();
   if (!is_current) return true;
-  const CertificateFacts facts = facts_of(present.get());
-  return facts.not_after - now < facts.days * kDayMillis / 3;
+  return now >= facts_of(present.get()).due_at();
 }
 
 Result<std::string> Authority::vouch_for(const Authority& next, UnixMillis until) const {
@@ -343,6 +364,23 @@ bool is_issued_by(std::string_view pem, std::string_view authorities) {
                       });
   ERR_clear_error();
   return issued;
+}
+
+bool is_own_certificate(std::string_view pem, std::string_view authorities) {
+  const CertPtr certificate = read_one(reading(pem).get()), first = read_one(reading(authorities).get());
+  // Successive authorities share one name.
+  return certificate && first &&
+         X509_NAME_cmp(X509_get_issuer_name(certificate.get()), X509_get_subject_name(first.get())) == 0 &&
+         is_issued_by(pem, authorities);
+}
+
+bool is_key_of(std::string_view certificate, std::string_view key) {
+  pem_password_cb* const no_passphrase = [](char*, int, int, void*) { return -1; };
+  const CertPtr first = read_one(reading(certificate).get());
+  const PkeyPtr parsed(PEM_read_bio_PrivateKey(reading(key).get(), nullptr, no_passphrase, nullptr));
+  const bool matches = first && parsed && X509_check_private_key(first.get(), parsed.get()) == 1;
+  ERR_clear_error();
+  return matches;
 }
 
 std::string others_in_force(std::string_view pem) {

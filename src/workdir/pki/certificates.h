@@ -34,6 +34,7 @@ struct CertificateWish {
   std::vector<std::string> hosts;  ///< of a server: DNS names and IP addresses
   int days = 365;
   std::optional<UnixMillis> not_before = {};  ///< of a caller's certificate; default: now
+  int seconds = 0;                            ///< unless 0, a lifetime of less than half a day that replaces `days`
 };
 /// Of a party or a subject. The common name is no host's, so that nobody takes a caller for a server by it.
 CertificateWish wish_of(const Caller& caller, std::string_view trust_domain, int days);
@@ -61,6 +62,8 @@ class Authority {
   /// start of validity, and a serial number of the same family, so every revocation covers both.
   /// Errors: refused "certificate.foreign" unless this authority or a predecessor that it still lists issued it.
   Result<std::string> renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const;
+  /// The same for the first certificate in `pem`, which may also be a server's. The others follow unless they expired.
+  Result<std::string> extend(std::string_view pem) const;
   /// True in the last third of the lifetime of a certificate, given in DER, and if an earlier authority issued it.
   bool is_due(ByteView certificate, UnixMillis now) const;
   /// The PEM text that it was opened with: its own certificate first, then those of its predecessors.
@@ -81,6 +84,10 @@ class Authority {
 
 /// Does the signature of one of `authorities`, PEM, stand under the certificate `pem`?
 bool is_issued_by(std::string_view pem, std::string_view authorities);
+/// True if the first of `authorities` or one of its listed predecessors issued `pem`. Others may be listed too.
+bool is_own_certificate(std::string_view pem, std::string_view authorities);
+/// True if `key` is the certificate's private key, and is not encrypted. Both are PEM.
+bool is_key_of(std::string_view certificate, std::string_view key);
 /// Those of the certificates in `pem` behind the first that have not ended.
 std::string others_in_force(std::string_view pem);
 
@@ -89,9 +96,14 @@ struct CertificateFacts {
   std::string common_name;
   std::vector<std::string> names;  ///< URIs, DNS names and IP addresses of the SAN
   UnixMillis not_before = 0, not_after = 0;
-  std::string serial;  ///< in hex, as OpenSSL prints it
-  Bytes public_key;    ///< SubjectPublicKeyInfo in DER
-  int days = 0;        ///< the lifetime that it was issued or last renewed for, from 1 to 3650
+  std::string serial;       ///< in hex, as OpenSSL prints it
+  Bytes public_key;         ///< SubjectPublicKeyInfo in DER
+  int days = 0;             ///< the lifetime that it was issued or last renewed for, from 1 to 3650
+  UnixMillis lifetime = 0;  ///< the same, and exact if it is less than half a day
+  std::string issuer = {};  ///< the common name of its authority
+
+  UnixMillis due_at() const;
+  UnixMillis overdue_at() const;
 };
 Result<CertificateFacts> read_certificate(std::string_view pem);
 

@@ -1,6 +1,7 @@
 #include "workdir/pki/enrolment.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -105,6 +106,19 @@ Result<Enrolled> enrol(const server::EnrolmentConfig& files, std::string_view tr
   HF_CHECK(require_same_keys(*record.outcome, signing_key, tls_key));
   HF_CHECK(publish(files.parties, folder, record, *record.outcome));
   return Enrolled{record.invitee, record.outcome->certificate, record.outcome->fingerprint};
+}
+
+Result<std::string> extend_locally(const server::Config& config, std::string_view certificate) {
+  if (!config.enrolment) return fail(Code::refused, "enrolment.off", "", "holdfast.yaml has no 'enrolment' section");
+  HF_TRY(const Authority authority, Authority::load(config.enrolment->ca_certificate, config.enrolment->ca_key));
+  return authority.extend(certificate);
+}
+
+bool is_renewable(const server::Config& config, std::string_view certificate) {
+  if (!config.enrolment) return false;
+  const server::EnrolmentConfig& files = *config.enrolment;
+  return ::access(files.ca_key.c_str(), R_OK) == 0 && require_private(files.ca_key) &&
+         is_own_certificate(certificate, read_file(files.ca_certificate).value_or(""));
 }
 
 }  // namespace holdfast::pki

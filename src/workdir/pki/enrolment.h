@@ -29,4 +29,10 @@ struct Enrolled {
 Result<Enrolled> enrol(const server::EnrolmentConfig& files, std::string_view trust_domain,
                        const EnrolmentRequest& request, UnixMillis now, const Admission& admit);
 
+/// Extends a certificate with the CA key of the `enrolment` section, and writes nothing. It checks no orders.
+/// Errors: refused "enrolment.off"; those of Authority::load and Authority::extend.
+Result<std::string> extend_locally(const server::Config& config, std::string_view certificate);
+/// True if extend_locally has what it needs. It does not read the key.
+bool is_renewable(const server::Config& config, std::string_view certificate);
+
 }  // namespace holdfast::pki

@@ -19,8 +19,8 @@ agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https);
 class ServerControl final : public workload::Control {
  public:
   struct Settings {
-    fetch::HttpOptions http;
-    std::string server, proof, workload, machine;
+    fetch::HttpOptions http;  ///< Its credentials add the gateway's proof.
+    std::string server, workload, machine;
     bool is_cluster = false;
   };
   explicit ServerControl(Settings settings);

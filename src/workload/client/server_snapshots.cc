@@ -7,7 +7,6 @@
 #include <set>
 #include <thread>
 
-#include "base/gateway_proof.h"
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "workload/client/responses.h"
@@ -27,16 +26,12 @@ fetch::HttpOptions with_long_timeout(fetch::HttpOptions http) {
 
 }  // namespace
 
-ServerSnapshots::ServerSnapshots(fetch::HttpOptions http, std::string url, std::string proof,
-                                 const std::atomic<std::uint64_t>& instance)
-    : url_(std::move(url)),
-      proof_(std::move(proof)),
-      instance_(instance),
-      client_(with_long_timeout(std::move(http))) {}
+ServerSnapshots::ServerSnapshots(fetch::HttpOptions http, std::string url, const std::atomic<std::uint64_t>& instance)
+    : url_(std::move(url)), instance_(instance), client_(with_long_timeout(std::move(http))) {}
 
 Result<fetch::Response> ServerSnapshots::call(const char* method, const std::string& path, Bytes body,
                                               const char* media_type) {
-  fetch::Request request{method, url_ + path, {{std::string(kGatewayProofField), proof_}}, std::move(body)};
+  fetch::Request request{method, url_ + path, {}, std::move(body)};
   if (request.method == "POST") request.headers.emplace_back("Content-Type", media_type);
   const std::lock_guard lock(mutex_);
   HF_TRY(fetch::Response response, client_.send(request));

@@ -13,8 +13,7 @@ namespace holdfast::cli {
 class ServerSnapshots final : public workload::SnapshotStore {
  public:
   /// `url` is the workload's. It borrows `instance`.
-  ServerSnapshots(fetch::HttpOptions http, std::string url, std::string proof,
-                  const std::atomic<std::uint64_t>& instance);
+  ServerSnapshots(fetch::HttpOptions http, std::string url, const std::atomic<std::uint64_t>& instance);
 
   Result<std::vector<workload::SnapshotInfo>> list() override;
   Result<void> read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
@@ -36,7 +35,7 @@ class ServerSnapshots final : public workload::SnapshotStore {
   Result<boost::json::value> post_as_instance(const std::string& path, const Bytes& body, const char* media_type);
   Result<std::uint64_t> report(const boost::json::object& body);
 
-  std::string url_, proof_;
+  std::string url_;
   const std::atomic<std::uint64_t>& instance_;
   std::mutex mutex_;
   fetch::HttpClient client_;  ///< under mutex_

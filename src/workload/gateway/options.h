@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/address.h"
+#include "base/tls_credentials.h"
 #include "workload/filter/address_guard.h"
 #include "workload/https/certificates.h"
 
@@ -19,8 +20,7 @@ inline constexpr const char* kVaultHost = "holdfast.internal";
 struct VaultAccess {
   std::string host;  ///< of the Holdfast server
   std::uint16_t port = 0;
-  std::string authority_file;              ///< empty: the system's authorities
-  std::string certificate_file, key_file;  ///< the gateway's
+  CredentialSource credentials;  ///< the gateway's; never returns null
   /// In PEM: what the gateway shows to the workload, and the authority of the workload's certificate.
   std::string inside_certificate, inside_key, inside_authority;
 };

@@ -8,6 +8,7 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include "base/bytes.h"
+#include "base/gateway_proof.h"
 #include "workload/gateway/resolve.h"
 
 namespace holdfast::workload {
@@ -50,24 +51,41 @@ Result<std::unique_ptr<ServerLink>> ServerLink::create(const VaultAccess& access
   if (out->addresses_.empty()) {
     return fail(Code::unavailable, "workload.system", access.host, "the server's host name cannot be resolved");
   }
-  try {
-    out->context_.use_certificate_chain_file(access.certificate_file);
-    out->context_.use_private_key_file(access.key_file, asio::ssl::context::pem);
-    if (access.authority_file.empty()) {
-      out->context_.set_default_verify_paths();
-    } else {
-      out->context_.load_verify_file(access.authority_file);
-    }
-    out->context_.set_verify_mode(asio::ssl::verify_peer);
-    out->context_.set_verify_callback(asio::ssl::host_name_verification(access.host));
-  } catch (const boost::system::system_error& error) {
-    return fail(Code::invalid, "workload.certificate", access.certificate_file,
-                std::string("the gateway's certificate or key cannot be used: ") + error.what());
-  }
+  HF_CHECK(out->refresh());
   return out;
 }
 
+Result<void> ServerLink::refresh() {
+  std::shared_ptr<const TlsCredentials> next = source_();
+  if (next == credentials_) return {};
+  try {
+    asio::ssl::context context(asio::ssl::context::tlsv13_client);
+    context.use_certificate_chain(asio::buffer(next->certificate));
+    context.use_private_key(asio::buffer(next->key), asio::ssl::context::pem);
+    if (next->authority.empty()) {
+      context.set_default_verify_paths();
+    } else {
+      context.add_certificate_authority(asio::buffer(next->authority));
+    }
+    context.set_verify_mode(asio::ssl::verify_peer);
+    context_ = std::move(context);
+  } catch (const boost::system::system_error& error) {
+    return fail(Code::invalid, "workload.certificate", "",
+                std::string("the gateway's certificate or key cannot be used: ") + error.what());
+  }
+  credentials_ = std::move(next);
+  idle_.clear();
+  return {};
+}
+
+TlsStream ServerLink::new_stream() {
+  static_cast<void>(refresh());
+  return {loop_, context_};
+}
+
 Async<bool> ServerLink::connect(TlsStream& stream) {
+  // A stream can outlive its context, and Asio deletes a context's callback with it.
+  stream.set_verify_callback(asio::ssl::host_name_verification(host_));
   std::vector<IpAddress> addresses = co_await resolve_on(resolver_, host_);
   if (addresses.empty()) addresses = addresses_;
   addresses_ = addresses;
@@ -101,9 +119,10 @@ std::unique_ptr<TlsStream> ServerLink::take_idle() {
 }
 
 Async<std::optional<ServerLink::Response>> ServerLink::exchange(const std::string& request) {
+  const std::shared_ptr<const TlsCredentials> shown = credentials_;
   std::unique_ptr<TlsStream> stream = take_idle();
   if (!stream) {
-    stream = std::make_unique<TlsStream>(new_stream());
+    stream = std::make_unique<TlsStream>(loop_, context_);
     const bool is_connected = co_await connect(*stream);
     if (!is_connected) co_return std::nullopt;
   }
@@ -114,18 +133,19 @@ Async<std::optional<ServerLink::Response>> ServerLink::exchange(const std::strin
   ResponseParser parser;
   const bool is_whole = co_await read_response(*stream, parser, until);
   if (!is_whole) co_return std::nullopt;
-  if (parser.keep_alive()) idle_.push_back(std::move(stream));
+  if (parser.keep_alive() && shown == credentials_) idle_.push_back(std::move(stream));
   co_return Response{static_cast<int>(parser.get().result_int()), std::move(parser.get().body())};
 }
 
-Async<Result<ServerLink::Response>> ServerLink::post(const std::string& path, const std::string& fields,
-                                                     const std::string& body) {
+Async<Result<ServerLink::Response>> ServerLink::post(const std::string& path, const std::string& body) {
   const std::string authority = host_.find(':') == std::string::npos ? host_ : "[" + host_ + "]";
-  const std::string request =
-      fmt::format("POST {} HTTP/1.1\r\nHost: {}:{}\r\n{}Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
-                  path, authority, port_, fields, body.size(), body);
   while (calls_in_flight_ == kServerCallsMax) co_await call_ended_.async_wait(kTuple);
   ++calls_in_flight_;
+  // The proof must match the connection's key, so nothing waits between here and the choice of a connection.
+  static_cast<void>(refresh());
+  const std::string request = fmt::format(
+      "POST {} HTTP/1.1\r\nHost: {}:{}\r\n{}: {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
+      path, authority, port_, kGatewayProofField, credentials_->gateway_proof, body.size(), body);
   std::optional<Response> response = co_await exchange(request);
   --calls_in_flight_;
   call_ended_.cancel_one();

@@ -28,21 +28,30 @@ class ServerLink {
   /// The last addresses that the server's name had; never empty.
   const std::vector<IpAddress>& addresses() const { return addresses_; }
 
-  TlsStream new_stream() { return {loop_, context_}; }
+  TlsStream new_stream();
   /// Connects a new stream, and verifies the server's certificate.
   Async<bool> connect(TlsStream& stream);
 
-  /// Sends a JSON body on a kept-alive connection. `fields` are header lines, each ending in CRLF. A request is never
-  /// sent twice. Errors: unavailable "workload.system".
-  Async<Result<Response>> post(const std::string& path, const std::string& fields, const std::string& body);
+  /// Sends a JSON body with the gateway's proof on a kept-alive connection. A request is never sent twice.
+  /// Errors: unavailable "workload.system".
+  Async<Result<Response>> post(const std::string& path, const std::string& body);
 
  private:
   ServerLink(const VaultAccess& access, const asio::any_io_executor& loop, asio::thread_pool& resolver)
-      : host_(access.host), port_(access.port), loop_(loop), resolver_(resolver), call_ended_(loop, Moment::max()) {}
+      : source_(access.credentials),
+        host_(access.host),
+        port_(access.port),
+        loop_(loop),
+        resolver_(resolver),
+        call_ended_(loop, Moment::max()) {}
+  /// Changes to the credentials in force. After an error, the former ones stay.
+  Result<void> refresh();
   /// Null if no kept connection is still open.
   std::unique_ptr<TlsStream> take_idle();
   Async<std::optional<Response>> exchange(const std::string& request);
 
+  CredentialSource source_;
+  std::shared_ptr<const TlsCredentials> credentials_;  ///< of context_ and idle_
   std::string host_;
   std::uint16_t port_;
   asio::any_io_executor loop_;

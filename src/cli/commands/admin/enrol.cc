@@ -10,12 +10,12 @@
 #include "base/key_kind.h"
 #include "base/plain.h"
 #include "base/secret.h"
-#include "cli/commands/admin/issued_certificate.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
+#include "workdir/issued_certificate.h"
 #include "workdir/pki/invitation_folder.h"
 #include "workdir/pki/signing_request.h"
 #include "workdir/profile.h"
@@ -237,8 +237,9 @@ void Enrolment::print(bool as_json) const {
   }
   print_line(fmt::format("Enrolled as {} at {}.\n\n  fingerprint  {}\n", profile_.name, profile_.server, fingerprint_));
   print_line("Compare this fingerprint with the trustee, by phone or in person.");
-  print_line(fmt::format("The certificate expires on {}; run 'holdfast key renew' daily to extend it.",
-                         to_rfc3339(not_after_).substr(0, 10)));
+  print_line(
+      fmt::format("The certificate expires on {}. Unless a Holdfast service uses it, run 'holdfast key renew' daily.",
+                  to_rfc3339(not_after_).substr(0, 10)));
   if (!signing_key.empty()) {
     print_line(fmt::format("Back up the signing key, which has no other copy: {}", signing_key));
     print_line(

@@ -180,7 +180,7 @@ Result<int> certify_server(const KeyOptions& options, const WorkDir& dir, const 
   }
   print_line(fmt::format("{} and {}: {}, for {} days", certificate, key, fmt::join(hosts, ", "), options.days));
   if (const auto ready = read_ready(dir.ready_file()); ready && options.out.empty()) {
-    print_line(fmt::format("To reload it without restarting the server: kill -HUP {}", ready->pid));
+    print_line(fmt::format("The running server loads it within a second, or at once with: kill -HUP {}", ready->pid));
   }
   return exit_ok;
 }
@@ -209,14 +209,14 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
       add_command(group, session, "certificate",
                   "Issue a client or server certificate from the working directory's certificate authority",
                   "  holdfast key certificate --party app-us --dir /srv/holdfast\n"
-                  "  holdfast key certificate --server --dir /srv/holdfast && systemctl reload holdfast",
+                  "  holdfast key certificate --server --dir /srv/holdfast",
                   [&session, options] { return make_certificate(*options, session.json); });
   auto* party =
       command->add_option("--party", options->party, "Issue a client certificate for this party to the agreement");
   auto* subject =
       command->add_option("--subject", options->subject, "Issue a client certificate for the subject with this id");
   auto* server = command->add_flag("--server", options->server,
-                                   "Replace the server's key and certificate; send SIGHUP to reload them");
+                                   "Replace the server's key and certificate; a running server loads them");
   command
       ->add_option("--gateway", options->gateway,
                    "Issue the certificate for the gateway of the workload that runs as this party")

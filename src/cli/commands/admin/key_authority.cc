@@ -51,13 +51,13 @@ void print_succession(const pki::Succession& succession, const WorkDir& dir, con
   print_line(
       fmt::format("\n{}.old is needed only for a rollback; destroy it once everything works.", dir.authority_key()));
   if (const auto ready = read_ready(dir.ready_file())) {
-    print_line(fmt::format("To reload these files without restarting the server: kill -HUP {}", ready->pid));
+    print_line(fmt::format("The running server loads them within a second, or at once with: kill -HUP {}", ready->pid));
     if (succession.overlap_end() == 0)
       print_line("Open connections survive a reload. Restart the server to close them.");
   }
   if (config.enrolment) {
     print_line(succession.overlap_end() == 0 ? "Enrolled parties need new invitations: holdfast invite NAME"
-                                             : "Enrolled parties get the new authority with 'holdfast key renew'.");
+                                             : "Enrolled services follow within six hours, others with 'holdfast key renew'.");
   }
 }
 

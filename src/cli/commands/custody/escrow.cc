@@ -17,6 +17,7 @@
 #include "succession/download.h"
 #include "succession/keyholder.h"
 #include "succession/rehearsal.h"
+#include "workdir/certificate_keeper.h"
 
 namespace holdfast::cli {
 namespace {
@@ -30,7 +31,8 @@ struct EscrowOptions {
 };
 
 Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
-  const auto done = succession::fetch_copy(options.folder, options.client, options.is_log_only, terminal_reporter());
+  HF_TRY(const auto keeper, CertificateKeeper::start(options.client, "", terminal_reporter().warn));
+  const auto done = succession::fetch_copy(options.folder, keeper->client(), options.is_log_only, terminal_reporter());
   if (!done) {
     return tl::unexpected(
         with_move_advice(done.error(), options.client, "until then, no fetch or timer updates this escrow copy"));

@@ -20,6 +20,8 @@
 #include "mirror/erasure/erasure_status.h"
 #include "mirror/source/slot.h"
 #include "mirror/status.h"
+#include "workdir/certificate_keeper.h"
+#include "workload/gateway/options.h"
 
 namespace holdfast::cli {
 namespace {
@@ -33,22 +35,32 @@ struct MirrorOptions {
   mirror::RunOptions run;
   ClientOptions client;
 
-  std::string folder() const {
+  std::string named_folder() const {
     return state.empty() ? std::filesystem::path(mapping).replace_extension("state").string() : state;
+  }
+  /// The folder of an existing state. /var/lib/holdfast-mirror is that folder in a container, and its parent under the
+  /// packaged unit. No link is followed, because a confined workload may own the folder.
+  std::string folder() const {
+    const std::filesystem::path named = named_folder(), inner = named / "mirror.state";
+    std::error_code absent;
+    const bool is_parent = !exists(named / "lock", absent) && is_directory(symlink_status(inner, absent));
+    return (is_parent ? inner : named).string();
   }
   bool names_only_server() const { return state.empty() && !client_arguments(client).empty(); }
 };
 
 /// In a workload, the gateway's credentials are in the environment.
-Result<Client> mirror_client(ClientOptions options) {
+ClientOptions with_environment(ClientOptions options) {
   const auto variable = [](const char* name) { return std::getenv(name) ? std::getenv(name) : ""; };
   if ((options.as + options.cert + options.key + options.ca).empty()) {
     options.cert = variable("HOLDFAST_CERT");
     options.key = variable("HOLDFAST_KEY");
     options.ca = variable("HOLDFAST_CA");
   }
-  return Client::create(options);
+  return options;
 }
+
+Result<Client> mirror_client(const ClientOptions& options) { return Client::create(with_environment(options)); }
 
 Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
   static_cast<void>(harden_process());  // A core file would hold the password and people's rows.
@@ -60,7 +72,15 @@ Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
 
 Result<int> run_mirror(const MirrorOptions& options) {
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
-  HF_TRY(Client client, mirror_client(options.client));
+  const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
+  ClientOptions own = with_environment(options.client);
+  std::unique_ptr<CertificateKeeper> keeper;
+  // A confined mirror calls under its gateway's certificate, which the gateway renews.
+  if (find_server(own).value_or("") != std::string("https://") + workload::kVaultHost) {
+    HF_TRY(keeper, CertificateKeeper::start(own, options.named_folder(), log));
+    own = keeper->client();
+  }
+  HF_TRY(Client client, Client::create(own));
   mirror::VaultClient vault([&](fetch::Request request) -> Result<std::string> {
     auto response = client.call(request.method, request.url, std::move(request.body), std::move(request.headers));
     if (response) return std::move(response->body);
@@ -68,7 +88,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
         with_move_advice(response.error(), options.client,
                          "then restart the mirror with the same state; inside a workload, it moves by itself"));
   });
-  HF_TRY(Client file_client, mirror_client(options.client));
+  HF_TRY(Client file_client, Client::create(own));
   const mirror::FileTransport send_file = [&](const fetch::Request& request,
                                               const fetch::BodySource& source) -> Result<void> {
     HF_CHECK(source ? file_client.upload(request.method, request.url, source, request.headers)
@@ -77,8 +97,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
   };
   // The state survives an end at any moment. A container's first process ignores signals that it does not handle.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
-  const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
-  HF_CHECK(mirror::run(mapping, options.folder(), vault, send_file, log, options.run));
+  HF_CHECK(mirror::run(mapping, options.named_folder(), vault, send_file, log, options.run));
   return exit_ok;
 }
 

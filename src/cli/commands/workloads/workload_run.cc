@@ -11,14 +11,15 @@
 #include <thread>
 
 #include "agreement/syntax/spelling.h"
+#include "base/disk_space.h"
 #include "base/file.h"
-#include "base/gateway_proof.h"
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "base/secret.h"
+#include "base/service_status.h"
 #include "cli/commands/dev/dev_gateway.h"
 #include "cli/commands/workloads/workload.h"
 #include "ledger/modules/workloads.h"
+#include "workdir/certificate_keeper.h"
 #include "workdir/certificates.h"
 #include "workdir/config/config.h"
 #include "workload/client/release_preparer.h"
@@ -32,12 +33,13 @@
 #include "workload/snapshots/ahead_copy.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/loader.h"
+#include "workload/snapshots/local_disk.h"
 
 namespace holdfast::cli {
 namespace {
 
 /// The key of the authority inside a sandbox is discarded at once, so its certificates need no renewal.
-constexpr int kSandboxCertificateDays = 3650;
+constexpr int kSandboxCertificateDays = 36500;
 /// In the workload's folder: the image archives of the snapshot that is being restored.
 constexpr const char* kRestoredImages = "/scratch/restored";
 
@@ -55,9 +57,6 @@ struct WorkloadRunOptions {
 Result<void> add_vault_access(const ServerControl::Settings& settings, workload::Launch& launch) {
   const auto url = boost::urls::parse_uri(settings.server);
   if (!url) return fail(Code::invalid, "cli.client.server", settings.server, "this is not a valid URL");
-  HF_TRY(const std::string certificate, read_file(settings.http.cert_file));
-  HF_TRY(const CertificateFacts facts, read_certificate(certificate));
-  launch.certificate_expiry = facts.not_after;
   constexpr const char* kDomain = "sandbox.internal";
   HF_TRY(const PemPair root, Authority::create(kDomain, kSandboxCertificateDays));
   HF_TRY(const Authority authority, Authority::open(root));
@@ -74,10 +73,9 @@ Result<void> add_vault_access(const ServerControl::Settings& settings, workload:
   if (cluster) {
     HF_TRY(files, workload::share_credentials(cluster->kubectl, cluster->deploys ? files : workload::NamedTexts()));
   }
-  launch.gateway.vault = {url->host_address(),    url->has_port() ? url->port_number() : std::uint16_t{443},
-                          settings.http.ca_file,  settings.http.cert_file,
-                          settings.http.key_file, files["server.crt"],
-                          files["server.key"],    files["ca.crt"]};
+  launch.gateway.vault = {url->host_address(),       url->has_port() ? url->port_number() : std::uint16_t{443},
+                          settings.http.credentials, files["server.crt"],
+                          files["server.key"],       files["ca.crt"]};
   for (const char* name : {"ca.crt", "client.crt", "client.key"}) launch.pod.credentials[name] = files[name];
   launch.pod.environment = {{"HOLDFAST_SERVER", std::string("https://") + workload::kVaultHost},
                             {"HOLDFAST_CA", "/run/holdfast/ca.crt"},
@@ -87,7 +85,7 @@ Result<void> add_vault_access(const ServerControl::Settings& settings, workload:
   return workload::publish_vault_access(cluster->kubectl, launch.pod.credentials, launch.pod.environment);
 }
 
-Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& options) {
+Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& options, const CertificateKeeper& keeper) {
   ServerControl::Settings out;
   out.workload = options.name;
   out.is_cluster = !options.kubeconfig.empty();
@@ -95,19 +93,14 @@ Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& optio
   if (!ledger::is_machine_name(out.machine)) {
     return fail(Code::invalid, "cli.usage", "--machine", "expected a name of letters, digits, '-', '_' and '.'");
   }
-  HF_TRY(out.http, find_credentials(options.client));
+  HF_TRY(out.http, find_credentials(keeper.client()));
   HF_TRY(out.server, find_server(options.client));
-  HF_TRY(const std::string certificate, read_file(out.http.cert_file));
-  HF_TRY(const CertificateFacts facts, of_file(read_certificate(certificate), out.http.cert_file));
-  if (facts.names.empty() || facts.names.front().find("/gateway/") == std::string::npos) {
+  HF_CHECK(keeper.loaded());
+  if (out.http.credentials()->gateway_proof.empty()) {
     return fail(Code::invalid, "workload.certificate", out.http.cert_file,
                 "this is not a gateway's certificate; create one with 'holdfast key certificate --gateway PARTY' for "
                 "the party that the workload runs as, and use it with --as gateway-PARTY");
   }
-  HF_TRY(std::string key, read_file(out.http.key_file));
-  Result<std::string> proof = of_file(make_gateway_proof(key), out.http.key_file);
-  wipe(key);
-  HF_TRY(out.proof, std::move(proof));
   return out;
 }
 
@@ -207,6 +200,7 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
                        restarts ? "exited and will be restarted; 'holdfast workload logs' shows why" : end));
     return restarts;
   };
+  out.events.is_disk_full = [volumes = out.pod.volumes_folder] { return !workload::find_full_disk(volumes).empty(); };
   return out;
 }
 
@@ -292,6 +286,29 @@ Result<std::unique_ptr<workload::AheadCopy>> restore_ahead(const workload::Launc
   }
 }
 
+/// Under systemd, repeats `attempt` while `may_pass` accepts its error. Restarts would fill the journal instead.
+template <class Attempt>
+auto wait_as_service(const workload::Launch& launch, const Attempt& attempt,
+                     const std::function<bool(const Error&)>& may_pass) {
+  for (WaitStatus waiting;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    auto out = attempt();
+    if (out || !has_service_manager() || !may_pass(out.error())) return out;
+    if (waiting.set(out.error(), "the server")) launch.gateway.notify(describe_wait(out.error(), "the server"));
+  }
+}
+
+/// A deployer does not wait for a release, because it must remove the pods of a withdrawn one.
+Result<sealed::ModuleStatement> await_release(const WorkloadRunOptions& options, const workload::Launch& launch,
+                                              ServerControl& control) {
+  const auto may_pass = [&options](const Error& error) {
+    if (error.slug == "workload.release") return options.kubeconfig.empty() || options.is_gateway_only;
+    return error.slug == "workload.undeclared" || error.code == Code::unauthenticated ||
+           (error.code == Code::unavailable && error.slug != "handover.moved");
+  };
+  return wait_as_service(
+      launch, [&control] { return control.fetch_release(); }, may_pass);
+}
+
 /// Runs `first` and each later release.
 Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch& launch,
                              const workload::SandboxNetwork& network, ServerControl& control,
@@ -310,7 +327,21 @@ Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch
       launch.gateway.notify(fmt::format("starting {} version {} on {}", options.name, announced, launch.machine));
     return spec;
   };
-  HF_TRY(launch.spec, unpack(first, options.images));
+  bool has_waited = false;
+  const auto may_pass = [&](const Error& error) {
+    if (!first || (error.slug != "workload.image.digest" && !is_out_of_space(error))) return false;
+    // A new start fetches a snapshot's images again.
+    if (launch.snapshots && launch.snapshots->state.is_restoring() && !is_out_of_space(error)) return false;
+    has_waited = true;
+    const Result<sealed::ModuleStatement> current = control.fetch_release();
+    return current && current->module == first->module;
+  };
+  const auto unpack_first = [&] { return unpack(first, options.images); };
+  HF_TRY(launch.spec, wait_as_service(launch, unpack_first, may_pass));
+  // Another machine may have saved or restored a snapshot since the volumes were checked.
+  if (has_waited)
+    return fail(Code::unavailable, "workload.interrupted", "",
+                "the images are imported; the unit restarts to use them");
   const ReleasePreparer preparer(launch, control, images);
   // The files of --image may have been deleted since the start.
   return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release(), {}); });
@@ -326,7 +357,8 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_TRY(const auto loads, load_options(options));
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
-  HF_TRY(const ServerControl::Settings settings, control_settings(options));
+  HF_TRY(const auto keeper, CertificateKeeper::start(options.client, state, launch.gateway.notify));
+  HF_TRY(const ServerControl::Settings settings, control_settings(options, *keeper));
   HF_TRY(launch.gateway.dev, open_dev_access(options.dev, options.client));
   ServerControl control(settings);
   launch.machine = settings.machine;
@@ -343,7 +375,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     HF_TRY(lock, lock_workload(folder, true));
     HF_TRY(ahead, restore_ahead(launch, control));
   }
-  const Result<sealed::ModuleStatement> release = control.fetch_release();
+  const Result<sealed::ModuleStatement> release = await_release(options, launch, control);
   const bool has_moved = !release && release.error().slug == "handover.moved" && !options.is_gateway_only;
   if (!must_remove_pods(release) && !has_moved) HF_CHECK(release);
   if (!has_moved) HF_CHECK(check_gateway_names(launch.gateway, control.listed()));

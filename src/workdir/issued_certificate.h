@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 struct IssuedCertificate {
   std::string certificate, authority;  ///< PEM
@@ -18,4 +18,4 @@ struct IssuedCertificate {
 /// authority in the response, or else by `authority`. Errors: corrupt "cli.answer".
 Result<IssuedCertificate> read_issued(std::string_view body, ByteView public_key, std::string_view authority);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

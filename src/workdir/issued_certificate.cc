@@ -1,9 +1,9 @@
-#include "cli/commands/admin/issued_certificate.h"
+#include "workdir/issued_certificate.h"
 
 #include "base/json_strict.h"
 #include "workdir/pki/certificates.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 Result<IssuedCertificate> read_issued(std::string_view body, ByteView public_key, std::string_view authority) {
   StrictMembers members(body);
@@ -18,4 +18,4 @@ Result<IssuedCertificate> read_issued(std::string_view body, ByteView public_key
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast
