@@ -13,7 +13,9 @@
 #include <span>
 
 #include "base/build_kind.h"
+#include "base/disk_space.h"
 #include "base/near.h"
+#include "base/service_status.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
 #include "cli/frame/command.h"
@@ -266,6 +268,8 @@ int run(int argc, char** argv) try {
   if (done && told) return *done;
   const Error error = done ? answer_lost().value() : done.error();
   print_error(without_passwords(error, arguments), session.json);
+  // Every user of the machine can read the status, and a message may name a person.
+  send_service_status(fmt::format("{}; see the journal [{}]", is_out_of_space(error) ? "a disk is full" : "failed", error.slug));
   // Whoever tries again on 3 would have done twice what was done.
   return done || is_proof(path_to(*program, arguments)) ? exit_error : exit_code_of(error);
 } catch (const std::filesystem::filesystem_error& wrong) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/disk_space.h"
 #include "base/random_buffer.h"
 #include "base/retry.h"
 #include "evidence/formats/tree.h"
@@ -238,6 +239,12 @@ void Committer::run_behind() {
 void Committer::fail_for_good(const Error& cause) {
   const std::lock_guard lock(mutex_);
   if (failed_) return;
+  if (is_out_of_space(cause)) {
+    failed_ = {Code::unavailable, "evidence.log.failed", "",
+               "The disk is full, so no data can be released; free some space, and the server resumes by itself",
+               kRetryAfterFullDisk};
+    return;
+  }
   failed_ = {Code::unavailable, "evidence.log.failed", "",
              "The evidence log could not be written and is closed, so no data can be released; check the disk and "
              "restart the server. The cause: " +

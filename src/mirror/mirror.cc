@@ -1,5 +1,6 @@
 #include "mirror/mirror.h"
 
+#include "base/disk_space.h"
 #include "base/plain.h"
 #include "mirror/server_report.h"
 #include "mirror/session.h"
@@ -24,7 +25,15 @@ Result<void> run_session(Mirror& mirror, const RunOptions& options) {
 
 /// An error that repeats, and is no outage, lasts until an administrator acts. It must not stop the app's snapshots.
 void note_failure(Mirror& mirror, const Error& error) {
-  mirror.health.problems = {to_plain(error.text(), "\n")};
+  mirror.outage = to_plain(error.text(), "\n");
+  mirror.health.problems = {mirror.outage};
+  // Every user of the machine can read the status, and other errors may name a row or a file.
+  const Error shown =
+      error.slug.starts_with("http.") || error.slug == "mirror.state" || error.slug == "cli.postgres.connect"
+          ? error
+          : Error(error.code, error.slug, "",
+                  is_out_of_space(error) ? "the disk is full" : "see 'holdfast mirror status'");
+  mirror.waiting.set(shown, error.code == Code::unavailable ? "the end of an outage" : "an administrator");
   if (std::exchange(mirror.last_failure, error.slug) != error.slug || error.code == Code::unavailable) return;
   if (const Result<void> saved = save_state_if_asked(mirror.folder, mirror.state, now()); !saved)
     mirror.log("error: " + saved.error().text());
@@ -38,6 +47,9 @@ Result<void> Mirror::report() {
     if (const UnixMillis took = now() - begun; took > 250) publish_due = now() + 20 * took;
   }
   HF_TRY(std::vector<std::string> lines, write_status(folder, state, mapping, health));
+  if (std::ranges::count(health.problems, outage) == 0)
+    waiting.set(
+        lines.empty() && health.problems.empty() ? "" : "waiting for an administrator: see 'holdfast mirror status'");
   for (const std::string& problem : health.problems) lines.push_back("error: " + problem);
   for (const std::string& why : erasure_failures(state))
     lines.push_back("error: an erasure has failed, and will be retried: " + to_plain(why));
@@ -93,7 +105,10 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
         return ended;
       }
     }
-    if (const Result<void> reported = mirror.report(); !reported) log("error: " + reported.error().text());
+    if (const Result<void> reported = mirror.report(); !reported) {
+      const std::string line = "error: " + reported.error().text();
+      if (mirror.logged.insert(line).second) log(line);
+    }
     std::this_thread::sleep_for(delay);
   }
 }

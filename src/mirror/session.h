@@ -2,6 +2,7 @@
 // and the next one starts from the state on disk, as after a crash.
 #pragma once
 
+#include "base/service_status.h"
 #include "mirror/erasure/checks.h"
 #include "mirror/erasure/erasures.h"
 #include "mirror/source/slot.h"
@@ -25,6 +26,8 @@ struct Mirror {
   std::set<std::string> logged{};
   std::string last_failure{};  ///< the slug of the error that ended a session, until another session catches up
   UnixMillis publish_due = 0;  ///< a long list of withheld records is rewritten seldom
+  std::string outage{};        ///< the problem that ended the last session
+  WaitStatus waiting{};
 
   /// Writes the status, and logs what is new in it.
   Result<void> report();

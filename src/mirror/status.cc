@@ -120,6 +120,7 @@ Result<void> replace_file(const std::string& path, std::string_view content, mod
   const std::string beside = fmt::format("{}.{}.new", path, is_shared ? ::getpid() : 0);
   ::unlink(beside.c_str());
   const Descriptor file = open_plain(beside, O_WRONLY | O_CREAT | O_EXCL);
+  if (file) errno = ENOSPC;  // A short write sets none.
   const bool is_written = file && ::fchmod(file.get(), mode) == 0 &&
                           ::write(file.get(), content.data(), content.size()) == static_cast<ssize_t>(content.size());
   return is_written && ::rename(beside.c_str(), path.c_str()) == 0 ? Result<void>() : file_error(path);

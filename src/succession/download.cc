@@ -5,6 +5,7 @@
 #include "agreement/syntax/yaml.h"
 #include "base/file.h"
 #include "base/of_file.h"
+#include "base/service_status.h"
 #include "escrow/copy.h"
 #include "succession/restore.h"
 
@@ -21,17 +22,20 @@ Result<DownloadedStore> download_store(Client& client, const std::string& path, 
   });
   const auto progress = reporter.progress("store", "bytes");
   const auto start = std::chrono::steady_clock::now();
+  WaitStatus waiting;
   const auto sink = [&](ByteView piece) {
+    waiting.clear();
     out.bytes += piece.size();
     progress(out.bytes, 0);
     return parser.take(piece);
   };
-  for (bool is_first = true;; is_first = false) {
+  while (true) {
     const auto sent = client.stream("POST", path, known_ids, {{"Content-Type", "application/octet-stream"}}, sink);
     if (sent) break;
     const auto waited = std::chrono::steady_clock::now() - start;
     if (sent.error().slug != "escrow.busy" || waited > std::chrono::hours(1)) HF_CHECK(sent);
-    if (is_first) reporter.warn("waiting while the server sends another backup");
+    if (const std::string text = "waiting while the server sends another backup"; waiting.set(text))
+      reporter.warn(text);
     std::this_thread::sleep_for(std::chrono::seconds(1) + waited / 10);
   }
   HF_TRY(out.manifest, escrow::Manifest::open(out.signed_text));

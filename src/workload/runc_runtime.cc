@@ -160,7 +160,7 @@ class RuncRuntime final : public Runtime {
     for (const auto& each : started_) {
       if (is_held(each->spec)) held.insert(each->spec.name);
     }
-    pod_->start(allowed(), std::move(held));
+    pod_->start(allowed(), std::move(held), limits_.ignoring_health);
   }
 
   bool is_held(const sealed::ContainerSpec& container) const {

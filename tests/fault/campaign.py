@@ -240,7 +240,15 @@ class Chain:
         if self.what != "memory":
             self.memory.wrong(f"ended itself: {self.server.said()}")
 
+    def resumes(self):
+        try:
+            return deposit(self.server, f"after-{self.runs}").status in (200, 201) and self.server.client().call("GET", "/readyz").status == 200
+        except judge.CUT:
+            return False
+
     def serves_or_says_why(self):
+        if self.what == "full":
+            self.server.wait_for(self.resumes)
         ready = self.server.client().call("GET", "/readyz")
         if ready.status == 200:
             self.outcomes["went on serving"] += 1

@@ -126,9 +126,11 @@ Answer Witness::add_checkpoint(std::string_view body) {
   if (tree->size != log.last.size || log.last.note.empty()) {
     // On disk before the signature leaves: what a crash forgets would let the log go back.
     if (const auto kept = write_file(log.file, seen.note + seen.cosignature, 0644); !kept) {
-      notice_("the checkpoint was not cosigned: " + kept.error().text());
+      if (waiting_.set(kept.error(), "a writable folder"))
+        notice_("the checkpoint was not cosigned: " + kept.error().text());
       return refusal(500, "the witness cannot store the checkpoint");
     }
+    if (waiting_.clear()) notice_("checkpoints are stored and cosigned again");
   }
   log.last = std::move(seen);
   return {200, log.last.cosignature};

@@ -14,6 +14,7 @@
 #include "base/note.h"
 #include "base/result.h"
 #include "audit/witness/followed.h"
+#include "base/service_status.h"
 
 namespace holdfast::witness {
 
@@ -86,6 +87,7 @@ class Witness {
   const SigningKey key_;
   const Clock& clock_;
   const Notice notice_;
+  WaitStatus waiting_;
   std::map<std::string, Log, std::less<>> logs_;            ///< by origin
   std::map<std::string, const Log*, std::less<>> by_hash_;  ///< the same, by the origin's hash
 };

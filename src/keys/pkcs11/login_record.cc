@@ -17,6 +17,9 @@ constexpr char kAccepted[] = "accepted\n", kTrying[] = "trying 1\n", kTryingAgai
                kRejected[] = "rejected\n";
 
 tl::unexpected<Error> unwritable_record(const std::string& path) {
+  if (errno == ENOSPC || errno == EDQUOT)
+    return fail(Code::unavailable, "hsm.pin.record", path,
+                "the disk is full, so the login cannot be recorded; free some space");
   return fail(Code::invalid, "hsm.pin.record", path,
               std::string("the PIN was not tried, because a rejection could not be recorded here: ") +
                   std::strerror(errno) + ". Let the server's user write to this folder");

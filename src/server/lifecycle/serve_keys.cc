@@ -1,11 +1,12 @@
 #include "server/lifecycle/serve_keys.h"
 
 #include <fmt/format.h>
-#include <systemd/sd-daemon.h>
 
 #include <algorithm>
 #include <boost/json.hpp>
 #include <thread>
+
+#include "base/service_status.h"
 
 namespace holdfast::cli {
 namespace {
@@ -31,14 +32,12 @@ Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config&
                                                     what);
                                         }};
   auto opened = keys::ServerKeys::open(options);
-  for (std::string told;
-       !opened && opened.error().code == Code::unavailable && pkcs11::is_token_error(opened.error());) {
+  for (WaitStatus waiting; has_service_manager() && !opened && opened.error().code == Code::unavailable &&
+                           pkcs11::is_token_error(opened.error());) {
     const std::string why = "waiting for the token: " + opened.error().text();
-    if (::sd_notify(0, ("STATUS=" + why).c_str()) <= 0) break;
-    if (std::exchange(told, why) != why) options.notice("keys.unavailable", why, true);
+    if (waiting.set(why)) options.notice("keys.unavailable", why, true);
     std::this_thread::sleep_for(std::chrono::seconds(2));  // SIGTERM still ends the process at once
     opened = keys::ServerKeys::open(options);
-    if (opened) ::sd_notify(0, "STATUS=");
   }
   if (!opened) return opened;
   const std::string name = (*opened)->signer().verifier().name();

@@ -273,8 +273,10 @@ class Serving {
     if (waiting_.set(error, "the cluster")) {
       if (is_full && has_room_again(config_, error)) {
         log_.event(server::LogLevel::warn, "server.reopening", "a write found the disk full; opening the store again");
+      } else if (is_full) {
+        log_.event(server::LogLevel::error, "server.not-ready", describe_wait(error, ""));
       } else {
-        log_.event(server::LogLevel::error, is_full ? "server.not-ready" : "cluster.retry", describe_wait(error, "the cluster"));
+        log_.event(server::LogLevel::error, "cluster.retry", describe_wait(error, "the cluster"));
       }
     }
     do {

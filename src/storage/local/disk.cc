@@ -8,6 +8,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "base/retry.h"
 
@@ -16,7 +17,7 @@ namespace holdfast::storage {
 Error disk_error(int reason, const std::string& path) {
   if (reason == ENOSPC || reason == EDQUOT) {
     return {Code::unavailable, "storage.disk.full", path,
-            "the disk is full and nothing was acknowledged; free some space and restart the server", kRetryNever};
+            "the disk is full and nothing was acknowledged; free some space", kRetryAfterFullDisk};
   }
   const bool forbidden = reason == EACCES || reason == EPERM;
   return {Code::unavailable, "storage.io", path,
@@ -69,16 +70,22 @@ Error part_missing(const std::string& path) {
 
 bool is_missing_part(const Error& error) { return error.slug == "storage.part.missing"; }
 
+constexpr const char* kFullDiskCause = "the disk is full";
+
 void WriteFailure::set(const Error& cause) {
   const std::lock_guard lock(mutex_);
   if (failed_) return;
-  cause_ = is_disk_full(cause) ? "the disk is full" : cause.text();
+  cause_ = is_disk_full(cause) ? kFullDiskCause : cause.text();
   failed_ = true;
 }
 
 Result<void> WriteFailure::health(const std::string& path) const {
   if (!failed_) return {};
   const std::lock_guard lock(mutex_);
+  if (cause_ == kFullDiskCause) {
+    return fail(Code::unavailable, "storage.failed", path,
+                "the disk is full; free some space, and the server resumes by itself", kRetryAfterFullDisk);
+  }
   return fail(
       Code::unavailable, "storage.failed", path,
       "a write failed, and its outcome is unknown until the next start; check the disk and restart the server. The "

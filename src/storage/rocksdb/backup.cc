@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/retry.h"
 #include "storage/local/service_mounts.h"
 #include "storage/rocksdb/copy_places.h"
 #include "storage/rocksdb/file_backup.h"
@@ -165,6 +166,7 @@ Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog&
   if (auto copied = copy_parts(records, keys, log, files, upkeep, copies); !copied) {
     Error error = std::move(copied).error();
     if (is_disk_full(error)) {
+      error.retry_after_s = kRetryNever;
       error.what = "the disk is full; the partial backup was removed, and the server keeps running. Free some space";
     }
     return tl::unexpected<Error>(std::move(error));

@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "base/file.h"
+#include "base/retry.h"
 #include "storage/local/disk.h"
 
 namespace holdfast::storage {
@@ -19,6 +20,7 @@ tl::unexpected<Error> disk_failure(const fs::path& path, std::error_code why, co
                     "); grant it access, or run this as a user who has access. The partial copy was removed");
   }
   Error out = disk_error(why.value(), path.string());
+  out.retry_after_s = kRetryNever;
   out.what = is_disk_full(out) ? "the disk is full, and the partial copy was removed; free some space"
                                : "copying failed: " + why.message() + more;
   return tl::unexpected<Error>(std::move(out));

@@ -5,6 +5,7 @@
 #include <future>
 
 #include "base/pause.h"
+#include "base/service_status.h"
 #include "evidence/formats/add_lineage.h"
 #include "ledger/governance/custody.h"
 #include "ledger/governance/lineage.h"
@@ -82,11 +83,11 @@ Result<std::string> ask_witnesses(Trustee::Impl& self, const WitnessPolicy& poli
 Result<void> check_rollback(Trustee::Impl& self) {
   if (!checks_rollback(self) || (self.options.is_failover && is_restored(self.store) == false)) return {};
   HF_TRY(const auto active, self.active());
-  std::string reported;
+  WaitStatus waiting;
   do {
     HF_TRY(const std::string missing, ask_witnesses(self, active->plan->witnesses));
     if (missing.empty()) return {};
-    if (std::exchange(reported, missing) != missing && self.options.notice) {
+    if (waiting.set("waiting for witnesses: " + missing) && self.options.notice) {
       self.options.notice({"witness.waiting",
                            "the server starts when the witnesses have confirmed its log; waiting for " + missing,
                            true});

@@ -151,6 +151,14 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   return out;
 }
 
+std::string Gateway::describe_closed_port() const {
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (endpoint->is_destination()) continue;
+    if (!endpoint->closed.empty()) return fmt::format("port '{}' is closed: {}", name, endpoint->closed);
+  }
+  return {};
+}
+
 void Gateway::close_all(const std::string& reason) {
   lease_end_ = {};
   resumed_.cancel();

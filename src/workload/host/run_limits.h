@@ -12,6 +12,8 @@ struct RunLimits {
   bool is_restoring = false;        ///< A cluster creates the claims of its stopped StatefulSets.
   /// The marks of the JobHistory of the restored volumes.
   std::set<std::string> finished_jobs{};
+  /// Under runc, these containers do not wait for one that has become unhealthy, unless they are tasks.
+  std::set<std::string> ignoring_health{};
   bool operator==(const RunLimits&) const = default;
 };
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/disk_space.h"
 #include "base/file.h"
 
 namespace holdfast::workload {
@@ -17,6 +18,8 @@ constexpr const char* kStartedFile = "/started-images";
 constexpr const char* kPreviousFile = "/previous-images";
 /// An import can fail for a reason that passes, such as a full disk.
 constexpr std::chrono::minutes kImportRetryAfter{2};
+/// A failing import fills the disk of the app that serves, so it is repeated earlier only with this much more room.
+constexpr std::uint64_t kImportMoreRoomBytes = 16U << 20;
 
 /// A workload without a readable list may need any image, because 0.5.0 wrote none.
 std::set<Hash> read_pins(const std::string& file, const ImageStore& store) {
@@ -86,7 +89,10 @@ bool WorkloadImages::is_unchanged(const std::string& path) {
 }
 
 bool WorkloadImages::is_worth_reading(const Archive& archive, const sealed::WorkloadSpec& spec) const {
-  return std::chrono::steady_clock::now() >= archive.retry_at && lacks(spec, archive.images.value_or(spec.images()));
+  const bool has_more_room =
+      archive.no_room && DiskSpace::at(folder_).free_bytes >= archive.free_bytes + kImportMoreRoomBytes;
+  return (has_more_room || std::chrono::steady_clock::now() >= archive.retry_at) &&
+         lacks(spec, archive.images.value_or(spec.images()));
 }
 
 Result<void> WorkloadImages::import_from(const std::string& path, const sealed::WorkloadSpec& spec) {
@@ -102,6 +108,13 @@ Result<void> WorkloadImages::import_from(const std::string& path, const sealed::
     }
     return {};
   }();
+  known.no_room.reset();
+  if (!out && is_out_of_space(out.error())) {
+    out = fail(Code::unavailable, "workload.system", settings_.state,
+               "the disk is full, so " + path + " cannot be imported; free some space");
+    known.no_room = out.error();
+    known.free_bytes = DiskSpace::at(folder_).free_bytes;
+  }
   if (!out) known.retry_at = std::chrono::steady_clock::now() + kImportRetryAfter;
   return out;
 }
@@ -111,10 +124,12 @@ Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std
   if (!lacks(spec, spec.images())) return {};
   const std::lock_guard lock(import_mutex_);
   std::string others;
+  std::optional<Error> no_room;
   for (const std::string& path : settings_.list_archives()) {
     is_unchanged(path);
     const Archive& known = archives_[path];
     Result<void> imported = is_worth_reading(known, spec) ? import_from(path, spec) : Result<void>();
+    if (known.no_room) no_room = known.no_room;
     if (!imported && (known.images || std::ranges::count(named, path) > 0)) return imported;
     if (!imported) settings_.notify("skipped " + imported.error().text());
     for (const Hash& id : known.images.value_or(std::vector<Hash>())) {
@@ -124,6 +139,7 @@ Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std
   }
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (store_.has(each.image)) continue;
+    if (no_room) return tl::unexpected<Error>(*no_room);
     return fail(Code::invalid, "workload.image.digest", each.name,
                 fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with "
                             "--image, or copy it to {}/inbox. Nothing was started",

@@ -39,6 +39,8 @@ class WorkloadImages {
     std::string size_and_time;
     std::optional<std::vector<Hash>> images{};  ///< nothing until it has been read
     std::chrono::steady_clock::time_point retry_at{};
+    std::optional<Error> no_room{};  ///< Its last import filled the disk,
+    std::uint64_t free_bytes = 0;    ///< which had this much space afterwards.
   };
   Result<Descriptor> lock_pins() const;
   Result<void> add_pins(const sealed::WorkloadSpec& spec) const;

@@ -15,6 +15,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/disk_space.h"
 #include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/rootfs.h"
 
@@ -32,7 +33,7 @@ constexpr std::chrono::hours kTaskRunsMax{6};
 constexpr int kStartFailed = 125;
 /// These take over half a minute, which an app may spend waiting for its database.
 constexpr std::uint64_t kCrashLoopExits = 8;
-constexpr std::chrono::milliseconds kOrderCheckEvery{50};
+constexpr std::chrono::milliseconds kOrderCheckEvery{50}, kRoomCheckEvery{500};
 
 int namespace_of(const Bundle& bundle, const SandboxNetwork& shared) {
   return (bundle.network ? *bundle.network : shared).descriptor();
@@ -103,7 +104,7 @@ Result<void> check_container_starts(const std::string& runc, const SandboxNetwor
                   "). Check its command, and that control groups are writable");
 }
 
-void Pod::start(const Bundles& bundles, std::set<std::string> held) {
+void Pod::start(const Bundles& bundles, std::set<std::string> held, std::set<std::string> ignoring_health) {
   const std::lock_guard changing(change_mutex_);
   Bundles added;
   std::vector<std::string> cgroups;
@@ -115,6 +116,7 @@ void Pod::start(const Bundles& bundles, std::set<std::string> held) {
   remove_cgroups(cgroups);
   const std::lock_guard lock(mutex_);
   held_ = std::move(held);
+  ignoring_health_ = std::move(ignoring_health);
   for (const auto& bundle : added) {
     Container& container = containers_.emplace_back(Container{bundle});
     mask_.add(bundle->substituted.values);
@@ -168,7 +170,7 @@ void Pod::stop_in_order(const std::vector<Container*>& stopping, std::unique_loc
   }
 }
 
-bool Pod::is_met(const std::string& name, sealed::StartCondition condition) const {
+bool Pod::is_met(const std::string& name, sealed::StartCondition condition, bool accepts_unhealthy) const {
   const auto other =
       std::ranges::find_if(containers_, [&](const auto& each) { return each.bundle->spec.name == name; });
   if (other == containers_.end()) return held_.contains(name);
@@ -178,7 +180,8 @@ bool Pod::is_met(const std::string& name, sealed::StartCondition condition) cons
       return other->exit_code ||
              (other->runtime != 0 && access((other->bundle->folder.path() + "/state/first.pid").c_str(), F_OK) == 0);
     case sealed::StartCondition::healthy:
-      return other->runtime != 0 && other->health == Health::healthy;
+      return other->runtime != 0 &&
+             (other->health == Health::healthy || (accepts_unhealthy && other->health == Health::unhealthy));
     case sealed::StartCondition::completed:
       return other->has_finished && other->exit_code == 0;
   }
@@ -186,8 +189,9 @@ bool Pod::is_met(const std::string& name, sealed::StartCondition condition) cons
 }
 
 bool Pod::is_waiting(const Container& container) const {
-  return !container.has_begun && !std::ranges::all_of(container.bundle->spec.depends_on, [this](const auto& each) {
-    return is_met(each.first, each.second);
+  const bool accepts_unhealthy = ignoring_health_.contains(container.bundle->spec.name) && !is_task(container);
+  return !container.has_begun && !std::ranges::all_of(container.bundle->spec.depends_on, [&](const auto& each) {
+    return is_met(each.first, each.second, accepts_unhealthy);
   });
 }
 
@@ -312,9 +316,11 @@ void Pod::check_health(Container& container, const std::stop_token& stop) {
                                            {{}, {}, stop, std::chrono::seconds(spec.health.timeout_s)});
     const bool has_passed = end && end->exit_code == 0;
     if (!has_passed && pauses != pauses_begun_) continue;  // A snapshot has paused the containers.
-    const Health health = tracker.record(has_passed, age);
+    const Health health =
+        tracker.record(has_passed, age, !has_passed && events_.is_disk_full && events_.is_disk_full());
     std::unique_lock lock(mutex_);
     if (container.is_stopping || container.runtime == 0) return;
+    if (tracker.is_stuck_after_full_disk() && !is_task(container)) return end_stuck_run(container, lock);
     if (std::exchange(container.health, health) == health) continue;
     lock.unlock();
     events_.on_output(spec.name, has_passed ? "[healthy]" : "[unhealthy]");
@@ -327,6 +333,38 @@ void Pod::check_health(Container& container, const std::stop_token& stop) {
 void Pod::await_dependencies(Container& container, std::unique_lock<std::mutex>& lock) {
   while (!container.is_stopping && is_waiting(container)) changed_.wait_for(lock, kOrderCheckEvery);
   container.has_begun = true;
+}
+
+/// Some databases refuse all writes after one has failed, until they restart.
+void Pod::end_stuck_run(Container& container, std::unique_lock<std::mutex>& lock) {
+  const sealed::ContainerSpec& spec = container.bundle->spec;
+  events_.on_output(spec.name, "[unhealthy since the disk was full; restarting]");
+  container.is_stuck = true;
+  send_stop_signal(*container.bundle, container.runtime);
+  const auto grace = spec.stop_grace_s == 0 ? grace_ : std::chrono::seconds(spec.stop_grace_s);
+  if (!changed_.wait_for(lock, grace, [&container] { return container.runtime == 0; }))
+    kill(container.runtime, SIGKILL);
+}
+
+void Pod::await_room(const Container& container, Time until, std::unique_lock<std::mutex>& lock) {
+  for (bool is_full = true; is_full && std::chrono::steady_clock::now() < until;) {
+    if (changed_.wait_for(lock, kRoomCheckEvery, [&container] { return container.is_stopping; })) return;
+    lock.unlock();
+    is_full = events_.is_disk_full();
+    lock.lock();
+  }
+}
+
+/// Without its mark, the task would run again at the next start. It therefore counts as running until that is stored.
+void Pod::record_finished_task(const Container& container, std::unique_lock<std::mutex>& lock) {
+  for (bool is_first = true;; is_first = false) {
+    lock.unlock();
+    const Result<void> added = history_.add(container.bundle->task_mark);
+    if (!added && is_first) events_.on_output(container.bundle->spec.name, added.error().text());
+    lock.lock();
+    if (added || !is_out_of_space(added.error()) || container.is_stopping) return;
+    changed_.wait_for(lock, kRoomCheckEvery, [&container] { return container.is_stopping; });
+  }
 }
 
 void Pod::supervise(Container& container) {
@@ -348,18 +386,29 @@ void Pod::supervise(Container& container) {
     if (!exit_code) events_.on_output(spec.name, exit_code.error().text());
     const Time ended = std::chrono::steady_clock::now();
     if (ended - started > kStableAfter) delay = kRestartDelayMin;
+    const bool lacks_room = exit_code.value_or(kStartFailed) != 0 && events_.is_disk_full && events_.is_disk_full();
     lock.lock();
     // A task that was told to stop may exit with 0 before its work is done.
     if (container.is_stopping) return;
-    if (spec.runs_once && exit_code == 0) {
-      lock.unlock();
-      if (const Result<void> added = history_.add(container.bundle->task_mark); !added)
-        events_.on_output(spec.name, added.error().text());
-      lock.lock();
+    if (std::exchange(container.is_stuck, false)) {
+      ++container.restarts;
+      continue;
     }
+    if (spec.runs_once && exit_code == 0) record_finished_task(container, lock);
     container.is_in_run = false;
     container.exit_code = exit_code.value_or(kStartFailed);
-    container.has_finished = !events_.on_exit(spec, exit_code.value_or(kStartFailed));
+    const bool restarts = events_.on_exit(spec, exit_code.value_or(kStartFailed));
+    if (lacks_room) {
+      events_.on_output(spec.name, "[the disk is full; starts again when there is room]");
+      ++container.restarts;
+      container.stable_at = Time::max();
+      await_room(container, restarts ? ended + delay : Time::max(), lock);
+      if (container.is_stopping) return;
+      container.stable_at = {};
+      delay = std::min(2 * delay, kRestartDelayMax);
+      continue;
+    }
+    container.has_finished = !restarts;
     if (container.has_finished) return;
     container.exits_in_a_row = ended - started < kShortRunMax ? container.exits_in_a_row + 1 : 1;
     container.stable_at = ended + delay;

@@ -30,11 +30,13 @@ Result<void> prepare_host(bool runs_containers = true);
 /// is reported before anything starts. Errors: invalid "workload.container".
 Result<void> check_container_starts(const std::string& runc, const SandboxNetwork& network, const Bundle& bundle);
 
-/// Both functions are called from the containers' threads.
+/// The functions are called from the containers' threads.
 struct PodEvents {
   std::function<void(const std::string& container, std::string_view line)> on_output;
   /// Returns true if the container is to be restarted. It is not called for containers that the pod stops.
   std::function<bool(const sealed::ContainerSpec& container, int exit_code)> on_exit;
+  /// A container that fails while this is true starts again when it turns false, whatever on_exit returns. Optional.
+  std::function<bool()> is_disk_full{};
 };
 
 using Bundles = std::vector<std::shared_ptr<const Bundle>>;
@@ -56,8 +58,8 @@ class Pod {
   ~Pod() { stop_except({}); }
 
   /// Starts the bundles that the pod does not have yet, each once its dependencies are met. Nothing waits for the
-  /// containers in `held`.
-  void start(const Bundles& bundles, std::set<std::string> held);
+  /// containers in `held`. `ignoring_health` is that of RunLimits.
+  void start(const Bundles& bundles, std::set<std::string> held, std::set<std::string> ignoring_health);
   /// Stops all other containers, each before those on which it depends, and waits for them.
   void stop_except(const Bundles& kept);
   std::vector<ContainerState> states() const;
@@ -88,16 +90,20 @@ class Pod {
     std::optional<int> exit_code{};  ///< of its last run
     Health health = Health::starting;
     bool has_begun = false;  ///< Its dependencies were met.
+    bool is_stuck = false;   ///< The pod ends this run, because it has not recovered from a full disk.
     bool is_in_run = false;  ///< from before a start until its exit code is known
   };
-  // These seven need mutex_.
-  bool is_met(const std::string& name, sealed::StartCondition condition) const;
+  // These ten need mutex_.
+  bool is_met(const std::string& name, sealed::StartCondition condition, bool accepts_unhealthy) const;
   bool is_waiting(const Container& container) const;
   bool is_task(const Container& container) const;
   bool is_up(const Container& container, std::chrono::seconds for_at_least) const;
   ContainerState state_of(const Container& container) const;
   void stop_in_order(const std::vector<Container*>& stopping, std::unique_lock<std::mutex>& lock);
   void await_dependencies(Container& container, std::unique_lock<std::mutex>& lock);
+  void end_stuck_run(Container& container, std::unique_lock<std::mutex>& lock);
+  void await_room(const Container& container, Time until, std::unique_lock<std::mutex>& lock);
+  void record_finished_task(const Container& container, std::unique_lock<std::mutex>& lock);
 
   void check_health(Container& container, const std::stop_token& stop);
   void supervise(Container& container);
@@ -115,8 +121,8 @@ class Pod {
   std::recursive_mutex change_mutex_;  ///< held by start(), stop_except() and while_paused(), before mutex_
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::list<Container> containers_;  ///< changed under both mutexes
-  std::set<std::string> held_;       ///< under mutex_
+  std::list<Container> containers_;               ///< changed under both mutexes
+  std::set<std::string> held_, ignoring_health_;  ///< under mutex_
 };
 
 }  // namespace holdfast::workload

@@ -7,6 +7,19 @@
 namespace holdfast::workload {
 namespace {
 
+TEST(HealthTracker, OnlyAFailureThatBeganOnAFullDiskAndOutlastsItIsStuck) {
+  sealed::HealthCheck check;
+  check.retries = 1;
+  // p: passes; f: fails; F: fails on a full disk.
+  const auto is_stuck = [&check](std::string_view results) {
+    HealthTracker tracker(check);
+    for (const char each : results) tracker.record(each == 'p', std::chrono::hours(1), each == 'F');
+    return tracker.is_stuck_after_full_disk();
+  };
+  EXPECT_TRUE(is_stuck("pFFff"));
+  for (const char* each : {"pFFFF", "pFf", "pFfpfff", "pfFfff", "Ffff"}) EXPECT_FALSE(is_stuck(each)) << each;
+}
+
 TEST(HealthTracker, CountsFailuresInARowAfterTheStartPeriodOrTheFirstSuccess) {
   using namespace std::chrono_literals;
   const sealed::HealthCheck check{.start_period_s = 60, .retries = 2};

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/service_status.h"
+#include "workload/snapshots/awaited.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/loader.h"
@@ -12,7 +14,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kAgentStepEvery{500}, kUpCheckEvery{100};
 constexpr std::chrono::milliseconds kAgentRetryMin{1000}, kAgentRetryMax{600'000}, kUrgentRetryMax{30'000};
-constexpr std::chrono::seconds kUpWithin{60}, kMigrationCheckEvery{2};
+constexpr std::chrono::seconds kUpWithin{60}, kMigrationCheckEvery{2}, kBlockerCheckEvery{5};
 /// After this time, a snapshot is taken in spite of a migration, and marked.
 constexpr std::chrono::hours kMigrationWithin{1};
 
@@ -85,14 +87,22 @@ void SnapshotAgent::set_moved() {
   has_moved_ = true;
 }
 
+void SnapshotAgent::retry_now() {
+  const std::lock_guard lock(mutex_);
+  has_news_ = true;
+  changed_.notify_all();
+}
+
 std::string_view SnapshotAgent::closed_reason() const {
   const std::lock_guard lock(mutex_);
+  if (state_.is_restoring() && awaits_health_) return kPortsClosedForHealth;
   if (state_.is_restoring() && !state_.loaded.empty()) return "existing data is being loaded";
   return state_.is_restoring() ? kClosedForRestore : state_.is_handing_over() ? kClosedForHandover : "";
 }
 
 void SnapshotAgent::run(const std::stop_token& stop) {
   std::chrono::milliseconds pause = kAgentStepEvery;
+  WaitStatus waiting;
   while (!has_ended_) {
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, stop, pause, [this] { return has_news_; });
@@ -106,6 +116,7 @@ void SnapshotAgent::run(const std::stop_token& stop) {
     if (stop.stop_requested()) return;
     if (!done && state_.phase == Phase::loading) return on_end_(done);
     if (!done) setup_.notify(done.error().text());
+    waiting.set(done ? "" : describe_wait(done.error(), "the next attempt"));
     const auto longest = closed_reason().empty() ? kAgentRetryMax : kUrgentRetryMax;
     pause = done ? kAgentStepEvery : std::clamp(2 * pause, kAgentRetryMin, longest);
   }
@@ -208,9 +219,9 @@ Result<void> SnapshotAgent::run_only(std::set<std::string> containers, const std
   return runtime_.limit({true, std::move(containers), state_.phase == Phase::loading, state_.finished_jobs}, stop);
 }
 
-Result<void> SnapshotAgent::run_all(const std::stop_token& stop) {
+Result<void> SnapshotAgent::run_all(const std::stop_token& stop, std::set<std::string> ignoring_health) {
   is_held_ = false;
-  return runtime_.limit({.finished_jobs = state_.finished_jobs}, stop);
+  return runtime_.limit({.finished_jobs = state_.finished_jobs, .ignoring_health = std::move(ignoring_health)}, stop);
 }
 
 Result<void> SnapshotAgent::load(const Work& work) {
@@ -231,15 +242,61 @@ Result<void> SnapshotAgent::load(const Work& work) {
   return enter(Phase::checking);
 }
 
-Result<void> SnapshotAgent::finish_restore(const Work& work) {
-  HF_CHECK(run_all(work.stop));
-  VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
-  for (const sealed::VolumeSpec& volume : work.spec.volumes) {
-    if (state_.loaded.empty() || state_.loaded.contains(volume.name)) HF_CHECK(copier.await_ready(volume));
+/// Destinations stay closed until the `ready` commands have passed, because the data may have people who were erased
+/// since. A health check may fail only for that reason, so it must not keep these commands from running.
+Result<void> SnapshotAgent::await_volumes(const Work& work) {
+  std::vector<sealed::VolumeSpec> volumes = work.spec.volumes;
+  std::erase_if(volumes, [this](const auto& each) {
+    return each.ready.empty() || !(state_.loaded.empty() || state_.loaded.contains(each.name));
+  });
+  std::set<std::string> needed;
+  if (!launch_.cluster) {
+    for (const sealed::VolumeSpec& each : volumes) needed.merge(with_dependencies(work.spec, each.container));
   }
+  HF_CHECK(run_all(work.stop, needed));
+  VolumeCopier copier(setup_, runtime_, launch_.events, work.stop);
+  for (const sealed::VolumeSpec& volume : volumes) {
+    WaitStatus waiting;
+    waiting.set(fmt::format("waiting until volume '{}' is ready", volume.name));
+    for (Result<void> ready = copier.await_ready(volume, steady_now() + kBlockerCheckEvery); !ready;
+         ready = copier.repeat(volume, "ready", volume.ready, steady_now() + kBlockerCheckEvery)) {
+      if (work.stop.stop_requested()) return ready;
+      const std::string blocker = find_blocker(work.spec, runtime_.state().containers, volume.container);
+      const std::string text = fmt::format(
+          "waiting for container '{}', which fails, so volume '{}' is not ready; see 'holdfast workload logs'. "
+          "Destinations are closed until then. If it needs one, release a version in which 'ready' does not depend on "
+          "that",
+          blocker, volume.name);
+      if (!blocker.empty() && waiting.set(text)) setup_.notify(text);
+    }
+  }
+  return needed.empty() ? Result<void>() : run_all(work.stop);
+}
+
+/// The wait is bounded, because a check may call the app's own port. A cluster routes only to ready pods by itself.
+Result<void> SnapshotAgent::await_health(const Work& work) {
+  for (Moment since = steady_now(); !launch_.cluster;) {
+    const std::vector<std::string> awaited = not_yet_healthy(work.spec, runtime_.state().containers);
+    if (awaited.empty()) break;
+    if (runtime_.is_migrating()) since = steady_now();
+    if (steady_now() > since + time_to_start(work.spec)) {
+      setup_.notify(
+          fmt::format("warning: the ports open, but these containers are not healthy: {}", fmt::join(awaited, ", ")));
+      break;
+    }
+    if (const std::lock_guard lock(mutex_); !awaits_health_) awaits_health_ = true;
+    HF_CHECK(sleep_unless_stopped(work.stop, kUpCheckEvery));
+  }
+  return {};
+}
+
+Result<void> SnapshotAgent::finish_restore(const Work& work) {
+  HF_CHECK(await_volumes(work));
   if (!state_.loaded.empty()) {
+    HF_CHECK(await_health(work));
     HF_CHECK(enter(Phase::serving));
     std::vector<std::string> names;
+    names.reserve(state_.loaded.size());
     for (const auto& each : state_.loaded) names.push_back(each.first);
     setup_.notify(fmt::format("loaded the existing data into: {}", fmt::join(names, ", ")));
     return {};

@@ -29,6 +29,8 @@ class SnapshotAgent {
   void set_policy(const Policy& policy, Moment asked);
   /// The server says that the service has moved to a successor.
   void set_moved();
+  /// Ends the pause after a failure, whose cause may have passed.
+  void retry_now();
   /// Why ports and destinations must be closed; empty if they may be open.
   std::string_view closed_reason() const;
 
@@ -47,6 +49,8 @@ class SnapshotAgent {
   void run(const std::stop_token& stop);
   Result<void> step(const Work& work);
   Result<void> load(const Work& work);
+  Result<void> await_volumes(const Work& work);
+  Result<void> await_health(const Work& work);
   Result<void> finish_restore(const Work& work);
   Result<void> follow_release(const Work& work);
   Result<void> note_applied(const sealed::WorkloadSpec& spec);
@@ -61,7 +65,7 @@ class SnapshotAgent {
   Result<void> stay_frozen(const Work& work);
   Result<void> enter(Phase phase, std::set<std::string> volumes = {}, std::uint64_t last = 0);
   Result<void> run_only(std::set<std::string> containers, const std::stop_token& stop);
-  Result<void> run_all(const std::stop_token& stop);
+  Result<void> run_all(const std::stop_token& stop, std::set<std::string> ignoring_health = {});
   void interrupt();
 
   const Launch& launch_;
@@ -80,12 +84,14 @@ class SnapshotAgent {
   std::vector<EndpointRule> endpoints_;
   std::optional<SnapshotDemand> demand_;  ///< empty until a policy is newer than `saved_at_`
   Moment saved_at_;
-  bool has_moved_ = false, has_news_ = false, delays_release_ = false;
+  bool has_moved_ = false, has_news_ = false, delays_release_ = false, awaits_health_ = false;
   std::stop_source interruption_;
   std::jthread thread_;
 };
 
 inline constexpr std::string_view kClosedForRestore = "the volumes are being restored";
+/// Destinations are open meanwhile, because a health check may need them.
+inline constexpr std::string_view kPortsClosedForHealth = "the app is not healthy on the loaded data yet";
 inline constexpr std::string_view kClosedForHandover = "the workload is being handed over";
 
 inline bool is_handover(std::optional<SnapshotDemand> demand) {

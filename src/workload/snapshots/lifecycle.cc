@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
@@ -196,6 +197,7 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
     if (std::ranges::count(snapshot.parts, image_part(image)) == 0 || setup.data.has_image(image)) continue;
     // The trustee may have the image's file. Otherwise the import asks for it.
     const Result<void> fetched = fetch_image(setup, snapshot.id, image, request.archives_folder);
+    if (!fetched && is_out_of_space(fetched.error())) HF_CHECK(fetched);
     if (!fetched) setup.notify("an image of the snapshot cannot be read: " + fetched.error().text());
   }
   VolumeState out{VolumeState::Phase::loading, snapshot.id};

@@ -25,6 +25,8 @@ class LocalData final : public WorkloadData {
 
   Result<void> write_state(const VolumeState& state) override {
     HF_CHECK(make_folder(pod_.volumes_folder));
+    // A start that changes nothing must work on a full disk.
+    if (read_file(state_file()) == state.encode()) return sync_folder_of(state_file());
     return write_file(state_file(), state.encode(), 0600);
   }
 

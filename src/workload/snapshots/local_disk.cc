@@ -9,6 +9,8 @@
 
 #include <filesystem>
 
+#include "base/disk_space.h"
+
 namespace holdfast::workload {
 namespace {
 
@@ -58,6 +60,16 @@ Result<void> DisposableFolder::take_snapshot(const Descriptor& subvolume) const 
 bool is_on_btrfs(const std::string& folder) {
   struct statfs facts {};
   return statfs(folder.c_str(), &facts) == 0 && facts.f_type == BTRFS_SUPER_MAGIC;
+}
+
+std::string find_full_disk(const std::string& volumes_folder) {
+  if (!DiskSpace::at(volumes_folder).has_room()) return volumes_folder;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator each(volumes_folder, failed), end; !failed && each != end;
+       each.increment(failed)) {
+    if (!DiskSpace::at(each->path()).has_room()) return each->path();
+  }
+  return {};
 }
 
 bool is_in_subvolume(const std::string& subvolume, const std::string& folder) {

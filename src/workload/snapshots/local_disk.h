@@ -28,6 +28,8 @@ class DisposableFolder {
 /// Creates the folder as a subvolume if it is new and on Btrfs, and deletes the copies of earlier processes.
 Result<void> prepare_volumes_folder(const std::string& folder);
 bool is_on_btrfs(const std::string& folder);
+/// The folder, or a volume in it that is on another disk, if it has no room. Otherwise empty.
+std::string find_full_disk(const std::string& volumes_folder);
 /// True if a snapshot of `subvolume` has `folder`, which is directly below it.
 bool is_in_subvolume(const std::string& subvolume, const std::string& folder);
 

@@ -7,6 +7,7 @@
 
 #include "base/size_text.h"
 #include "workload/sandbox.h"
+#include "workload/snapshots/awaited.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/volume_copier.h"
@@ -53,14 +54,6 @@ bool has_failed_to_start(const std::vector<ContainerState>& containers) {
            (!is_starting && (each.state == "unhealthy" ||
                              (each.restarts > kTestRestartsMax && !each.has_process && each.state == "restarting")));
   });
-}
-
-std::chrono::seconds time_to_start(const sealed::WorkloadSpec& spec) {
-  std::chrono::seconds out = kTestStartsWithin;
-  for (const sealed::ContainerSpec& each : spec.containers) {
-    if (!each.health.command.empty()) out += std::chrono::seconds(each.health.start_period_s + each.health.interval_s);
-  }
-  return out;
 }
 
 Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, const SandboxNetwork& network,

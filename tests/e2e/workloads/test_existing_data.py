@@ -64,6 +64,42 @@ def test_the_app_serves_only_a_complete_load_and_no_later_one_overwrites_it(tmp_
         assert sum("workload.accessed" in str(each) for each in Site.entries(trustee)) == 4
 
 
+def test_a_load_opens_destinations_after_ready_and_ports_after_the_health_checks(tmp_path):
+    """The check stands for one that needs a destination: it fails until the test has seen the destination open."""
+    Image().save(tmp_path / "web.tar")
+    put(tmp_path, {"www/index.html": "hello"})
+    check = {"command": ["test", "-e", "/www/reached"], "interval": "1s", "retries": 1}
+    containers = {"web": service("httpd -p 8000 -h /www", volumes={"/www": "uploads"}, healthcheck=check),
+                  "mirror": service("true", volumes={"/state": "state"}, **{"depends-on": {"web": "healthy"}})}
+    volumes = {"uploads": "files", "state": {"container": "mirror", "save": ["cat", "/state/db"], "restore-to": "db", "ready": ["true"]}}
+    with SnapshotTrustee(tmp_path) as trustee:
+        trustee.release(containers=containers, volumes=volumes)
+        one = Machine(trustee, "one", ("--image", tmp_path / "web.tar", f"--load=uploads={tmp_path}/www", f"--load=state={tmp_path}/www/index.html"))
+        assert one.says("destination 'mail' is open again").page() is None and "loaded the existing data" not in one.printed()
+        (one.volumes / "uploads/reached").touch()
+        assert one.says("port 'web' is open again").page() == "hello"
+
+
+@pytest.mark.full
+def test_a_restore_names_the_container_that_blocks_ready_and_continues_with_a_corrected_release(tmp_path):
+    def release(command, awaited):
+        trustee.release(volumes={"state": {"container": "mirror", "save": ["echo", "rows"], "restore-to": "db", "ready": ["true"]}}, containers={
+            "web": service("httpd -p 8000 -h /www", healthcheck={"command": [command], "interval": "1s", "retries": 1}),
+            "task": {"image": "web.tar", "once": True, "command": ["true"], "depends-on": {"web": "healthy"}},
+            "mirror": service("true", volumes={"/state": "state"}, **{"depends-on": awaited})})
+
+    Image().save(tmp_path / "web.tar")
+    with SnapshotTrustee(tmp_path) as trustee:
+        release("true", {"task": "completed"})
+        one = Machine(trustee, "one", ("--image", tmp_path / "web.tar")).says("mirror: up")
+        assert trustee.snapshot() and one.stop() == 0
+        release("false", {"task": "completed"})
+        two = Machine(trustee, "two", ()).says("waiting for container 'web'")
+        assert two.page() is None and "is open again" not in two.printed()
+        release("false", {"web": "healthy"})
+        two.says("restored snapshot")
+
+
 # As with many apps, an init script creates the app's role and a first schema.
 SERVER = """[ -e $PGDATA ] || {
   initdb --no-sync -U admin -E UTF8 >/dev/null

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <filesystem>
 
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "base/secret.h"
 #include "cli/commands/groups.h"
@@ -40,7 +41,7 @@ Result<void> require_ready_place(const std::string& path) {
                                  ? fail(Code::invalid, "cli.serve.ready", path, "it is a folder")
                                  : write_file(beside, "");
   fs::remove(beside, ignored);
-  if (tried) return {};
+  if (tried || is_out_of_space(tried.error())) return {};  // The start waits for room, or reports its lack.
   return fail(Code::invalid, "cli.serve.ready", path,
               "the server cannot write its ready file here (" + tried.error().what +
                   "); use --ready-file to name a file in a folder that the server's user can write to");

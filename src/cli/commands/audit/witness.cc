@@ -106,6 +106,7 @@ Result<int> run_witness(const WitnessOptions& options, bool as_json) {
   HF_TRY(const server::Endpoint listen, server::Endpoint::parse(options.listen));
   std::error_code error;
   std::filesystem::create_directories(options.dir, error);
+  if (error == std::errc::no_space_on_device) return fail(Code::unavailable, "file.io", options.dir, error.message());
   if (error) return fail(Code::invalid, "file.io", options.dir, "cannot create this folder: " + error.message());
   HF_TRY(const auto logs, logs_of(options));
   HF_TRY(SigningKey key, key_of(options));
