@@ -68,7 +68,11 @@ Result<void> add_to_own_layer(::archive* tar, const std::filesystem::path& path,
 }
 
 Result<void> write_own_layer(workload::ByteSink sink) {
-  const std::unique_ptr<::archive, int (*)(::archive*)> tar(archive_write_new(), archive_write_free);
+  // After a failed write, archive_write_free() alone keeps the output buffer.
+  const std::unique_ptr<::archive, int (*)(::archive*)> tar(archive_write_new(), [](::archive* writer) {
+    archive_write_close(writer);
+    return archive_write_free(writer);
+  });
   const auto pass = [](::archive*, void* to, const void* data, std::size_t size) -> la_ssize_t {
     const ByteView bytes(static_cast<const char*>(data), size);
     return (*static_cast<workload::ByteSink*>(to))(bytes) ? std::ssize(bytes) : -1;

@@ -91,8 +91,11 @@ class TarWriter {
   }
   TarWriter(const TarWriter&) = delete;
   TarWriter& operator=(const TarWriter&) = delete;
-  /// libarchive would complete an archive that has failed.
-  ~TarWriter() { sent_ = cut_input("this tar file"); }
+  /// libarchive would complete an archive that has failed. It frees a failed writer's buffer only when it closes.
+  ~TarWriter() {
+    sent_ = cut_input("this tar file");
+    archive_write_close(writer_.get());
+  }
 
   Result<void> add(archive* reader, archive_entry* member, const std::string& path) {
     if (archive_entry_filetype(member) == AE_IFDIR) folders_.insert(path);
