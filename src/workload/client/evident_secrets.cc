@@ -4,6 +4,7 @@
 #include <cctype>
 #include <sstream>
 
+#include "workload/client/compose/compose_model.h"
 #include "workload/client/confined_mirror.h"
 
 namespace holdfast::cli {
@@ -14,13 +15,6 @@ using KnownWords = std::initializer_list<std::string_view>;
 
 constexpr std::size_t kLookAheadBytes = 1024, kKeyBytesMin = 12;
 constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
-
-bool is_one_of(std::string_view word, KnownWords words) { return std::ranges::count(words, word) > 0; }
-
-bool has_any_of(std::string_view text, KnownWords parts) {
-  return std::ranges::any_of(parts,
-                             [text](std::string_view part) { return text.find(part) != std::string_view::npos; });
-}
 
 bool ends_with_any(std::string_view text, KnownWords ends) {
   return std::ranges::any_of(ends, [text](std::string_view end) { return text.ends_with(end); });
@@ -59,7 +53,7 @@ bool can_be_secret(std::string_view value) {
   const bool is_path = value.starts_with("/run/") || value.starts_with("file:") ||
                        (value.starts_with('/') && skip_any(value, "abcdefghijklmnopqrstuvwxyz0123456789/._-").empty());
   return !is_path && !is_indirect(value) &&
-         !is_one_of(normal_name(value), {"", "0", "1", "true", "false", "yes", "no", "on", "off", "null", "none"});
+         !is_among(normal_name(value), {"", "0", "1", "true", "false", "yes", "no", "on", "off", "null", "none"});
 }
 
 bool names_secret(std::string_view written, std::string_view value) {
@@ -71,14 +65,14 @@ bool names_secret(std::string_view written, std::string_view value) {
     return true;
   if (name.ends_with("pass"))
     return !ends_with_any(name, {"bypass", "proxy_pass", "cgi_pass", "wsgi_pass", "grpc_pass"});
-  if (has_any_of(name, {"public", "publishable", "site_key", "sitekey", "cache_key"})) return false;
+  if (mentions(name, {"public", "publishable", "site_key", "sitekey", "cache_key"})) return false;
   if (ends_with_any(name, {"key", "keys", "salt", "pepper", "credentials"})) return value.size() >= kKeyBytesMin;
   // The other names also occur in settings such as PASSWORD_RESET_URL, so the value must look random.
-  return (has_any_of(name, {"password", "secret", "token"}) || name.ends_with("_auth")) &&
+  return (mentions(name, {"password", "secret", "token"}) || name.ends_with("_auth")) &&
          !ends_with_any(name, {"file", "path", "url", "uri", "endpoint", "name", "_id", "encryption", "algo",
                                "algorithm", "host_auth"}) &&
          value.size() >= kKeyBytesMin && value.find_first_of("0123456789") != std::string_view::npos &&
-         !has_any_of(value, {"scram-", " "});
+         !mentions(value, {"scram-", " "});
 }
 
 /// The quoted text or the word at the beginning. A call such as getenv("A") gives nothing.
@@ -99,10 +93,10 @@ std::string_view secret_after(std::string_view name, std::string_view rest, std:
                            after_port = skip_any(password, "0123456789");
     return after_port.starts_with('/') && after_port != password ? std::string_view() : password;
   }
-  if (rest.starts_with(':') && has_any_of(up_to_any(rest, " \n"), {"@tcp("})) return up_to_any(rest.substr(1), "@");
+  if (rest.starts_with(':') && mentions(up_to_any(rest, " \n"), {"@tcp("})) return up_to_any(rest.substr(1), "@");
   const bool is_quoted = rest.starts_with('"') || rest.starts_with('\'');
   const std::string_view next = skip_any(rest.substr(is_quoted ? 1 : 0), " \t");
-  if (name.starts_with("-p") && has_any_of(program, {"mysql", "mariadb"}))
+  if (name.starts_with("-p") && mentions(program, {"mysql", "mariadb"}))
     return leading_value({name.data() + 2, name.size() - 2 + rest.size()});
   if (next.find_first_of(is_quoted ? "=:," : "=:>") == 0) {
     const std::string_view value = leading_value(skip_any(next.substr(1), "> \t"));
@@ -110,13 +104,13 @@ std::string_view secret_after(std::string_view name, std::string_view rest, std:
   }
   const std::string_view value = leading_value(next);
   if (!rest.starts_with(' ') || value.starts_with('-')) return {};
-  if (program == "curl" && is_one_of(name, {"-u", "--user"}))
+  if (program == "curl" && is_among(name, {"-u", "--user"}))
     return skip_any(value.substr(up_to_any(value, ":").size()), ":");
   const std::string word = normal_name(name);
   const bool is_option = name.starts_with('-') && !name.starts_with("--no-") && names_secret(name, value);
   const bool is_sql =
       (word == "password" || (word == "by" && normal_name(program) == "identified")) && next.starts_with('\'');
-  return is_option || is_sql || is_one_of(word, {"requirepass", "masterauth"}) || name == "Bearer" ||
+  return is_option || is_sql || is_among(word, {"requirepass", "masterauth"}) || name == "Bearer" ||
                  (name == "-a" && program.ends_with("-cli")) || (name == "-p" && program.starts_with("mongo"))
              ? value
              : std::string_view();
@@ -124,14 +118,14 @@ std::string_view secret_after(std::string_view name, std::string_view rest, std:
 
 FoundValues secrets_in_text(std::string_view text) {
   FoundValues out;
-  if (has_any_of(text, {"PRIVATE KEY-----", "PRIVATE KEY BLOCK-----"})) out.emplace(text);
+  if (mentions(text, {"PRIVATE KEY-----", "PRIVATE KEY BLOCK-----"})) out.emplace(text);
   std::string_view program;
   for (std::size_t at = text.find_first_of(kNameCharacters); at != std::string_view::npos;) {
     const std::size_t end = std::min(text.find_first_not_of(kNameCharacters, at), text.size());
     const std::string_view name = text.substr(at, end - at), rest = text.substr(end, kLookAheadBytes);
     if (name.starts_with("mysql") || name.starts_with("mariadb") ||
-        is_one_of(name,
-                  {"redis-cli", "valkey-cli", "curl", "mongo", "mongosh", "mongodump", "IDENTIFIED", "identified"}))
+        is_among(name,
+                 {"redis-cli", "valkey-cli", "curl", "mongo", "mongosh", "mongodump", "IDENTIFIED", "identified"}))
       program = name;
     // A reference, a path and a closing tag introduce no value.
     if (!ends_with_any(text.substr(0, at), {"${", "/"})) {
@@ -148,7 +142,7 @@ FoundValues secrets_in_file(const std::string& path, const std::string& content)
   FoundValues out;
   std::istringstream words(content);
   for (std::string word; words >> word;) {
-    if (has_any_of(word, {"://", "PGPASSWORD="})) out.merge(secrets_in_text(word));
+    if (mentions(word, {"://", "PGPASSWORD="})) out.merge(secrets_in_text(word));
   }
   return out;
 }
@@ -165,7 +159,7 @@ std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec
   std::vector<EvidentSecret> out;
   for (const sealed::ContainerSpec& each : spec.containers) {
     for (const auto& [name, value] : each.environment) {
-      const bool has_reference = each.templates.contains("environment." + name) && has_any_of(value, {"${"});
+      const bool has_reference = each.templates.contains("environment." + name) && mentions(value, {"${"});
       const bool is_whole = !has_reference && names_secret(name, value) && can_be_secret(value);
       out.push_back({each.name, name, is_whole ? FoundValues{value} : secrets_in_text(value)});
     }

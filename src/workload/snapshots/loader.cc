@@ -54,7 +54,7 @@ class VolumeLoader {
                     plan_.folder == plan_.option.part || plan_.folder.empty() ? "" : ", without its top folder",
                     size_text(plan_.size_bytes)));
     const std::jthread reporter = report_reading(setup_, what, count_, plan_.size_bytes);
-    const Result<void> written = write();
+    Result<void> written = write();
     HF_CHECK(require_unchanged(plan_));
     return written;
   }

@@ -25,7 +25,8 @@ boost::json::value encode_release(const std::optional<sealed::WorkloadSpec>& spe
 
 std::optional<sealed::WorkloadSpec> decode_release(const boost::json::value& stored) {
   if (!stored.is_object()) return {};
-  sealed::WorkloadSpec out = sealed::spec_from_json(json_items(stored, "containers")).value_or(sealed::WorkloadSpec());
+  sealed::WorkloadSpec out;
+  if (auto containers = sealed::spec_from_json(json_items(stored, "containers"))) out = std::move(*containers);
   if (const auto manifests = sealed::parse_image_digest(json_string(stored, "manifests"))) {
     sealed::ClusterSpec& cluster = out.cluster.emplace(sealed::ClusterSpec{*manifests, {}});
     for (const auto& each : json_items(stored, "images"))

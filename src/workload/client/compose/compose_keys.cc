@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/json_access.h"
+#include "workload/manifests/fields.h"
 
 namespace holdfast::cli {
 namespace {
@@ -53,10 +54,6 @@ constexpr ComposeKeyRule kRefusedKeys[] = {
     {"pre_stop", "have the entry point handle the stop signal"},
     {"models provider", "run it as a service with an image, or agree on it as a destination"}};
 
-bool lists_key(std::string_view keys, std::string_view key) {
-  return mentions(fmt::format(" {} ", keys), {fmt::format(" {} ", key)});
-}
-
 class ServiceKeyChecker {
  public:
   ServiceKeyChecker(const std::string& name, const boost::json::value& service, ComposeRelease& release)
@@ -92,11 +89,11 @@ class ServiceKeyChecker {
 
   void check_key(const std::string& key, const boost::json::value& value) {
     const std::string text = boost::json::serialize(value);
-    if (is_among(text, {"null", "false", "[]", "{}"}) || key.starts_with("x-") || lists_key(kHarmlessKeys, key) ||
-        lists_key(kKeysWithSecrets, key))
+    if (is_among(text, {"null", "false", "[]", "{}"}) || key.starts_with("x-") ||
+        workload::is_among(key, kHarmlessKeys) || workload::is_among(key, kKeysWithSecrets))
       return;
-    if (lists_key(kDefaultSettings, key + "=" + json_string(value))) return;
-    if (lists_key(kHandledKeys, key)) {
+    if (workload::is_among(key + "=" + json_string(value), kDefaultSettings)) return;
+    if (workload::is_among(key, kHandledKeys)) {
       if (key != "logging" && mentions(text, {kMarkerStart}))
         out_.problems.add(
             name_,
@@ -106,10 +103,10 @@ class ServiceKeyChecker {
       return;
     }
     for (const ComposeKeyRule& rule : kIgnoredKeys) {
-      if (lists_key(rule.keys, key)) return ignore(key, rule.text);
+      if (workload::is_among(key, rule.keys)) return ignore(key, rule.text);
     }
     for (const ComposeKeyRule& rule : kRefusedKeys) {
-      if (lists_key(rule.keys, key)) return refuse(key, rule.text);
+      if (workload::is_among(key, rule.keys)) return refuse(key, rule.text);
     }
     refuse(key, "this version of Holdfast does not know the key");
   }
@@ -117,8 +114,9 @@ class ServiceKeyChecker {
   void check_privileges() {
     for (const auto& each : json_items(service_, "cap_add")) {
       const std::string capability = replace_every(ascii_lower(json_string(each)), "cap_", "");
-      if (lists_key("chown dac_override fowner kill net_bind_service setgid setpcap setuid", capability)) continue;
-      if (lists_key("audit_write dac_read_search ipc_lock sys_nice", capability)) {
+      if (workload::is_among(capability, "chown dac_override fowner kill net_bind_service setgid setpcap setuid"))
+        continue;
+      if (workload::is_among(capability, "audit_write dac_read_search ipc_lock sys_nice")) {
         ignore("cap_add", "a container cannot get " + json_string(each));
       } else {
         refuse("cap_add", "a container cannot get " + json_string(each));
@@ -155,7 +153,7 @@ class ServiceKeyChecker {
       }
     }
     for (const auto& each : deploy) {
-      if (lists_key("replicas resources restart_policy labels", each.key()) ||
+      if (workload::is_among(each.key(), "replicas resources restart_policy labels") ||
           is_among(boost::json::serialize(each.value()), {"{}", "\"replicated\""}))
         continue;
       ignore("deploy." + std::string(each.key()), "it is for Docker Swarm");
@@ -180,7 +178,7 @@ void check_compose_networks(const ComposeProject& project, ComposeRelease& relea
       const std::string key(each.key());
       joined.insert(key);
       for (const auto& setting : json_object(json_member(service, "networks"), key)) {
-        if (lists_key("aliases priority gw_priority", setting.key())) continue;
+        if (workload::is_among(setting.key(), "aliases priority gw_priority")) continue;
         release.problems.add(name, fmt::format("'networks' has '{}', but Holdfast sets up addresses and interfaces. "
                                                "Use the service's name, and write 'networks: !override [{}]'",
                                                std::string(setting.key()), key));
