@@ -68,8 +68,9 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-# procps has /bin/kill, with which the unit reloads.
-set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS "adduser, procps")
+# procps has /bin/kill, with which the unit reloads. Mail relays, witnesses and OpenID providers are checked against ca-certificates.
+# `import --timezone` reads tzdata.
+set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS "adduser, ca-certificates, procps, tzdata")
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_RECOMMENDS "chrony | time-daemon")
 # Only a machine that runs workloads needs these.
 file(STRINGS workload-packages.txt workload_packages REGEX "^[a-z]")
@@ -82,4 +83,6 @@ set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/d
 # Reproducible packages: see docs/operate/install.md.
 set(CPACK_HOLDFAST_CHANGELOG ${CMAKE_CURRENT_BINARY_DIR}/changelog)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/reproducible.cmake)
+# Unless it is listed, CPack ignores the settings of a sole component: its dependencies and maintainer scripts.
+get_cmake_property(CPACK_COMPONENTS_ALL COMPONENTS)
 include(CPack)

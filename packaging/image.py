@@ -22,8 +22,8 @@ from oci_image import INSTALLATION_TOOLS, add_member, add_package, add_system, d
 NAME = "localhost/holdfast"
 USER_ID = 65532
 VOLUME = "/var/lib/holdfast"
-# Besides the libraries: roots for HTTPS to witnesses and OpenID providers, zones for `import --timezone`, os-release and common licences.
-DATA_PACKAGES = ("ca-certificates", "tzdata", "base-files")
+# Besides the package's dependencies: os-release and common licences.
+DATA_PACKAGES = ("base-files",)
 # The package depends on these for its maintainer scripts and its systemd unit.
 SERVICE_PACKAGES = ("adduser", "procps")
 # base-files depends on an awk, but does not run it.
