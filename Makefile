@@ -20,7 +20,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -41,6 +41,7 @@ help:
 	@echo 'make test-kubernetes   the Kubernetes demo, a Helm chart, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
+	@echo 'make test-systemd      an upgrade from the last release, reboots and renewals under systemd; EARLIER_DEB= and DEB= name packages; as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
 	@echo 'make test-debian13     build and test on Debian 13, in a folder beneath build/; as root'
@@ -56,6 +57,7 @@ help:
 	@echo 'make bench AGAINST=COMMIT ONLY=read   those rows as ratios to the program of an earlier commit, which is built once'
 	@echo 'make soak RUNS=10000    the server under faults of disk, power, clock, memory and clients; SEED=n plays it again'
 	@echo 'make soak-cluster RUNS=200   three servers on Ceph, killed, stalled and cut off; as root'
+	@echo 'make soak-life RUNS=50   random lives of a mirrored app under runc: releases, kills, full disks, restores and handovers; as root'
 	@echo 'make lint              linters and format checks on new code (CI runs it too); clang-tidy takes recent changes, or with ALL=1 every file'
 	@echo 'make format tidy clean'
 
@@ -127,7 +129,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-systemd test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -166,7 +168,7 @@ test-warnings: deps-more build/release/build.ninja
 	tests/no_warnings.sh build/warnings.log cmake --build --preset release --clean-first --target all more_tests mutants unit_tests
 
 # The tests' harness uses the quick build unless it is told otherwise.
-ON_RELEASE := test-kubernetes test-image demo-workload demo-kubernetes demo-cluster soak soak-cluster
+ON_RELEASE := test-kubernetes test-image demo-workload demo-kubernetes demo-cluster soak soak-cluster soak-life
 $(ON_RELEASE): export HOLDFAST_BINARY := $(CURDIR)/build/release/bin/holdfast
 $(ON_RELEASE): export HOLDFAST_FAULTY_FS := $(CURDIR)/build/release/tests/libfaulty_fs.so
 
@@ -188,6 +190,23 @@ test-gitea: deps-test deps-gitea
 test-packages:
 	@$(MAKE) --no-print-directory test-image
 	@$(MAKE) --no-print-directory test-reproducible
+
+LAST_RELEASE := 304db488
+EARLIER_DEB ?= build/systemd/holdfast-$(LAST_RELEASE).deb
+TESTED_DEB = $(or $(DEB),build/release/holdfast_$(PACKAGE_SUFFIX).deb)
+
+# The unoptimised package of a commit.
+build/systemd/holdfast-%.deb:
+	mkdir -p build/systemd/$*
+	git archive $* | tar -x -C build/systemd/$*
+	$(MAKE) -C build/systemd/$* quick
+	tests/packaging/quick_package.sh build/systemd/$* build/systemd/$*/build/quick/bin $@
+	rm -r build/systemd/$*
+
+test-systemd: deps-test $(EARLIER_DEB) $(or $(DEB),deb)
+	@$(call INSTALL,debootstrap systemd-container)
+	tests/packaging/minimal_system.sh build/systemd/debian $(EARLIER_DEB) $(TESTED_DEB)
+	EARLIER_DEB=$(EARLIER_DEB) DEB=$(TESTED_DEB) $(PYTEST) -x -vv tests/packaging/check_unattended.py
 
 test-image: image
 	@$(call INSTALL,runc umoci skopeo)
@@ -287,6 +306,11 @@ soak-cluster: build
 	@$(call INSTALL,$(filter ceph-%,$(MORE_TEST_PACKAGES)) iproute2 nftables)
 	cmake --build --preset release --target holdfast_rados faulty_fs
 	$(PYTHON) -B tests/rados/failover.py --cuts --runs $(RUNS) $(if $(SEED),--seed $(SEED))
+
+soak-life: RUNS = 50
+soak-life: build deps-more
+	cmake --build --preset release --target faulty_fs
+	tests/in_memory.sh $(PYTHON) -B tests/fault/life/lives.py --runs $(RUNS) $(if $(SEED),--seed $(SEED))
 
 bench: everything deps-bench
 	bench/run.sh build/release

@@ -1,33 +1,40 @@
 #!/bin/bash
-# A machine of its own for a test: systemd as the first process in namespaces of its own, on a layer above this machine's
-# files that is gone with it.   unshare -m -p -u -i -n -C --fork --kill-child boot.sh FOLDER
+# `unshare --mount boot.sh FOLDER SYSTEM TARGET` boots the files in SYSTEM under their own systemd, with only a loopback network.
+# Changes go to a layer in memory at FOLDER, which outlasts `systemctl reboot`. It is a machine for tests, not a security boundary.
 set -eu
-cd "$1"
-mount --make-rprivate /
-mount -t tmpfs tmpfs .
-cd "$1"
-mkdir -p upper work root
-mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
-cd root
-mount -t proc proc proc
-mount -t sysfs sysfs sys
-mount --rbind /dev dev
-mount -t tmpfs tmpfs dev/shm  # RemoveIPC= of a unit deletes its user's files there, and must not reach the real machine's.
-mount -t tmpfs tmpfs run
-mount -t tmpfs tmpfs tmp
-if mount -t tmpfs -o mode=755 tmpfs sys/fs/cgroup && mkdir sys/fs/cgroup/systemd &&
-  mount -t cgroup -o none,name=systemd cgroup sys/fs/cgroup/systemd 2>/dev/null; then
-  for controller in pids memory devices; do
-    mkdir sys/fs/cgroup/$controller
-    mount -t cgroup -o $controller cgroup sys/fs/cgroup/$controller
-  done
-else
-  umount sys/fs/cgroup
-  mount -t cgroup2 cgroup2 sys/fs/cgroup
+folder=$1 system=$2 target=$3 name=holdfast-test-$$
+mount -t tmpfs -o size=16G tmpfs "$folder"
+cd "$folder"
+mkdir upper work root workloads
+mount -t overlay overlay -o "lowerdir=$system,upperdir=upper,workdir=work" root
+rm -f root/usr/sbin/policy-rc.d  # It keeps packages from starting their services.
+
+options=(--quiet --directory=root --machine="$name" --register=no --private-network --console=read-only --resolv-conf=off --link-journal=no
+  --capability=CAP_IPC_LOCK --system-call-filter='@keyring landlock_create_ruleset landlock_add_rule landlock_restrict_self')
+options+=(--bind="$folder/workloads:/var/lib/holdfast-workloads")  # An overlay allows no ID-mapped mounts, which containers use.
+groups=()
+# If no systemd provides a scope, the machine gets control groups below ours. Its systemd must not manage those of other programs.
+if [[ ! -d /run/systemd/system ]]; then
+  options+=(--keep-unit)
+  while IFS=: read -r _ controller path; do
+    hierarchy=/sys/fs/cgroup/${controller#name=}
+    [[ -e $hierarchy/cgroup.procs ]] || hierarchy+=unified
+    [[ -d $hierarchy ]] || continue
+    groups+=("$hierarchy$path/$name")
+    mkdir "${groups[-1]}"
+    trap 'find "${groups[@]}" -depth -type d -delete' EXIT
+    [[ $controller != cpuset ]] || cp "$hierarchy$path"/cpuset.{cpus,mems} "${groups[-1]}"
+  done </proc/self/cgroup
 fi
-ip link set lo up
-mkdir before
-# Not chroot: who is in one gets no user namespace, and the unit and the workers of sealed modules each need one.
-pivot_root . before
-exec env -i container=holdfast-test PATH=/usr/sbin:/usr/bin:/sbin:/bin /bin/bash -c \
-  'umount -l /before; exec /lib/systemd/systemd --system --unit=basic.target'
+
+# runc writes to the control groups. In a user namespace, it can mount /proc and /sys only if each has a mount that nothing covers.
+init='findmnt -nlt cgroup -o TARGET | xargs -rn1 mount -o remount,bind,rw
+  mount --mkdir -t proc proc /run/uncovered/proc
+  mount --mkdir -t sysfs -o ro sysfs /run/uncovered/sys
+  exec /lib/systemd/systemd --unit=$0'
+boot() (
+  for group in "${groups[@]}"; do echo "$BASHPID" >"$group/cgroup.procs"; done
+  exec systemd-nspawn "${options[@]}" /bin/sh -c "$init" "$target" </dev/null
+)
+# With --keep-unit, systemd-nspawn leaves a reboot to its caller, and exits with 133.
+until boot; do (($? == 133)) || exit 1; done

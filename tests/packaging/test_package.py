@@ -41,7 +41,9 @@ def made_package(folder):
 
 @pytest.fixture(scope="module")
 def package(tmp_path_factory):
-    """It is made once for all files of this folder."""
+    """It is made once for all files of this folder, unless DEB names one."""
+    if os.environ.get("DEB"):
+        return pathlib.Path(os.environ["DEB"]).resolve()
     return made_package(tmp_path_factory.getbasetemp())
 
 
@@ -60,7 +62,7 @@ def commands():
 
 def test_control_names_what_the_program_needs(package):
     depends = sh("dpkg-deb", "-f", package, "Depends").stdout
-    for library in ("libc6", "libssl3", "librocksdb", "libsodium", "libgfshare", "libboost-json", "adduser", "procps"):
+    for library in ("libc6", "libssl3", "librocksdb", "libsodium", "libgfshare", "libboost-json", "adduser", "procps", "ca-certificates", "tzdata"):
         assert library in depends, depends
     assert not re.search(r"-dev\b|gtest|benchmark", depends), depends
     linked = re.findall(r"^\s+(\S+\.so\S*) => (\S+)", sh("ldd", BINARY).stdout, re.M)

@@ -1,76 +1,23 @@
 """The packaged unit under a real systemd, from installing to removing, with a sealed module run by it."""
 import json
 import os
-import pathlib
 import shutil
-import subprocess
-import time
 
 import pytest
 
-from test_package import BUILD, HANG_SECONDS, ROOT, package, sh  # noqa: F401
+from systemd_machine import WORK, Machine, wait_for
+from test_package import BUILD, ROOT, package, sh  # noqa: F401
 
-HERE = pathlib.Path(__file__).resolve().parent
-WORK = "/var/lib/holdfast"
 LAYERS = ("user namespace", "mount namespace", "network namespace", "PID namespace", "IPC namespace", "no privileges",
           "Landlock", "seccomp", "no descriptors", "memory limit", "no core files", "death with the trustee")
 
 
-def wait_for(condition, what):
-    end = time.monotonic() + HANG_SECONDS
-    while True:
-        found = condition()
-        if found:
-            return found
-        assert time.monotonic() < end, f"{what} did not come"
-        time.sleep(0.05)
-
-
-class Machine:
-    """Runs commands in the namespaces of a systemd of one's own."""
-
-    def __init__(self, folder):
-        self.log = open(folder.parent / "boot.log", "wb")
-        self.unshare = subprocess.Popen(["unshare", "-m", "-p", "-u", "-i", "-n", "-C", "--fork", "--kill-child",
-                                         str(HERE / "boot.sh"), str(folder)], stdout=self.log, stderr=self.log)
-        wait_for(lambda: self.ended or self.children(), "the first process")
-        self.first = next(iter(self.children()), None)
-        wait_for(lambda: self.ended or
-                 self("systemctl", "is-active", "basic.target", check=False).stdout.strip() == "active", "systemd")
-
-    @property
-    def ended(self):
-        return self.unshare.poll() is not None
-
-    def children(self):
-        return sh("pgrep", "-P", self.unshare.pid, check=False).stdout.split()
-
-    def __call__(self, *command, **options):
-        return sh("nsenter", "-t", self.first, "-m", "-p", "-u", "-i", "-n", "-C", "-r", "-w", "--", *command, **options)
-
-    def path(self, inside):
-        return pathlib.Path(f"/proc/{self.first}/root{inside}")
-
-    def holdfast(self, *command, **options):
-        return self("env", f"HOLDFAST_DIR={WORK}", "holdfast", *command, **options)
-
-    def end(self):
-        self.unshare.kill()
-        self.unshare.wait()
-        self.log.close()
-
-
 @pytest.fixture
 def machine(tmp_path):
-    if os.geteuid() != 0 or not shutil.which("unshare") or not pathlib.Path("/lib/systemd/systemd").exists():
-        pytest.skip("wants root, unshare and systemd")
-    folder = tmp_path / "machine"
-    folder.mkdir()
-    one = Machine(folder)
-    if one.ended:
-        pytest.skip("no systemd starts here: " + (tmp_path / "boot.log").read_text()[-300:])
-    yield one
-    one.end()
+    if os.geteuid() != 0 or not shutil.which("systemd-nspawn") or sh("unshare", "--mount", "true", check=False).returncode != 0:
+        pytest.skip("wants root and systemd-nspawn, and the right to mount")
+    with Machine(tmp_path) as one:
+        yield one
 
 
 def release(machine, folder, name, number, wasm):
@@ -196,7 +143,6 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     for wasm in ("trainer.wasm", "ranker.wasm", "hostile-spin.wasm"):
         shutil.copy(BUILD / "bin/modules" / wasm, machine.path(f"{folder}/{wasm}"))
     machine.path(f"{folder}/source/main.cc").write_text("int main() {}\n")
-    machine("rm", "-f", "/usr/sbin/policy-rc.d")  # with which images of containers keep packages from their services
     machine("dpkg", "-i", f"{folder}/holdfast.deb")
     machine("systemctl", "start", "holdfast")  # nothing to serve yet, which is no failure
     assert machine("systemctl", "is-failed", "holdfast", check=False).stdout.strip() != "failed"
@@ -249,6 +195,8 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     check_mirror(machine)
     check_escrow(machine)
     assert '"evidence_url"' in machine("journalctl", "-u", "holdfast", "-o", "cat", "--no-pager").stdout
+    assert machine("systemctl", "is-enabled", "holdfast-backup.timer", check=False).stdout.strip() == "disabled"
+    machine("systemctl", "enable", "--now", "holdfast-backup.timer")
     machine("dpkg", "-r", "holdfast")
-    assert "active" not in machine("systemctl", "is-active", "holdfast", "holdfast-escrow.timer", check=False).stdout.split()
+    assert "active" not in machine("systemctl", "is-active", "holdfast", "holdfast-backup.timer", "holdfast-escrow.timer", check=False).stdout.split()
     assert machine.path(f"{WORK}/keys/root.keys").exists()

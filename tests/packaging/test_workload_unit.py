@@ -3,8 +3,9 @@ import pathlib
 import shutil
 import sys
 
+from systemd_machine import wait_for
 from test_package import ROOT, package  # noqa: F401
-from test_unit import machine, wait_for  # noqa: F401
+from test_unit import machine  # noqa: F401
 
 sys.path.append(str(ROOT / "examples/workload"))
 import oci_image  # noqa: E402
@@ -43,7 +44,6 @@ def test_it_runs_a_workload_until_it_is_stopped(machine, package, tmp_path):  # 
 
     machine.path(FOLDER).mkdir()
     shutil.copy(package, machine.path(f"{FOLDER}/holdfast.deb"))
-    machine("rm", "-f", "/usr/sbin/policy-rc.d")
     machine("dpkg", "-i", f"{FOLDER}/holdfast.deb")
     release_site(machine, tmp_path)
     options = machine.path("/etc/holdfast/workloads/site.conf")
