@@ -7,8 +7,8 @@ source=$(realpath "$1") programs=$(realpath "$2") out=$(realpath -m "$3")
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 cd "$work"
-ln -s "$source"/{packaging,docs,rules,examples} .
-cp "$source"/{NOTICE,README.md,CHANGELOG.md} .
+ln -s "$source"/{packaging,examples} .
+cp -r "$source"/{docs,rules,NOTICE,README.md,CHANGELOG.md} .
 echo 'int main() {}' >empty.c
 grep -E '^(cmake_minimum_required|project)\(' "$source/CMakeLists.txt" >CMakeLists.txt
 cat >>CMakeLists.txt <<'END'
