@@ -92,6 +92,27 @@ TEST(Backup, taken_while_writing_has_all_that_was_acknowledged_before_and_no_rec
   }
 }
 
+TEST(Backup, taken_while_writing_has_the_document_of_each_entry) {
+  const Scratch scratch;
+  const auto store = must_open(scratch / "store");
+  const std::uint64_t token = store->acquire("log", "w", std::chrono::hours(1)).value();
+  {
+    const std::jthread writer([&](const std::stop_token& stop) {
+      for (std::uint64_t n = 0; !stop.stop_requested(); ++n) {
+        const std::string name = "statement/" + std::to_string(n);
+        const Blob document{name, "text"};
+        ASSERT_TRUE(store->put_blobs({&document, 1}));
+        ASSERT_TRUE(store->append("log", n, 1, "e", token));
+      }
+    });
+    while (store->end("log") == 0u) std::this_thread::yield();
+    ASSERT_TRUE(store->backup(scratch / "backup", scratch / "keys"));
+  }
+  ASSERT_TRUE(restore_rocksdb(scratch / "backup", scratch / "keys", scratch / "restored"));
+  const auto restored = must_open(scratch / "restored");
+  EXPECT_EQ(*restored->get_blob("statement/" + std::to_string(*restored->end("log") - 1)), "text");
+}
+
 TEST(Backup, an_old_backup_of_records_brings_no_key_back) {
   const Scratch scratch;
   const auto store = must_open(scratch / "store");

@@ -8,6 +8,7 @@
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/utilities/stackable_db.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -447,9 +448,31 @@ Result<void> RocksInstance::verify() const {
   return {};
 }
 
-Result<void> RocksInstance::checkpoint(const std::string& path) {
+namespace {
+
+/// A checkpoint has what the database has when it lists its files.
+class CheckpointSource final : public rocksdb::StackableDB {
+ public:
+  CheckpointSource(rocksdb::DB* borrowed, const RocksInstance::Around& around)
+      : StackableDB(std::shared_ptr<rocksdb::DB>(borrowed, [](rocksdb::DB*) {})), around_(around) {}
+
+  rocksdb::Status GetLiveFilesStorageInfo(const rocksdb::LiveFilesStorageInfoOptions& options,
+                                          std::vector<rocksdb::LiveFileStorageInfo>* files) override {
+    rocksdb::Status status;
+    around_([&] { status = db_->GetLiveFilesStorageInfo(options, files); });
+    return status;
+  }
+
+ private:
+  const RocksInstance::Around& around_;
+};
+
+}  // namespace
+
+Result<void> RocksInstance::checkpoint(const std::string& path, const Around& around) {
+  CheckpointSource source(db_.get(), around);
   rocksdb::Checkpoint* created = nullptr;
-  rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &created);
+  rocksdb::Status status = rocksdb::Checkpoint::Create(around ? &source : db_.get(), &created);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(created);
   if (status.ok()) status = checkpoint->CreateCheckpoint(path);
   if (!status.ok()) return tl::unexpected<Error>(error(status, status.IsCorruption() ? path_ : path));

@@ -8,6 +8,7 @@
 #include <rocksdb/write_buffer_manager.h>
 
 #include <atomic>
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <set>
@@ -102,8 +103,9 @@ class RocksInstance {
   /// Reads every block of every file against its checksum.
   Result<void> verify() const;
   /// A copy, in `path`, which must not exist, without syncs. It opens as an instance once its list is written
-  /// (note_files_of).
-  Result<void> checkpoint(const std::string& path);
+  /// (note_files_of). `around` must call the short step that fixes the copy's contents. The files are copied later.
+  using Around = std::function<void(const std::function<void()>& step)>;
+  Result<void> checkpoint(const std::string& path, const Around& around = {});
   std::uint64_t property(const char* name) const;  ///< summed over the families
 
   Error error(const rocksdb::Status& status) const { return error(status, path_); }

@@ -165,15 +165,22 @@ Result<FileList> RocksLog::checkpoint(const std::string& path) {
   };
   // What is sealed into blobs from here on stays in the journals too, so that the copies join.
   const auto untrimmed = hold();
-  HF_CHECK(instance_.checkpoint(path));
+  HF_CHECK(instance_.flush());  // This leaves little to flush while new blobs wait.
+  // An entry can name a document that was stored just before it, so blobs and journals must be of one moment.
+  std::optional<decltype(hold())> held;
+  HF_CHECK(instance_.checkpoint(path, [&](const std::function<void()>& list_files) {
+    const std::lock_guard lock(blobs_);
+    list_files();
+    held.emplace(hold());
+  }));
+  HF_ASSERT(held);
   const std::string folder = journals_of(path);
   std::error_code failed;
   if (!std::filesystem::create_directory(folder, failed)) {
     return tl::unexpected<Error>(disk_error(failed.value(), folder));
   }
-  const auto held = hold();
   FileList reach;
-  for (const auto& [name, journal] : held) {
+  for (const auto& [name, journal] : *held) {
     HF_CHECK(journal.copy_to(folder));
     reach.emplace(Journal::all_files(name), journal.end());
   }
