@@ -64,11 +64,14 @@ Result<void> Backups::Rotation::open() {
                 "any server of a cluster can lead, so set 'records' and 'keys' under 'backups' in holdfast.yaml to "
                 "folders that all servers mount");
   }
-  std::error_code ignored;  // Folder::open reports what is missing.
   for (const backups::Folder& folder : folders_) {
-    if (is_default()) std::filesystem::create_directories(folder.path().parent_path(), ignored);
+    std::error_code why;  // Folder::open reports the other causes.
+    if (is_default()) std::filesystem::create_directories(folder.path().parent_path(), why);
+    if (why == std::errc::no_space_on_device)
+      return fail(Code::unavailable, "backup.room", folder.path().parent_path(), "the disk is full; free some space");
     HF_CHECK(folder.open(!is_default() && state_.parents.contains(folder.path().parent_path())));
   }
+  std::error_code ignored;
   // The backups from before the folders were configured must expire too.
   for (const backups::Folder& former : {default_keys_, default_records_}) {
     const auto is_same = [&](const auto& each) {
