@@ -1,5 +1,6 @@
 """References, indexes and legal holds at a crash in the middle of one change, and when their time is over."""
 import contextlib
+import errno
 import json
 import os
 import pathlib
@@ -206,3 +207,15 @@ def test_a_hold_hides_its_records_when_its_time_is_over_and_the_sweep_erases_it(
     assert seen() == ended
     # Exports show what is stored, so they can have the records until the sweep.
     assert [before_sweep[way] for way in ("query", "count", "by key")] == [ended[way] for way in ("query", "count", "by key")], before_sweep
+
+
+def test_a_failed_log_does_not_show_what_it_has_not_stored(server: campaign.Server) -> None:
+    app, choices = server.client("app-us"), "/v1/subjects/una/choices"
+    assert app.call("PUT", "/v1/collections/profile/subjects/una", '{"zip": "10001"}', {"Content-Type": "application/json"}).status == 201
+    server.control.arm(campaign.WRITE, 1, campaign.FAIL_FOREVER, errno.EIO)
+    assert app.call("PUT", choices + "/personalize.content", '{"choice": "objected"}', {"Content-Type": "application/json"}).status == 503
+    assert {app.call("GET", path).code for path in (choices, "/v1/orders", "/v1/workloads")} == {"evidence.log.failed"}
+    assert "not-ready" in server.client("oracle").call("GET", "/v1/status").json()
+    server.kill()
+    server.control.disarm()
+    server.start()

@@ -1,8 +1,11 @@
 #include "server/routes/guards.h"
 
+#include <algorithm>
+#include <array>
 #include <boost/beast/http/field.hpp>
 
 #include "base/hash.h"
+#include "evidence/log.h"
 #include "trustee/write/writes.h"
 
 namespace holdfast::server {
@@ -107,9 +110,24 @@ Task<void> call_changing(Service& service, const Operation& operation, Exchange&
   co_return co_await operation.handler(service, exchange);
 }
 
+/// These show the ledger without an entry of their own. The status is not among them, because it explains a failure.
+bool shows_ledger(const Route& route) {
+  constexpr std::array<std::string_view, 7> kPaths{"/v1/orders", "/v1/workloads", "/v1/modules", "/v1/tickets",
+      "/v1/notices", "/v1/erasures/{token}", "/v1/subjects/{subject}/choices"};
+  return route.method == "GET" && std::ranges::count(kPaths, route.path) > 0;
+}
+
+/// The ledger also has the entries that a failed log could not store, and loses them when the server resumes.
+Task<void> call_unless_log_failed(Service& service, const Operation& operation, Exchange& exchange) {
+  if (Result<void> ready = service.trustee.ready(); !ready && evidence::is_closed_for_good(ready.error()))
+    co_return ready;
+  co_return co_await operation.handler(service, exchange);
+}
+
 }  // namespace
 
 Task<void> call_guarded(Service& service, const Operation& operation, Exchange& exchange) {
+  if (shows_ledger(operation.route)) return call_unless_log_failed(service, operation, exchange);
   const bool only_reads = operation.route.method == "GET" || operation.guards == Guards::none;
   return only_reads ? operation.handler(service, exchange) : call_changing(service, operation, exchange);
 }
