@@ -39,33 +39,6 @@ bool has_volumes(const Snapshots& all) {
   return std::ranges::any_of(all, [](const SnapshotInfo& each) { return !volumes_in(each).empty(); });
 }
 
-Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted) {
-  std::set<std::string> machines;
-  std::string newest;
-  bool is_ambiguous = false;
-  for (const SnapshotInfo& each : all) {
-    if (each.id == wanted) return each;
-    if (each.is_marked || !machines.insert(each.machine).second) continue;
-    newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
-    // A machine whose last snapshot was restored has been replaced.
-    is_ambiguous = is_ambiguous || (machines.size() > 1 && !each.is_restored);
-  }
-  if (wanted != 0 || all.empty()) {
-    return fail(Code::not_found, "workload.restore.unknown", "",
-                fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
-  }
-  const auto good = std::ranges::find(all, false, &SnapshotInfo::is_marked);
-  if (good == all.end()) {
-    return fail(
-        Code::conflict, "workload.restore.marked", "",
-        fmt::format("every snapshot is marked, so files may be missing or torn. Pass --restore {} for the newest",
-                    all.front().id));
-  }
-  if (!is_ambiguous || !has_volumes(all)) return *good;
-  return fail(Code::conflict, "workload.restore.ambiguous", "",
-              fmt::format("several machines have snapshots. Pass {}--restore none to start empty", newest));
-}
-
 /// Volumes that are incomplete, or of unknown origin, would be served and then saved as the newest snapshot.
 Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& state, const Snapshots& all,
                                 const VolumeNames& missing, std::uint64_t wanted, std::uint64_t replaced_at) {
@@ -171,6 +144,35 @@ Result<void> leave_out_provided(const SnapshotSetup& setup, const sealed::Worklo
 
 }  // namespace
 
+Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted, const ReplacedAt& replaced_at) {
+  std::set<std::string> machines;
+  std::string newest;
+  bool is_ambiguous = false;
+  for (const SnapshotInfo& each : all) {
+    if (each.id == wanted) return each;
+    if (each.is_marked || !machines.insert(each.machine).second) continue;
+    newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
+    if (machines.size() == 1 || each.is_restored) continue;
+    // The restore of an earlier snapshot replaces a machine too.
+    HF_TRY(const std::uint64_t replaced, replaced_at(each.machine));
+    is_ambiguous = is_ambiguous || each.is_machine_running || replaced < each.id;
+  }
+  if (wanted != 0 || all.empty()) {
+    return fail(Code::not_found, "workload.restore.unknown", "",
+                fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
+  }
+  const auto good = std::ranges::find(all, false, &SnapshotInfo::is_marked);
+  if (good == all.end()) {
+    return fail(
+        Code::conflict, "workload.restore.marked", "",
+        fmt::format("every snapshot is marked, so files may be missing or torn. Pass --restore {} for the newest",
+                    all.front().id));
+  }
+  if (!is_ambiguous || !has_volumes(all)) return *good;
+  return fail(Code::conflict, "workload.restore.ambiguous", "",
+              fmt::format("several machines have snapshots. Pass {}--restore none to start empty", newest));
+}
+
 Result<void> discard_unfinished(const SnapshotSetup& setup, const VolumeState& state) {
   setup.notify(fmt::format("discarding what an interrupted {} wrote", state.loaded.empty() ? "restore" : "load"));
   return remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse);
@@ -221,7 +223,8 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   // It matters only to a machine without volumes that all snapshots have expired.
   if (!listed && listed.error().slug != "workload.snapshot.expired") HF_CHECK(listed);
   const Snapshots all = listed.value_or(Snapshots());
-  HF_TRY(const std::uint64_t replaced_at, setup.store.replaced_at(setup.machine));
+  const ReplacedAt ask_store = [&setup](const std::string& machine) { return setup.store.replaced_at(machine); };
+  HF_TRY(const std::uint64_t replaced_at, ask_store(setup.machine));
   if (request.is_declined) state.confirmed = std::max(state.confirmed, replaced_at);
   if (state.is_restoring() && request.is_declined) {
     setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
@@ -237,7 +240,7 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
                   "with what it has written");
     }
     HF_TRY(const SnapshotInfo snapshot,
-           choose_snapshot(all, request.snapshot != 0 ? request.snapshot : state.restored));
+           choose_snapshot(all, request.snapshot != 0 ? request.snapshot : state.restored, ask_store));
     HF_CHECK(discard_unfinished(setup, state));
     return begin_restore(setup, spec, snapshot, request);
   }
@@ -260,7 +263,7 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   if (all.empty() && request.snapshot == 0)
     return VolumeState{.phase = request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown,
                        .confirmed = replaced_at};
-  HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot));
+  HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot, ask_store));
   if (request.snapshot == 0 && snapshot.is_machine_running && snapshot.machine != setup.machine && has_volumes(all)) {
     return fail(
         Code::conflict, "workload.restore.ambiguous", snapshot.machine,

@@ -12,6 +12,13 @@ struct RestoreRequest {
   std::string archives_folder;  ///< gets the missing images, whose import verifies them
 };
 
+/// Returns the entry of the last restore that replaced a machine, or 0.
+using ReplacedAt = std::function<Result<std::uint64_t>(const std::string& machine)>;
+/// `all` has the newest first. If `wanted` is 0, the newest good one is chosen, unless another machine has data that
+/// no restore has replaced.
+Result<SnapshotInfo> choose_snapshot(const std::vector<SnapshotInfo>& all, std::uint64_t wanted,
+                                     const ReplacedAt& replaced_at);
+
 /// Decides whether the instance begins with a restore, and then fetches the missing images and secrets. It discards
 /// what an interrupted restore wrote. Errors: "workload.restore.*"; those of the store.
 Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
