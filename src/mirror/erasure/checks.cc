@@ -113,6 +113,10 @@ InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vecto
           file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : Traces(state_).position());
     }
   }
+  // Once all people with earlier files are erased, only later files can show that a restored or moved store is right.
+  if (std::ranges::all_of(out.samples, [](const auto& each) { return each.second.locations.empty(); })) {
+    for (auto& [file, sample] : out.samples) sample.locations = Traces(state_).sample(*file, Traces(state_).position());
+  }
   for (const InspectedPerson& person : people) {
     for (const KnownFile& file : person.known_files) {
       const auto sample = out.samples.find(file.mapped);

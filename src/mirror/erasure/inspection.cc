@@ -114,6 +114,8 @@ void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedP
           "did; correct those rows, or delete the files");
     if (!swept->refusal.empty()) person.doubt = about(swept->refusal);
     if (!was_same_store || !is_same_store()) person.doubt = about(kUnrecognisedStore);
+    // Nothing is removed from such a store, so its files must not block an erasure whose check is waived.
+    if (!was_same_store) swept->doubtful.merge(swept->removable);
     person.files[address.name] = *std::move(swept);
   }
 }

@@ -114,6 +114,33 @@ def test_a_denied_bucket_and_an_unmounted_folder_are_unknown(shop, uploads, tmp_
     assert ended(shop, 2)["outcomes"] == {"checked": 2} and uploads.removed() == files_of(1) | files_of(9)
 
 
+@pytest.mark.full
+def test_new_files_vouch_for_a_new_folder_only_when_no_earlier_one_is_expected(shop, uploads, tmp_path):
+    def join_and_leave(user):
+        uploads.write(f"{user}.png")
+        shop.sql(f"INSERT INTO users (id, email, avatar) VALUES ({user}, 'u{user}@example.org', '{user}.png')")
+        shop.wait()
+        shop.erase(user)
+
+    def waive():
+        shop.wait(lambda status: "unchecked" in status["pauses"])
+        shop.confirm("unchecked", 1)
+
+    shop.sql("UPDATE users SET avatar = NULL, home = NULL WHERE id > 2")
+    shop.start().wait()
+    shop.erase(1)
+    ended(shop, 1)
+    uploads.root.rename(tmp_path / "former")
+    join_and_leave(11)
+    waive()
+    ended(shop, 2)
+    shop.erase(2)
+    waive()
+    ended(shop, 3)
+    join_and_leave(12)
+    assert ended(shop, 4)["outcomes"] == {"checked": 2, "not-checked": 2} and os.listdir(uploads.root) == ["11.png"]
+
+
 def test_unsafe_locations_holds_and_pauses_remove_nothing(shop, uploads, tmp_path):
     (tmp_path / "outside").mkdir()
     (tmp_path / "outside/file").touch()
