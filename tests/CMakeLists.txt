@@ -76,6 +76,7 @@ if(NOT HOLDFAST_SANITIZE)
   # One run for each step of a handover.
   add_test(NAME fault_handover
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/in_memory.sh ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/fault/handover.py --runs 5 --seed 1)
+  holdfast_pytest(fault_life fault/life)
   holdfast_pytest(fault_memory fault/test_memory.py)
   holdfast_pytest(fault_first_start fault/test_first_start.py)
   holdfast_pytest(fault_clock fault/test_clock.py)

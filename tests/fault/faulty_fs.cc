@@ -10,6 +10,7 @@
 #undef _FORTIFY_SOURCE  // it would define inline versions of the functions that this file defines
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -402,6 +403,15 @@ int unlink(const char* path) {
   save(path, saved, sizeof saved);
   note("U %s\t%s\n", path, saved);
   return static_cast<int>(syscall(SYS_unlink, path));
+}
+
+/// A deadline by a clock that is behind has passed already for the kernel, so the engine's timers would spin.
+int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, const timespec* deadline) {
+  constexpr time_t kUptimeSecondsMax = 1'000'000'000;
+  const bool is_date = deadline->tv_sec > kUptimeSecondsMax;
+  timespec moved = *deadline;
+  if (const std::int64_t ahead = get(kClockMs) + get(kPassedMs); is_date && ahead < 0) moved.tv_sec -= ahead / 1000;
+  return pthread_cond_clockwait(condition, mutex, is_date ? CLOCK_REALTIME : CLOCK_MONOTONIC, &moved);
 }
 
 int clock_gettime(clockid_t clock, timespec* out) {

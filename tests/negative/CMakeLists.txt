@@ -49,6 +49,12 @@ holdfast_mutant(record-keys-bypass-prohibitions agreement src/agreement/checks/c
 holdfast_mutant(hidden-reference-not-a-channel agreement src/agreement/checks/channels.cc)
 holdfast_mutant(writes-confirm-only-unique-values agreement src/agreement/checks/channels.cc)
 holdfast_mutant(export-not-a-disclosure ledger src/ledger/subjects/disclosed.cc)
+holdfast_mutant(doubted-id-not-withheld mirror src/mirror/server_report.cc)
+holdfast_mutant(erasure-not-repeated mirror src/mirror/erasure/erasures.cc)
+holdfast_mutant(finished-task-forgotten workload_sandbox src/workload/sandbox/pod.cc)
+holdfast_mutant(expiry-frees-shared-pieces trustee src/trustee/workloads/snapshots.cc)
+holdfast_mutant(killed-container-not-restarted workload_sandbox src/workload/sandbox/pod.cc)
+holdfast_mutant(gap-misplaced verify src/audit/verify/auditor.cc)
 
 get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)
 list(JOIN mutants "," names)

@@ -2,6 +2,8 @@
 import os
 import pathlib
 import shutil
+import subprocess
+import sys
 import tempfile
 
 import pytest
@@ -9,6 +11,7 @@ import pytest
 import drill
 import exits
 from leaks.search import Search, build_module
+from workload_rig import needs_root
 from worlds.pair import Pair
 
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
@@ -20,6 +23,13 @@ LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-
 LEAK_SEED = 0
 #: The bugs that the two-world test must find, each with a seed whose agreement has that channel.
 DIFFERENCES = {"hidden-reference-not-a-channel": 40, "writes-confirm-only-unique-values": 9}
+#: The bugs that a random life must find, each with the rule that it breaks and the events that show it.
+LIVES = {"doubted-id-not-withheld": (1, "sign-up calm lose-machine:oldest sign-up@1"),
+         "erasure-not-repeated": (2, "erase:my-data calm lose-machine:oldest"),
+         "finished-task-forgotten": (3, "kill:gateway"),
+         "expiry-frees-shared-pieces": (4, "pass-minutes:70 calm pass-minutes:70"),
+         "killed-container-not-restarted": (5, "kill:web"),
+         "gap-misplaced": (6, "lose-store:gap write@2 write@1")}
 #: These take longest, and `make test-more` runs another bug against the same search or step.
 SLOW = {"retention-skipped", "export-not-a-disclosure", "writes-confirm-only-unique-values"}
 
@@ -40,7 +50,7 @@ def test_nothing_is_found_in_the_true_binary(template, tmp_path):
     assert not findings, f"seed {SEED}, step {step}: {findings}"
 
 
-@for_each(name for name in NAMES if name not in {**LEAKS, **DIFFERENCES})
+@for_each(name for name in NAMES if name not in {**LEAKS, **DIFFERENCES, **LIVES})
 def test_a_bug_is_found(template, tmp_path, name):
     step, findings = drill.drill(template, tmp_path, FOLDER / f"holdfast_{name}", SEED)
     print(f"seed {SEED}, found by {step}: {findings[:3]}")
@@ -65,6 +75,22 @@ def test_a_difference_between_two_worlds_is_found(tmp_path, name):
     installation = drill.e2e.Holdfast(tmp_path / "installation")
     assert Pair(installation, tmp_path / "true", DIFFERENCES[name]).find_leak() is None
     assert Pair(installation, tmp_path / "bug", DIFFERENCES[name], FOLDER / f"holdfast_{name}").find_leak()
+
+
+@needs_root
+@for_each(LIVES)
+def test_a_life_breaks_the_rule(tmp_path, name):
+    def play(binary):
+        return subprocess.run([sys.executable, drill.HERE.parent / "fault/life/lives.py", "--seed=2", "--no-crowd", "--patience=40",
+                               "--keep", tmp_path, "--play", *events.split()],
+                              env=os.environ | {"HOLDFAST_BINARY": str(binary)}, stdout=subprocess.PIPE, text=True).stdout
+
+    rule, events = LIVES[name]
+    shutil.copy(FOLDER / f"holdfast_{name}", tmp_path / "holdfast")
+    (tmp_path / "holdfast-sealed-worker").symlink_to(drill.e2e.BINARY.with_name("holdfast-sealed-worker"))
+    print(said := play(tmp_path / "holdfast"))
+    assert f"  rule {rule}: " in said and f"--seed 2 --no-crowd --play {events}" in said and (tmp_path / "life-2/life.log").exists()
+    assert "0 of 1 lives failed" in play(drill.e2e.BINARY)
 
 
 @pytest.fixture(scope="session")

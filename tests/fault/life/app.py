@@ -1,0 +1,132 @@
+"""The app that lives the random life: accounts, posts and uploads in PostgreSQL and a folder. It runs in the container `web`.
+
+POST /ACTION/LOGIN/ITEM acts for the user with that login. With IDS=counter, ids come from a table, so a restore hands them out again.
+"""
+import contextlib
+import functools
+import os
+import pathlib
+import signal
+import socket
+import socketserver
+import ssl
+import struct
+import threading
+
+UPLOADS = pathlib.Path("/uploads")
+NEXT_ID = {"sequence": "SELECT nextval('users_id_seq') AS id", "counter": "UPDATE counter SET id = id + 1 RETURNING id"}
+
+
+class Database:
+    """PostgreSQL's simple query protocol, so that the image needs no driver."""
+
+    def __init__(self):
+        self.stream, self.lock = None, threading.Lock()
+
+    @contextlib.contextmanager
+    def transaction(self):
+        with self.lock:
+            try:
+                if not self.stream:
+                    self.stream = socket.create_connection(("127.0.0.1", 5432)).makefile("rwb")
+                    self.exchange(b"", b"\0\3\0\0user\0postgres\0")
+                self.query("BEGIN")
+                yield self.query
+                self.query("COMMIT")
+            except OSError:
+                self.stream = None
+                raise
+
+    def query(self, text):
+        """Returns the first column."""
+        return self.exchange(b"Q", text.encode())
+
+    def exchange(self, kind, body):
+        self.stream.write(kind + struct.pack(">I", len(body) + 5) + body + b"\0")
+        self.stream.flush()
+        rows = []
+        while len(head := self.stream.read(5)) == 5:
+            kind, body = head[:1], self.stream.read(int.from_bytes(head[1:], "big") - 4)
+            if kind == b"E":
+                raise OSError(body)
+            if kind == b"D":
+                rows.append(body[6:].decode())
+            if kind == b"Z":
+                return rows
+        raise OSError("the database has closed the connection")
+
+
+@functools.cache
+def vault_context():
+    context = ssl.create_default_context(cafile=os.environ["HOLDFAST_CA"])
+    context.load_cert_chain(os.environ["HOLDFAST_CERT"], os.environ["HOLDFAST_KEY"])
+    return context
+
+
+def call_vault(method, path):
+    host = os.environ["HOLDFAST_SERVER"].removeprefix("https://")
+    with vault_context().wrap_socket(socket.create_connection((host, 443), 10), server_hostname=host) as connection:
+        connection.sendall(f"{method} {path} HTTP/1.1\r\nHost: {host}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".encode())
+        response = connection.makefile("rb").read().decode()
+    return int(response[9:12] or 503), response.partition("\r\n\r\n")[2]
+
+
+def read_upload(user, item):
+    with contextlib.suppress(FileNotFoundError):
+        return (UPLOADS / user / item).read_text()
+    return ""
+
+
+def act(query, action, user, item):
+    if action == "write":
+        query(f"INSERT INTO posts (author, body) VALUES ({user}, '{item}')")
+    elif action == "upload":
+        query(f"INSERT INTO uploads (owner, name) VALUES ({user}, '{item}')")
+        (UPLOADS / user).mkdir(exist_ok=True)
+        (UPLOADS / user / item).write_text(item)
+    elif action == "rename":
+        query(f"UPDATE users SET email = '{item}@example.org' WHERE id = {user}")
+    elif action == "erase":
+        query(f"DELETE FROM users WHERE id = {user}")  # The files are left to the mirror.
+    elif action == "page":
+        return [*query(f"SELECT email FROM users WHERE id = {user} UNION ALL SELECT body FROM posts WHERE author = {user}"),
+                *(read_upload(user, name) for name in query(f"SELECT name FROM uploads WHERE owner = {user}"))]
+    return []
+
+
+def respond(action, login="", item=""):
+    if action == "files":  # Uploads are public to those who know their address, with or without a row.
+        return 200, " ".join(read_upload(login, name) for name in item.split(",") if name)
+    with DATABASE.transaction() as query:
+        if action == "version":
+            return 200, " ".join([os.environ["CODE"], *query("SELECT code || '@' || extract(epoch FROM at) FROM migrations")])
+        if action == "sign-up":
+            query(f"WITH new AS ({NEXT_ID[os.environ['IDS']]}) INSERT INTO users SELECT id, '{login}', '{item}@example.org' FROM new")
+        user = "".join(query(f"SELECT id FROM users WHERE login = '{login}' FOR KEY SHARE"))
+        if not user:
+            return 404, ""
+        if action not in ("export", "restrict"):
+            return 200, " ".join([user, *act(query, action, user, item)])
+    return call_vault("GET", f"/v1/subjects/{user}/export") if action == "export" else call_vault("PUT", f"/v1/subjects/{user}/restriction")
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        words, length = self.rfile.readline().decode().split(), 0
+        while line := self.rfile.readline().strip().lower():
+            length = int(line[15:]) if line.startswith(b"content-length:") else length
+        self.rfile.read(length)
+        if not words:
+            return
+        try:
+            status, text = respond(*words[1].split("/")[1:])
+        except OSError as error:
+            status, text = 503, repr(error)
+        self.wfile.write(f"HTTP/1.0 {status} -\r\nContent-Length: {len(text.encode())}\r\n\r\n{text}".encode())
+
+
+if __name__ == "__main__":
+    DATABASE = Database()
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
+    socketserver.ThreadingTCPServer(("", 8000), Handler).serve_forever()

@@ -1,0 +1,108 @@
+"""What must hold once all events have ended."""
+import hashlib
+import io
+import json
+import tarfile
+import time
+
+from custody.people import audit
+from model import Violation, items_in, people_in
+from workload_api import Gateway
+
+KEEP_SECONDS = 2 * 3600
+WAIVERS = {f"mirror confirm {pause}" for pause in ("strangers", "unchecked", "other-people", "returned")}
+
+
+class Inspection:
+    def __init__(self, site, model, people, operations):
+        self.site, self.model, self.people, self.operations, self.until = site, model, people, operations, operations.until
+        self.read = {}  # A snapshot is read again only after a restart, a new snapshot or an expiry.
+
+    def run(self):
+        self.until("the site", self.serves)
+        self.until("the mirror", self.is_mirror_current)
+        for person in self.people.all:
+            self.until(f"the erasure of {person.name}", lambda: self.people.read_receipt(person))
+            if person.outcome not in (None, "checked") and not WAIVERS & self.operations.administrator.remedies.keys():
+                raise Violation(5, f"the erasure of {person.name} ended as {person.outcome}, although nobody waived its check")
+            self.until(f"the vault and the app to agree on {person.name}", lambda: self.is_in_step(person), 3)
+        self.until("the snapshots to be read", self.read_snapshots, 4)
+        self.verify()
+
+    def serves(self):
+        answer = self.site.visit("version")
+        assert answer.status == 200, answer.body
+        code, *rows = answer.body.decode().split()
+        applied = [(int(row.split("@")[0]), float(row.split("@")[1])) for row in rows]
+        self.model.check_migrations(applied)
+        if int(code) not in dict(applied):
+            raise Violation(3, f"code {code} serves without its migration")
+        assert int(code) == self.operations.code_in_force(), f"code {code} still serves"
+        return True
+
+    def is_mirror_current(self):
+        status = self.site.mirror_status()
+        waiting = {name: status[name] for name in ("problems", "pauses", "rejected", "copying", "restoring", "pending_erasures") if status[name]}
+        assert not waiting, waiting
+        return status["current_at_ms"] / 1000 > time.time() - 5
+
+    def is_in_step(self, person):
+        page, flow = self.people.read_page(person), self.people.read_flow(person)
+        self.people.read_files(person)
+        assert page is not None and 0 < flow.status < 500, flow.body
+        assert not (page and self.model.must_be_gone(person.name, time.time())), "the app has them after their erasure"
+        if flow.status == 403 and flow.code == "subject.restricted":
+            assert not page or self.model.writes_of(person.name, "restrict"), "they have another person's restriction"
+            flow = self.site.call("GET", f"/v1/subjects/{person.id}/export")
+        uploads = [each.item for each in self.model.writes_of(person.name, "upload") if each.item in items_in(page)]
+        export = self.site.call("GET", f"/v1/subjects/{person.id}/export").body.decode() if uploads else ""
+        assert all(hashlib.sha256(each.encode()).hexdigest() in export for each in uploads), f"the vault lacks a file of {uploads}: {export[:1500]}"
+        stored = flow.body.decode()
+        assert items_in(page) == items_in(stored) if page else person.name not in people_in(stored), f"the app has '{page}', the vault {stored}"
+        return True
+
+    def read_snapshots(self):
+        """Restoring each one would take too long, so it is read as a restore would."""
+        logged = self.site.get("/v1/workloads/site/snapshots")["logged"]
+        listed = {each["snapshot"]: each for each in self.site.snapshots()}
+        self.model.check_snapshots(listed, self.site.clock.now() - KEEP_SECONDS + 600)
+        is_lost = self.model.vault_losses and logged < self.operations.surviving + 20  # A copy of the log is newer than its backup.
+        assert logged in listed or is_lost, f"the log counts snapshot {logged} as saved, but the store has only {sorted(listed)}"
+        self.site.trustee.context.cache_clear()
+        gateway, store = Gateway(self.site.trustee), (self.site.services["server"].process.pid, sorted(listed))
+        for number, snapshot in listed.items():
+            if self.read.get(number) == store:
+                continue
+            parts = {part: self.read_part(gateway, number, part) for part in snapshot["parts"]}
+            assert parts["volume/mirror"].startswith(b"SQLite format 3")
+            assert tarfile.open(fileobj=io.BytesIO(parts["volume/uploads"])).getnames()
+            assert (b"global/pg_control" if self.site.setup.database == "files" else b"dump complete") in parts["volume/database"]
+            self.read[number] = store
+        return True
+
+    @staticmethod
+    def read_part(gateway, number, part):
+        pages, position = [], "0"
+        while not pages or position != "0":
+            answer = gateway.call("GET", f"/v1/workloads/site/snapshots/{number}?part={part}&from={position}")
+            assert answer.status == 200, f"{part} of snapshot {number}: {answer.body}"
+            pages.append(answer.body)
+            position = answer.headers["Holdfast-Next"]
+        return b"".join(pages)
+
+    def verify(self):
+        site = self.site
+        entries = site.get("/v1/status")["log"]["entries"]
+        for words in ("--state", site.folder / "verified"), ():
+            done = audit(site.trustee, "--json", *words, source=site.trustee.url + "/log")
+            verdict = json.loads(done.stdout or "{}")
+            gaps = [(each["from"], each["to"]) for each in verdict.get("custody", {}).get("gaps", [])]
+            self.model.check_verdict(done.returncode, gaps, f"{verdict.get('findings', verdict)} {done.stderr}")
+
+        def has_watched():
+            metrics = site.watcher.metrics()
+            if alarms := [kind for kind in ("violation", "forked", "rolled-back", "unverifiable") if metrics.get(f"findings_total watch.{kind}")]:
+                raise Violation(6, f"the watcher reports {alarms}")
+            return metrics.get("verified_entries", 0) >= entries
+
+        self.until("the watcher", has_watched, 6)

@@ -1,0 +1,129 @@
+"""What people were told, and what must follow from it. It knows nothing of Holdfast's code or state, and does no I/O.
+
+Every value that a person stores is an item such as person3item17, so any response shows whose data it has. A request without a response may have
+taken effect, also later. Times are seconds on one clock. docs/internals/reliability.md numbers the rules.
+"""
+import dataclasses
+import itertools
+import math
+import re
+
+NAMING = ("sign-up", "rename")
+
+
+class Violation(Exception):
+    def __init__(self, rule, text):
+        super().__init__(f"rule {rule}: {text}")
+        self.rule = rule
+
+
+@dataclasses.dataclass
+class Write:
+    person: str
+    kind: str
+    item: str
+    sent: float
+    acknowledged: float = math.inf
+
+
+@dataclasses.dataclass
+class Loss:
+    """A restore of what existed at `since`, after a loss at `until`. A copy of the log from `copied` has the later rights of `saved` people."""
+    since: float
+    until: float
+    copied: float = 0
+    saved: frozenset = frozenset()
+
+    def may_lose(self, write):
+        return write.acknowledged >= max(self.since, self.copied * (write.person in self.saved)) and write.sent <= self.until
+
+
+def items_in(text):
+    return set(re.findall(r"person\d+item\d+", text))
+
+
+def people_in(text):
+    return set(re.findall(r"person\d+", text))
+
+
+class Model:
+    def __init__(self):
+        self.writes, self.numbers = [], itertools.count()
+        self.app_losses, self.vault_losses = [], []
+        self.checked = {}  # for each person, when their receipt was requested and received
+        self.releases, self.migrations_ended = [], []
+        self.snapshots = {}  # for each saved one, when it began
+        self.gaps = []
+        self.in_vault = set()  # whom the flow has served since the last loss of the vault
+
+    def begin_write(self, person, kind, now):
+        self.writes.append(write := Write(person, kind, f"{person}item{next(self.numbers)}", now))
+        return write
+
+    def writes_of(self, person, *kinds):
+        return [each for each in self.writes if each.person == person and each.kind in kinds]
+
+    def lasting(self, person, kinds, before, losses):
+        return [each for each in self.writes_of(person, *kinds) if each.acknowledged < before and not any(loss.may_lose(each) for loss in losses)]
+
+    def is_checked(self, person, at):
+        """A restored log may lack the erasure, and its receipt then counts only if it was read since."""
+        sent, received = self.checked.get(person, (math.inf, math.inf))
+        return received < at and not any(loss.may_lose(Write(person, "receipt", "", sent, received)) for loss in self.vault_losses)
+
+    def check_response(self, where, text, sent, person=None):
+        """Without `person`, the caller asked by an id that may be anybody's."""
+        found = people_in(text)
+        if len(found | ({person} if person else set())) > 1:
+            raise Violation(1, f"{where} for {person or 'one id'} has data of {sorted(found)}")
+        for each in found:
+            if self.is_checked(each, sent):
+                raise Violation(2, f"{where} has {sorted(items_in(text))}, although the receipt said 'checked'")
+
+    def check_flow(self, text, sent):
+        self.check_response("the flow", text, sent)
+        for each in people_in(text):
+            self.in_vault.add(each)
+            if self.lasting(each, ["restrict"], sent, self.vault_losses) and not self.writes_of(each, "erase"):
+                raise Violation(3, f"the flow serves {each}, whose restriction was acknowledged")
+
+    def check_page(self, person, text, sent):
+        """`text` is all that the app has of the person."""
+        self.check_response("the app's page", text, sent, person)
+        if self.writes_of(person, "erase") or not self.lasting(person, ["sign-up"], sent, self.app_losses):
+            return
+        found = items_in(text)
+        names = [each for each in self.writes_of(person, *NAMING) if each.item in found]
+        for write in self.lasting(person, [*NAMING, "write", "upload"], sent, self.app_losses):
+            is_replaced = write.kind in NAMING and any(name.acknowledged > write.sent for name in names)
+            if write.item not in found and not is_replaced:
+                raise Violation(3, f"the app has lost the {write.kind} {write.item}")
+
+    def must_be_gone(self, person, now):
+        """An erasure that has reached the vault is repeated in a restored app."""
+        return bool(self.lasting(person, ["erase"], now, self.app_losses + self.vault_losses) or
+                    self.lasting(person, ["erased in the vault"], now, self.vault_losses))
+
+    def note_erased_in_vault(self, person, sent, received):
+        self.begin_write(person, "erased in the vault", sent).acknowledged = received
+
+    def check_migrations(self, applied):
+        """`applied` has (code, time). A task may run again if it was interrupted, or if other code was released in between."""
+        for (code, first), (again, second) in itertools.pairwise(sorted(applied)):
+            was_replaced = any(other != code and began < second and first < ended for other, began, ended in self.releases)
+            if code == again and not was_replaced and any(first < each < second for each in self.migrations_ended):
+                raise Violation(3, f"migration {code} was applied again after it had finished")
+
+    def check_snapshots(self, listed, kept_since):
+        for number, began in list(self.snapshots.items()):
+            if began > kept_since and number not in listed:
+                raise Violation(4, f"snapshot {number} was saved and has not expired, but the store has only {sorted(listed)}")
+
+    def note_gap(self, first, last, surviving):
+        if first < surviving:
+            raise Violation(6, f"a gap is demanded from entry {first} on, although {surviving} entries have survived")
+        self.gaps.append((first, last))
+
+    def check_verdict(self, exit_code, gaps, output):
+        if exit_code != 0 or gaps != self.gaps:
+            raise Violation(6, f"verify exits with {exit_code} and reports the gaps {gaps}, where {self.gaps} occurred: {output}")

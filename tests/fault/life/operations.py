@@ -1,0 +1,291 @@
+"""The events of the operator, the parties and the machines. Each method is named after its event, and follows the manual."""
+import contextlib
+import math
+import os
+import pathlib
+import re
+import shutil
+import signal
+import threading
+import time
+
+from custody.people import export_log
+from custody.test_rollback import sign_gap
+from holdfast import run
+from installation import GATEWAY, log
+from model import Loss, Violation
+from releases import write_workload
+from short_certificates import expiry, shorten
+from workload_rig import descendants
+
+#: Events that share one of these take turns, as the people who cause them would. All others overlap.
+LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"operator", "trustee"}, "test-snapshot": {"operator", "trustee"},
+         "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
+         "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"}}
+COMMANDS = {"db": b"postgres\0-D", "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
+MONTH = 30 * 86400
+UNAVAILABLE = 3  # an exit code
+
+
+class Operations:
+    def __init__(self, site, model, administrator, chance):
+        self.site, self.model, self.administrator, self.until, self.chance = site, model, administrator, administrator.until, chance
+        self.codes, self.good_codes, self.suspended = {}, [], None  # `codes` has the code of each submitted version.
+        self.room = {name: threading.Lock() for name in ("server", "machine")}  # It is held while the disk is full, or must not be.
+        self.releasing = threading.Lock()
+        self.surviving = 0  # entries in the last backup or copy of the log, at least
+
+    def last(self, shortest, longest):
+        seconds = self.chance.uniform(shortest, longest)
+        self.administrator.last_fault = max(self.administrator.last_fault, time.time() + seconds)
+        time.sleep(seconds)
+
+    # ---- releases
+    def code_in_force(self):
+        return self.codes.get((self.site.get("/v1/workloads")["workloads"][0].get("release") or {}).get("version"))
+
+    def put_in_force(self, code, flaw=None):
+        site, statement = self.site, self.site.folder / "site.statement"
+
+        def attempt():
+            with self.releasing:
+                if self.code_in_force() == code:
+                    return True
+                self.codes[version := len(self.codes) + 1] = code
+                file = write_workload(site.folder, site.images, site.setup, version, code, flaw)
+                site.cli("workload", "submit", file, "--sign-with", site.folder / "bytedance.key", "-o", statement, profile="bytedance")
+                run("workload", "sign", statement, "--key", site.folder / "treasury.key")
+                return site.cli("workload", "release", statement, profile="bytedance")
+
+        period = [code, time.time(), math.inf]
+        self.model.releases.append(period)
+        self.until(f"the release of code {code}", attempt)
+        for earlier in self.model.releases[:self.model.releases.index(period)]:
+            earlier[2] = min(earlier[2], time.time())
+
+    def release(self):
+        self.good_codes.append(next(self.site.numbers))
+        self.put_in_force(self.good_codes[-1])
+
+    def fail_release(self, flaw):
+        self.put_in_force(next(self.site.numbers), flaw)
+        self.last(4, 9)
+        self.release()
+
+    def go_back(self, what):
+        site = self.site
+        if len(self.good_codes) == 1:
+            self.release()
+            self.last(3, 6)
+        if what == "code":
+            self.good_codes.append(self.good_codes[-2])
+            return self.put_in_force(self.good_codes[-1])
+        site.services["gateway"].stop()
+        snapshots = self.until("the snapshots", site.snapshots, 4)
+        chosen = next((each for each in snapshots if self.codes[each["version"]] in self.good_codes[:-1]), snapshots[0])
+        if self.codes[chosen["version"]] in self.good_codes:
+            self.good_codes.append(self.codes[chosen["version"]])
+        self.put_in_force(self.good_codes[-1])
+        with self.room["machine"]:
+            shutil.rmtree(site.state / "workloads/site/volumes")
+        self.restore(chosen, "--restore", chosen["snapshot"])
+
+    # ---- the parties
+    def amend(self, term):
+        trustee, version = self.site.trustee, self.site.trustee.version + 1
+        self.site.amendments ^= {term}
+        self.until("the adoption", lambda: self.site.get("/v1/orders")["version"] == version or trustee.adopt(version))
+        trustee.version, trustee.in_force = version, trustee.folder / f"agreement-{version}.signed"
+
+    def suspend(self, party):
+        self.suspended = party
+        self.until("the suspension", lambda: self.site.order("suspend", party))
+        self.last(2, 7)
+        self.suspended = None
+        self.until("the end of the suspension", self.resume)
+
+    def resume(self):
+        for order in self.site.get("/v1/orders")["suspended"]:
+            if not self.suspended:
+                self.site.order("resume", order["order"])
+        return True
+
+    # ---- snapshots and time
+    def snapshot(self):
+        self.until("a snapshot", lambda: self.site.cli("workload", "snapshot", "site"))
+
+    def test_snapshot(self):
+        self.until("a snapshot to pass its test", lambda: self.site.cli("workload", "snapshot", "site", "--test"), 4)
+
+    def pass_minutes(self, minutes):
+        """A snapshot is then due, and those of over two hours expire."""
+        def is_saved():
+            if any(self.site.clock.to_real(each["at"]) > began for each in self.site.snapshots()):
+                return True
+            # The gateway would repeat a failed one only after 15 minutes.
+            if time.time() > began + 3 and any(each["last"] == "failed" for each in self.site.get("/v1/workloads/site/snapshots")["machines"]):
+                self.administrator.apply("workload snapshot", "site")
+
+        began = time.time()
+        self.site.clock.advance(int(minutes))
+        self.until("the scheduled snapshot", is_saved, 4)
+
+    def end_certificate(self, whose):
+        folder = self.site.trustee.dir
+        name = {"server": "tls/server", "gateway": f"clients/{GATEWAY}", "watcher": "clients/watcher"}[whose]
+        with self.room["server"]:
+            end = shorten(folder / f"{name}.crt", folder / f"{name}.key", folder / "tls", MONTH, MONTH - 6)
+        self.last(7, 7)
+        self.until(f"the {whose} to renew its certificate", lambda: folder != self.site.trustee.dir or expiry(folder / f"{name}.crt") > end)
+
+    # ---- faults
+    def kill(self, name):
+        def attempt():
+            process = self.site.services.get(name, self.site.services["gateway"]).process
+            if name not in COMMANDS:
+                return process.poll() is None and not process.kill()
+            for pid in descendants(process.pid):
+                if pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().startswith(COMMANDS[name]):
+                    return not os.kill(pid, signal.SIGKILL)
+
+        self.until(f"the {name} to run", attempt)
+        self.last(0, 0)
+
+    def fill_disk(self, name):
+        path = self.site.disks[name] / "filler"
+        with self.room[name]:
+            with open(path, "wb") as filler:
+                for _ in range(4):  # It also takes what others free meanwhile.
+                    for size in (1 << bits for bits in range(30, 11, -3)):
+                        with contextlib.suppress(OSError):
+                            while True:
+                                os.posix_fallocate(filler.fileno(), path.stat().st_size, size)
+                    self.last(0.7, 2)
+            path.unlink()
+
+    # ---- losses
+    def restore(self, snapshot, *options):
+        """Without a snapshot, nothing may be lost."""
+        if snapshot:
+            log(f"  the app goes back to snapshot {snapshot['snapshot']}")
+            self.model.app_losses.append(Loss(self.site.clock.to_real(snapshot["at"]), time.time()))
+        self.site.start_gateway(*options)
+        gateway = self.site.services["gateway"]
+
+        def is_restored():
+            assert self.site.visit("files").status == 200, "".join(gateway.lines[-1:])
+            return True
+
+        self.until("the restore", is_restored, 4)
+
+    def replace_machine(self):
+        self.site.keep_output()
+        with self.room["machine"]:
+            self.site.new_machine()
+
+    def lose_machine(self, which):
+        site, lost = self.site, self.site.machine
+
+        def end_instance():
+            done = site.cli("workload", "stop", "site", "--machine", lost, check=False)
+            assert done.returncode == 0 or "[workload.instance" in done.stderr, done.stderr
+            return True
+
+        site.services["gateway"].stop(0)
+        self.replace_machine()
+        self.until("the end of the lost instance", end_instance)
+        chosen = self.until("the snapshots", site.snapshots, 4)[0 if which == "newest" else -1]
+        self.restore(chosen, *(() if which == "newest" else ("--restore", chosen["snapshot"])))
+
+    def crash_server(self, back_up, copy_log):
+        """People go on between the backup and the loss. Returns the backup."""
+        def moment():
+            return time.time(), self.site.get("/v1/status")["log"]["entries"]
+
+        people, saved = frozenset(self.model.in_vault), dict(self.model.snapshots)
+        (began, self.surviving), backup = self.until("a backup", lambda: (moment(), back_up()))
+        self.last(2, 6)
+        copied = 0
+        if copy_log:
+            copied, self.surviving = self.until("the server", moment)
+            self.until("a checkpoint", lambda: self.site.signed_entries() >= self.surviving)
+            self.until("a copy of the log", copy_log)
+        self.site.services["server"].stop(0)
+        self.site.services["watcher"].stop()
+        self.model.vault_losses.append(Loss(began, time.time(), copied, people))
+        self.model.snapshots, self.model.in_vault = saved, set()
+        return backup
+
+    def resume_after_loss(self):
+        """The restored log may lack the end of a suspension, or the correction of a release."""
+        self.until("the recovered server", self.resume)
+        self.site.start_watcher()
+        self.model.releases.append([None, self.model.vault_losses[-1].since, time.time()])
+        self.put_in_force(self.good_codes[-1])
+
+    def lose_store(self, survivor):
+        site, trustee, copy = self.site, self.site.trustee, self.site.folder / f"log-{next(self.site.numbers)}"
+
+        def back_up():
+            done = site.cli("backup", "--rotate", check=False)
+            if "failed its check" in done.stderr and done.returncode != UNAVAILABLE:
+                raise Violation(4, done.stderr)
+            assert done.returncode == 0, done.stderr
+            return re.findall(r"^(?:records|keys) +(\S+)", done.stdout, re.M)
+
+        records, keys = self.crash_server(back_up, survivor == "log" and (lambda: export_log(trustee, copy)))
+        with self.room["server"]:
+            shutil.rmtree(trustee.dir / "data")
+            run("restore", records, "--keys", keys, "--to", trustee.dir / "data")
+            if survivor == "log":
+                run("store", "mark-restored", "--dir", trustee.dir, "--log", copy, check=False)  # A gap may remain.
+            site.start_server()
+            server, advice = site.services["server"], r"declare-gap (\d+) (\d+) (\S+=)"
+            self.until("the restored server", lambda: server.said(advice) or site.get("/v1/status"))
+            for gap in server.said(advice)[:1]:
+                server.stop()
+                run("store", "mark-restored", "--dir", trustee.dir, "--order", sign_gap(trustee, gap))
+                self.model.note_gap(int(gap[0]), int(gap[1]), self.surviving)
+                site.start_server()
+        self.resume_after_loss()
+
+    # ---- another trustee
+    def successor(self):
+        with self.room["server"]:
+            new = self.site.prepare(self.site.trustee.successor(f"trustee{next(self.site.numbers)}"))
+        new.sign()
+        return new
+
+    def hand_over(self):
+        site, new = self.site, self.successor()
+        self.until("the handover", new.take_over)
+        old = dict(site.services)
+        old["watcher"].stop()
+        site.trustee = new
+        site.start_server()
+        site.start_watcher()
+        self.replace_machine()
+        self.restore(None)
+        self.until("the confirmation", lambda: new.take_over("--confirm", "--delete-volumes"))
+        old["gateway"].stop()
+        old["server"].stop()
+
+    def vanish(self, survivor):
+        site, old, new = self.site, self.site.trustee, self.successor()
+        copy = self.crash_server(old.fetch, survivor == "log" and (lambda: old.fetch("--log-only")))
+        site.services["gateway"].stop()  # It reaches no server, so this only removes its control groups.
+
+        def recover():
+            done = new.recover(copy, check=False)
+            if gap := done.returncode and re.search(r'gap: \{from: (\d+), to: (\d+), root: ".*"\}', done.stderr):
+                self.model.note_gap(int(gap[1]), int(gap[2]), self.surviving)
+                new.sign(edit=lambda text: text + gap[0] + "\n")
+            assert done.returncode == 0, done.stderr
+            return True
+
+        self.until("the recovery from escrow", recover)
+        site.trustee = new
+        site.start_server()
+        self.resume_after_loss()
+        self.replace_machine()
+        self.restore(self.until("the snapshots", site.snapshots, 4)[0])

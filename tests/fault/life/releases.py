@@ -1,0 +1,130 @@
+"""The app's images, workload file and mapping.
+
+PostgreSQL, Python and the mirror have over 150 MB, and hashing them for each release, snapshot and handover would take most of a life's time.
+Their containers therefore have an almost empty image, which each machine gets already unpacked, with a shared root that has the programs.
+The migration's image is an ordinary one, which gateways import, save and restore.
+"""
+import json
+import pathlib
+import re
+import shutil
+import struct
+import subprocess
+import sys
+import sysconfig
+
+from holdfast import BINARY
+from postgres import INSTALLED
+from workload_rig import Image, digest, tar_of
+
+USER = 1000
+SCHEMA = """
+CREATE TABLE users (id serial PRIMARY KEY, login text UNIQUE, email text, verified bool DEFAULT true)
+CREATE TABLE posts (id serial PRIMARY KEY, author int REFERENCES users ON DELETE CASCADE, body text)
+CREATE TABLE uploads (id serial PRIMARY KEY, owner int REFERENCES users ON DELETE CASCADE, name text)
+CREATE TABLE counter AS SELECT 0 AS id
+CREATE TABLE migrations (code int, at timestamptz DEFAULT clock_timestamp())
+ALTER DATABASE template1 IS_TEMPLATE false
+DROP DATABASE template1
+"""
+WITHOUT_TEMPLATE = "ALTER DATABASE template0 IS_TEMPLATE false\nDROP DATABASE template0\nCHECKPOINT\n"
+SETTINGS = ("unix_socket_directories = ''\nfsync = off\njit = off\nautovacuum = off\nshared_buffers = 8MB\nmax_connections = 30\n"
+            "min_wal_size = 2MB\nmax_wal_size = 4MB\n")
+HOOKS = {"sql": {"sql": "DELETE FROM users WHERE id = $1"}, "url": {"url": "http://web:8000/erase/{login}"}}
+
+
+def stub_image():
+    image = Image(Env=["PATH=/usr/bin:/bin:" + str(INSTALLED[-1].parent)])
+    image.layers = [tar_of({"stub": b""})]
+    image.config = json.dumps(json.loads(image.config) | {"rootfs": {"type": "layers", "diff_ids": [digest(image.layers[0])]}}).encode()
+    image.id = digest(image.config)
+    return image
+
+
+def write_files(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content)
+
+
+def copy_programs(root):
+    postgres, python = INSTALLED[-1].parents[1], pathlib.Path(sysconfig.get_path("stdlib"))
+    programs = [*(postgres / "bin" / name for name in ("postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isready")),
+                *(postgres / f"lib/{name}.so" for name in ("pgoutput", "plpgsql", "dict_snowball")), *python.glob("lib-dynload/_ssl*"),
+                "/bin/sh", "/bin/cat"]
+    libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", BINARY, sys.executable, *programs], capture_output=True, text=True).stdout)
+    shutil.copytree(python, f"{root}{python}", symlinks=True, ignore=shutil.ignore_patterns("test", "config-*"))
+    data = ["/usr/share/zoneinfo/UTC", f"/usr/share/postgresql/{postgres.name}/timezonesets"]
+    subprocess.run(["cp", "-RL", "--parents", *{*programs, *libraries}, *data, root], check=True)
+    (root / "usr/bin").mkdir(exist_ok=True)
+    for source, name in (BINARY, "usr/bin/holdfast"), (sys.executable, "usr/bin/python3"), (pathlib.Path(__file__).with_name("app.py"), "app.py"):
+        shutil.copy(source, root / name)
+    write_files(root, {"etc/passwd": f"root:x:0:0::/:/bin/sh\napp:x:{USER}:{USER}::/:/bin/sh\n".encode()})
+
+
+def create_clusters(root):
+    """A new volume starts as /clusters/METHOD. Only the restore of a dump needs template0."""
+    def as_postgres(program, *words, **options):
+        subprocess.run([INSTALLED[-1].with_name(program), *words], user="postgres", cwd="/", check=True, stdout=subprocess.DEVNULL, text=True,
+                       **options)
+
+    dumped, copied = root / "clusters/postgresql", root / "clusters/files"
+    dumped.mkdir(parents=True)
+    shutil.chown(dumped, "postgres")
+    as_postgres("initdb", "-D", dumped, "--auth=trust", "--no-sync", "--wal-segsize=1", "--locale=C", "--encoding=UTF8")
+    (dumped / "postgresql.conf").write_text(SETTINGS)
+    as_postgres("pg_resetwal", "--next-oid=16384", dumped)  # PostgreSQL publishes no table with a lower one.
+    single = ("postgres", "--single", "-c", "exit_on_error=on", "-c", "log_checkpoints=off", "-D")
+    as_postgres(*single, dumped, "postgres", input=SCHEMA)
+    subprocess.run(["cp", "-a", dumped, copied], check=True)
+    as_postgres(*single, copied, "postgres", input=WITHOUT_TEMPLATE)
+    for cluster in dumped, copied:
+        as_postgres("pg_resetwal", cluster)
+    subprocess.run(["chown", "-R", f"{USER}:{USER}", dumped, copied], check=True)
+
+
+def build_images(folder):
+    """All lives of a campaign share this folder."""
+    stub = stub_image()
+    unpacked = folder / "unpacked" / stub.id.removeprefix("sha256:")
+    copy_programs(folder / "root")
+    create_clusters(folder / "root")
+    for layout in unpacked / "layout", folder / "holdfast-images/holdfast-mirror":
+        write_files(layout, stub.oci_files())
+    (unpacked / "config.json").write_bytes(stub.config)
+    (unpacked / "rootfs").symlink_to(folder / "root")
+    Image().save(folder / "migrate.tar")
+
+
+def migration(code):
+    """It adds a row each time that it runs. The text is PostgreSQL's protocol: a start, a query and the end."""
+    sql = f"ALTER TABLE posts ADD IF NOT EXISTS extra_{code} int; INSERT INTO migrations VALUES ({code})"
+    messages = (b"", b"\0\3\0\0user\0postgres\0\0"), (b"Q", sql.encode() + b"\0"), (b"X", b"")
+    sent = "".join(f"\\{byte:03o}" for kind, body in messages for byte in kind + struct.pack(">I", len(body) + 4) + body)
+    return f"trap 'exit 1' TERM; until printf '{sent}' | nc 127.0.0.1 5432 2>&1 | grep -q 'INSERT 0 1'; do sleep 0.5; done"
+
+
+def mapping(setup):
+    return {"mirror": 1, "source": "postgres://db/postgres", "stores": {"disk": {"folder": "/uploads"}}, "collections": {
+        "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook]},
+                  "files": {"folder": {"store": "disk", "prefix": "t.id::text"}}},
+        "posts": {"table": "posts", "subject": "t.author", "key": "t.id"},
+        "uploads": {"table": "uploads", "subject": "t.owner", "key": "t.id",
+                    "files": {"file": {"store": "disk", "path": "t.owner || '/' || t.name", "copy-to": "content"}}}}}
+
+
+def write_workload(folder, images, setup, version, code, flaw=None):
+    """`code` numbers the app's files, which a later version can release again. `flaw` is "migration" or "command"."""
+    stub, data = {"image": "holdfast-images/holdfast-mirror", "user": "app"}, f"/clusters/{setup.database}"
+    containers = {
+        "db": {**stub, "command": ["postgres", "-D", data], "volumes": {data: "database"}, "stop-signal": "SIGINT",
+               "environment": {"POSTGRES_PASSWORD": {"secret": "database"}}},
+        "migrate": {"image": str(images / "migrate.tar"), "once": True,
+                    "command": ["sh", "-c", "exit 1" if flaw == "migration" else migration(code)]},
+        "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"], "volumes": {"/uploads": "uploads"},
+                "environment": {"CODE": str(code), "IDS": setup.ids}, "depends-on": {"migrate": "completed"}}}
+    shutil.copytree(images / "holdfast-images", folder / "holdfast-images", dirs_exist_ok=True)
+    (folder / "mirror.yaml").write_text(json.dumps(mapping(setup)) + "\n")
+    (folder / "workload.yaml").write_text(json.dumps({"workload": "site", "version": version, "mirror": "mirror.yaml", "containers": containers,
+                                                      "volumes": {"database": setup.database, "uploads": "files"}}) + "\n")
+    return folder / "workload.yaml"

@@ -1,0 +1,63 @@
+"""What a seed chooses: the app's setup, and a list of events such as `kill:gateway@0.4`, which begins 0.4 s after the one before it."""
+import dataclasses
+import random
+
+#: For each event, its weight and its variants.
+EVENTS = {
+    "sign-up": (4, [""]), "write": (3, [""]), "upload": (3, [""]), "rename": (3, [""]), "sign-in": (3, [""]),
+    "export": (3, ["app", "my-data"]), "restrict": (3, ["app", "my-data"]), "erase": (7, ["app", "my-data", "my-data"]),
+    "release": (3, [""]), "fail-release": (1.5, ["migration", "command"]), "go-back": (1.5, ["code", "data"]),
+    "amend": (2.5, ["field", "flow", "port"]), "suspend": (2.5, ["site-us", "site-us", "app-us", "mailer"]),
+    "snapshot": (4, [""]), "test-snapshot": (0.6, [""]), "pass-minutes": (1.5, ["70", "130"]),
+    "end-certificate": (2.5, ["server", "gateway", "watcher"]),
+    "kill": (8, ["server", "server", "gateway", "gateway", "mirror", "mirror", "db", "web", "watcher"]), "fill-disk": (3, ["server", "machine"]),
+    "lose-machine": (1.5, ["newest", "newest", "oldest"]), "lose-store": (0.8, ["log", "gap"]),
+    "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
+}
+
+
+@dataclasses.dataclass
+class Setup:
+    file_system: str
+    database: str  # how its volume is saved
+    ids: str
+    hook: str
+
+    @classmethod
+    def of(cls, seed):
+        """Any 16 seeds in a row have every combination."""
+        is_btrfs = seed % 2 == 1
+        return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else "postgresql",
+                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql")
+
+
+@dataclasses.dataclass
+class Event:
+    name: str
+    variant: str = ""
+    delay: float = 0
+
+    @classmethod
+    def parse(cls, text):
+        kind, _, delay = text.partition("@")
+        name, _, variant = kind.partition(":")
+        if name != "calm" and variant not in EVENTS.get(name, (0, []))[1]:
+            raise ValueError(text)
+        return cls(name, variant, float(delay or 0))
+
+    @property
+    def kind(self):
+        return f"{self.name}:{self.variant}".rstrip(":")
+
+    def __str__(self):
+        return f"{self.kind}@{self.delay:g}".removesuffix("@0")
+
+
+def choose_events(seed, count):
+    """A `calm` is not counted. It lets all events end, and then checks every rule."""
+    chance, events = random.Random(seed), []
+    for name in chance.choices(list(EVENTS), [weight for weight, _ in EVENTS.values()], k=count):
+        if events and chance.random() < 0.08:
+            events.append(Event("calm"))
+        events.append(Event(name, chance.choice(EVENTS[name][1]), round(min(chance.expovariate(1), 4), 1)))
+    return events
