@@ -49,7 +49,8 @@ Result<void> replace_as_folder_owner(const std::string& path, const std::string&
   std::error_code unknown;
   std::filesystem::path prefix;
   for (const auto& part : std::filesystem::absolute(path, unknown).parent_path()) {
-    if (::stat((prefix /= part).c_str(), &folder) != 0 || folder.st_uid != 0) break;
+    prefix /= part;
+    if (::stat(prefix.c_str(), &folder) != 0 || folder.st_uid != 0) break;
   }
   if (::geteuid() != 0 || folder.st_uid == 0) return replace_files({{path, content}});
   const int dumpable = ::prctl(PR_GET_DUMPABLE);  // The kernel resets this with each change of user.
