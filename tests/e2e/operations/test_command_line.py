@@ -3,6 +3,7 @@ import hashlib
 import json
 import os
 import re
+import runpy
 import shutil
 import subprocess
 
@@ -467,6 +468,15 @@ def test_help_is_an_argument_after_a_complete_command(tmp_path):
     assert run("key", "new", "help", cwd=tmp_path).stdout.startswith("help+")
     unknown = run("help", "verfy", check=False)
     assert unknown.returncode == 2 and "did you mean 'verify'" in unknown.stderr
+
+
+def test_the_page_of_commands_is_current():
+    script = runpy.run_path(str(ROOT / "tests/command_list.py"))
+    page = script["PAGE"].read_text(encoding="utf-8")
+    assert page == script["render"](BINARY), f"run: python3 tests/command_list.py {BINARY}"
+    listed = set(re.findall(r"^\| `([a-z-]+)", page, re.M))
+    assert listed == set(re.findall(r"^  ([a-z][a-z-]*) ", run("help").stdout, re.M))
+    assert "| `key token move` |" in page
 
 
 def test_help_groups_every_command_by_who_uses_it():
