@@ -139,3 +139,20 @@ def test_the_manual_takes_its_figures_and_its_chart_from_one_run(monkeypatch, tm
     figures = [line for line in lines if line.startswith("|") and not line.startswith(("| workload", "| ---"))]
     assert {line.partition("-->")[2] for line in figures} == {" | 3 [2 – 4] ms | 1 [1 – 2] (alone) | 2 [2 – 3] |"}
     assert "2× (3 ms)" in ElementTree.parse(image).getroot().itertext()
+
+
+@pytest.mark.parametrize("text, problem", [
+    ("`test_a::one_thing`, `tests/test_a.py::one…`, `test_one_thing`, `b_test::…Thing`, `b_test.cc::Suite`", ""),
+    ("`pytest tests/test_gone.py`", "docs/page.md: tests/test_gone.py: there is no such test"),
+    ("`test_a::OtherThing`", "docs/page.md: test_a: it has no test OtherThing"),
+    ("## Limits", "docs/limits.md: lacks page.md#limits"),
+    ("### Limits of a part", "docs/limits.md: lacks page.md#limits-of-a-part"),
+    ("[a](limits.md#gone)", "docs/page.md: limits.md#gone: it has no such heading")])
+def test_the_manual_cites_real_tests_and_lists_all_limits(tmp_path, text, problem):
+    files = {"docs/README.md": "[a](page.md) [b](limits.md)", "docs/limits.md": "# Limits", "docs/page.md": text,
+             "tests/test_a.py": "def test_one_thing(): ...", "src/b_test.cc": "TEST_F(Suite, OtherThing) {}"}
+    for name, content in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(content)
+    done = subprocess.run([sys.executable, SKIPS.with_name("links.py"), tmp_path], capture_output=True, text=True)
+    assert (done.returncode, done.stdout.strip()) == (1 if problem else 0, problem)
