@@ -76,6 +76,7 @@ std::string snapshots_text(const boost::json::value& last) {
   out += saved.empty() ? "no snapshot yet"
                        : fmt::format("snapshot {} was saved at {}", json_number(last, "snapshot"), saved);
   if (json_member(last, "expired") == true) out += " and has EXPIRED";
+  if (json_member(last, "lost") == true) out += ", but is LOST: the restored store does not have it";
   if (json_member(last, "overdue") == true) out += "; the next is OVERDUE";
   if (!failed.empty())
     out += (json_member(last, "failing") == true ? "; the last attempt FAILED at " : "; an earlier one failed at ") +

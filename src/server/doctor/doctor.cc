@@ -533,7 +533,7 @@ bool Doctor::examine_retirement() {
 
 void Doctor::examine_recovery(JsonObjectRef status) {
   for (const json::value& last : json_items(status, "snapshots")) {
-    if (json_member(last, "saved").is_null() || json_member(last, "failing") == true ||
+    if (json_member(last, "saved").is_null() || json_member(last, "failing") == true || json_member(last, "lost") == true ||
         json_member(last, "overdue") == true || json_string(json_member(last, "test"), "result") == "failed") {
       warn("snapshots", report::snapshots_text(last),
            "read the gateway's output, then run 'holdfast workload snapshot " + json_text(last, "workload") + "'");

@@ -28,8 +28,10 @@
 #include "trustee/upkeep/whole.h"
 #include "trustee/write/lookup_index.h"
 #include "trustee/write/record_schema.h"
+#include "vault/files/snapshot_shelf.h"
 #include "vault/index/lookup_index.h"
 #include "vault/index/queries.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace json = boost::json;
@@ -151,6 +153,19 @@ Task<std::string> Governance::attention(Caller caller, std::vector<findings::Exp
   co_return json::serialize(out);
 }
 
+/// A copy of the log can be newer than the restored backup, and then names snapshots that the store never had.
+static void mark_lost_snapshots(json::object& status, Trustee::Impl& impl) {
+  const std::optional<UnixMillis> restored_at = impl.vault->lifecycle().restored_at();
+  if (!restored_at || !status.contains("snapshots")) return;
+  for (json::value& last : status["snapshots"].as_array()) {
+    const auto saved_at = from_rfc3339(json_string(last, "saved"));
+    if (!saved_at || *saved_at > *restored_at || json_member(last, "expired") == true) continue;
+    const auto stored = vault::SnapshotShelf(impl.store, *impl.vault).list();
+    if (stored && std::ranges::count(*stored, json_number(last, "snapshot"), &vault::SnapshotHeader::id) == 0)
+      last.as_object()["lost"] = true;
+  }
+}
+
 Result<std::string> Trustee::status(const Caller& caller) const {
   HF_TRY(const auto active, impl_->active());
   HF_TRY(const auto who, impl_->party(*active, caller));
@@ -210,6 +225,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
     out["flows"] = std::move(flows);
     out["erasures-unfinished"] = ledger.erasures_unfinished().size();
   });
+  mark_lost_snapshots(out, *impl_);
   if (const std::string failure = impl_->role.leader().sweeper.failure(); !failure.empty())
     out["sweep-failed"] = failure;
   impl_->role.leader().backups.add_status(out, role == agreement::Role::trustee);

@@ -1,4 +1,7 @@
 """The parties learn when a workload has no snapshot, or is about to lose all of them."""
+import shutil
+
+from custody.people import export_log
 from custody.rig import Incumbent, error_code
 from custody.snapshot_routes import with_snapshots
 from holdfast import run
@@ -23,3 +26,26 @@ def test_a_rehearsal_needs_a_snapshot_and_renaming_warns(tmp_path):
         before, warning = server.in_force, "renaming or removing workload 'site' destroys all its snapshots"
         assert warning in server.adopt(2, edit=lambda text: text.replace("\n  site:", "\n  shop:")).stderr
         assert warning in run("agreement", "diff", before, server.in_force, check=False).stdout
+
+
+def test_a_snapshot_that_only_a_newer_log_has_is_shown_as_lost(tmp_path):
+    with Incumbent(tmp_path, edit=with_snapshots) as server:
+        gateway = Gateway(server.start())
+        gateway.start(approve(server))
+
+        def restore_with_log(name):
+            copy = export_log(server, tmp_path / "copy")
+            server.stop()
+            shutil.rmtree(server.dir / "data")
+            run("restore", tmp_path / name, "--keys", tmp_path / f"{name}-keys", "--to", server.dir / "data")
+            run("store", "mark-restored", "--log", copy, "--dir", server.dir)
+            return server.start().status()["snapshots"][0]
+
+        for name in ("older", "newer"):
+            last = gateway.save(name.encode())
+            server.cli("backup", tmp_path / name, "--keys", tmp_path / f"{name}-keys", profile="oracle")
+        gateway.client.close()
+        assert "lost" not in restore_with_log("newer")
+        assert restore_with_log("older").items() >= {"snapshot": last, "lost": True}.items()
+        [line] = [each for each in run("doctor", "--dir", server.dir, check=False).stdout.splitlines() if "is LOST" in each]
+        assert line.split()[0].lower() == "warn"

@@ -66,7 +66,8 @@ class Inspection:
         logged = self.site.get("/v1/workloads/site/snapshots")["logged"]
         listed = {each["snapshot"]: each for each in self.site.snapshots()}
         self.model.check_snapshots(listed, self.site.clock.now() - KEEP_SECONDS + 600)
-        is_lost = self.model.vault_losses and logged < self.operations.surviving + 20  # A copy of the log is newer than its backup.
+        may_be_lost = self.model.vault_losses and logged < self.operations.surviving + 20  # A copy of the log is newer than its backup.
+        is_lost = may_be_lost and any(each.get("lost") or each["expired"] for each in self.site.get("/v1/status")["snapshots"])
         assert logged in listed or is_lost, f"the log counts snapshot {logged} as saved, but the store has only {sorted(listed)}"
         self.site.trustee.context.cache_clear()
         gateway, store = Gateway(self.site.trustee), (self.site.services["server"].process.pid, sorted(listed))
