@@ -37,7 +37,8 @@ def test_the_figures_are_those_of_the_log(used):
     assert flows["account"]["releases"] == 12 and flows["account"]["to"] == "app-us"
     abroad = told["recipients"][0]
     assert abroad["abroad"] and abroad["party"]["name"] == "bytedance" and abroad["party"]["countries"] == ["CN"]
-    assert "1 request refused" in report(used, "--json").stderr
+    summary = report(used, "--json").stderr
+    assert "1 request refused" in summary and "recipient abroad: bytedance (CN)" in summary and "abroad: app-us" not in summary
     refused = [r for r in told["refusals"] if r["party"]["name"] == "bytedance"]
     assert len(refused) == 1 and refused[0]["requests"] == 1 and refused[0]["flow"] == "account"
     erasure = told["rights"]["erasures"][0]

@@ -92,6 +92,10 @@ void print_counted(const report::Report& report, const std::string& out) {
     fmt::print(stderr, "workloads made {} to destinations\n", counted(connections, "connection", "connections"));
     if (has_origins(report)) fmt::print(stderr, "no log entry counts what browsers sent to the agreed origins\n");
   }
+  for (const report::Recipient& each : report.recipients) {
+    if (!each.party.abroad || (each.releases == 0 && each.disclosures.empty() && each.endpoints.empty())) continue;
+    fmt::print(stderr, "recipient abroad: {} ({})\n", each.party.name, fmt::join(each.party.countries, ", "));
+  }
   if (report.ends_before_period()) {
     fmt::print(stderr, "NO EVIDENCE OF THIS PERIOD: the log ends at {}, before the period begins\n",
                to_rfc3339(report.evidence_until));
