@@ -197,7 +197,7 @@ def codes():
     for path in sorted((ROOT / "src").rglob("*")):
         if path.suffix not in (".h", ".cc") or re.search(r"_(test|fuzz|bench)\.", path.name) or path.name == "taxonomy_terms.cc":
             continue
-        if path.parent.name == "findings" or path.stem == "missed_deadlines":  # These have no errors, and docs/oversee/watch.md lists their kinds.
+        if path.parent.name == "findings" or path.stem in ("missed_deadlines", "service_status"):  # These name codes, but raise no errors.
             continue
         text, source = path.read_text(), str(path.relative_to(ROOT))
         helpers = kind_of_helpers(path, text)

@@ -140,7 +140,8 @@ CLI::App* add_command(CLI::App& parent, Session& session, const std::string& nam
 CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string& what) {
   CLI::App* group = parent.add_subcommand(name, what);
   group->require_subcommand(1);
-  group->footer("Run 'holdfast " + name + " COMMAND --help' for a command's options and examples.");
+  const std::string words = parent.get_parent() ? parent.get_name() + " " + name : name;
+  group->footer("Run 'holdfast " + words + " COMMAND --help' for a command's options and examples.");
   return group;
 }
 

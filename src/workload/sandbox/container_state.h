@@ -17,7 +17,7 @@ enum class Readiness : std::uint8_t {
 
 struct ContainerState {
   std::string name;
-  /// One of the "Container states" in docs/move-in/workloads.md.
+  /// One of the "Container states" in docs/move-in/workload-operation.md.
   std::string_view state;
   std::uint64_t restarts = 0;
   Readiness readiness = Readiness::pending;

@@ -91,7 +91,9 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
     print_line(fmt::format(
         "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml, and use the "
         "root key file from the time of the backup. All changes after the backup are lost, including orders that "
-        "suspended a party or revoked a certificate. See 'After a restore' in operate/backup.md for what to repeat. "
+        "suspended a party or revoked a certificate. If somebody has a newer copy of the log, append it before the "
+        "first start: holdfast store mark-restored --log COPY. "
+        "See 'After a restore' in operate/backup.md for what to repeat. "
         "Then delete the former store, which erasures do not reach.",
         absolute(options.to)));
   }

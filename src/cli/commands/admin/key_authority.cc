@@ -78,7 +78,7 @@ void add_key_authority(CLI::App& group, Session& session) {
   const auto options = std::make_shared<KeyAuthorityOptions>();
   CLI::App* command = add_command(group, session, "authority",
                                   "Rotate the working directory's certificate authority and reissue its certificates",
-                                  "  holdfast key authority --dir /srv/holdfast && systemctl reload holdfast\n"
+                                  "  holdfast key authority --dir /srv/holdfast\n"
                                   "  holdfast key authority --overlap 0     # if the old CA key is stolen or lost",
                                   [&session, options] { return renew_authority(*options, session.json); });
   command->add_option("--dir", options->dir, "Working directory (default: $HOLDFAST_DIR, or .)");

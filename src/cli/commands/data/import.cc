@@ -529,7 +529,7 @@ void add_import(CLI::App& program, Session& session) {
   command->add_flag("--replace", options->replace,
                     "Replace whole records, removing fields that are not in the file (default: keep those fields)");
   command->add_flag("--if-exists", options->if_exists,
-                    "Skip rows of subjects with no stored data, so that late events do not recreate an erased subject");
+                    "Reject rows of subjects with no stored data, so that late events do not recreate an erased subject");
   command->add_flag("--dry-run", options->dry_run,
                     "Report which rows would be accepted and why others would be rejected, without importing");
   add_column_options(*command, options->mapping);
