@@ -172,7 +172,10 @@ export const findings = {
       "Requests beyond a limit were refused",
       "{party} requested more than the agreement allows[ through “{flow}”], most recently on {last}. Refusals: {count}.",
     ],
-    "workload.blocked": ["A workload’s connections were blocked", "The gateway blocked network attempts of “{workload}” or its visitors, most recently on {last}."],
+    "workload.blocked": [
+      "A workload’s connections were blocked",
+      "The gateway blocked network attempts of “{workload}” or its visitors, most recently on {last}.",
+    ],
     "workload.blocked:outbound": [
       "A workload tried to reach something that is not agreed",
       "The gateway blocked these attempts of “{workload}”, most recently on {last}.",

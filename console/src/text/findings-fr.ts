@@ -166,7 +166,10 @@ export const findings: typeof english = {
       "Les données de certaines personnes sont retenues",
       "L’application de {party} a perdu des comptes dont les identifiants peuvent être réattribués. Leurs données sont retenues jusqu’à une décision.",
     ],
-    "backup.overdue": ["Les sauvegardes sont en retard", "Le tiers de confiance tarde à faire une sauvegarde vérifiée ou à en supprimer une ancienne."],
+    "backup.overdue": [
+      "Les sauvegardes sont en retard",
+      "Le tiers de confiance tarde à faire une sauvegarde vérifiée ou à en supprimer une ancienne.",
+    ],
     "recovery.unsettled": [
       "Une reprise n’est pas réglée",
       "Les flux excluent les personnes absentes de la sauvegarde, jusqu’à ce que le tiers de confiance répète leurs demandes et règle la reprise.",

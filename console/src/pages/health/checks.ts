@@ -105,7 +105,8 @@ export function problemsOf({ status, recent = [], backup, consoleUntil, trustee 
     add(state === "away", { code: "server", level: "soon", name: `${name} (${id})`, command: "holdfast store servers" });
   add(status["sweep-failed"] !== undefined, { code: "sweep", level: "soon", detail: status["sweep-failed"]!, ...reasonIn(status["sweep-failed"]) });
   // A short-lived certificate is close to its end by design. The server knows whether its renewal is late.
-  const isDue = (what: string): boolean => (status.attention ?? []).some(({ kind, values }) => kind === "certificate.expiring" && values["what"] === what);
+  const isDue = (what: string): boolean =>
+    (status.attention ?? []).some(({ kind, values }) => kind === "certificate.expiring" && values["what"] === what);
   add(isDue("server") && left(certificates?.["server-until"]) < SERVER_DAYS, {
     code: "certificate",
     level: "soon",
