@@ -73,27 +73,27 @@ void check_witnesses(const std::string& metrics, std::vector<Check>& out) {
 }  // namespace
 
 Check check_certificate(const std::string& name, const std::string& path, const CertificateFacts& facts, UnixMillis now,
-                        const std::string& mend, const std::string& renewal) {
+                        const std::string& advice, const std::string& renewal) {
   const UnixMillis left = facts.not_after - now;
   const std::string day = to_rfc3339(facts.not_after).substr(0, 10);
   if (left <= 0) {
     // A certificate that is made while the clock is ahead shuts everybody out once it is right.
-    return {
-        name, Grade::bad, fmt::format("{} expired on {}", path, day),
-        fmt::format("if today is not {}, only correct the clock. Otherwise: {}", to_rfc3339(now).substr(0, 10), mend)};
+    return {name, Grade::bad, fmt::format("{} expired on {}", path, day),
+            fmt::format("if today is not {}, only correct the clock. Otherwise: {}", to_rfc3339(now).substr(0, 10),
+                        advice)};
   }
   if (facts.not_before > now) return {name, Grade::bad, path + " is not valid yet", "correct the clock"};
   if (left < kExpiresSoonMs)
-    return {name, Grade::warning, fmt::format("{} expires on {}", path, day), renewal.empty() ? mend : renewal};
+    return {name, Grade::warning, fmt::format("{} expires on {}", path, day), renewal.empty() ? advice : renewal};
   return {name, Grade::good,
           fmt::format("{}, until {}{}{}", path, day, facts.names.empty() ? "" : ": ", fmt::join(facts.names, ", ")),
           ""};
 }
 
 Check check_renewable(const std::string& name, const std::string& path, const CertificateFacts& facts, UnixMillis now,
-                      const std::string& mend, const std::string& renewal, std::string_view who) {
+                      const std::string& advice, const std::string& renewal, std::string_view who) {
   if (now < facts.not_before || now >= facts.overdue_at())
-    return check_certificate(name, path, facts, now, mend, renewal);
+    return check_certificate(name, path, facts, now, advice, renewal);
   return {name, Grade::good,
           fmt::format("{}, until {:.10}: {}; {}", path, to_rfc3339(facts.not_after), fmt::join(facts.names, ", "), who),
           ""};

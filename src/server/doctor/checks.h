@@ -14,12 +14,12 @@ namespace holdfast::doctor {
 
 inline constexpr const char* kFilesMend = "mount their disk, or follow 'Missing files' in operate/backup.md";
 
-/// `renewal`, if it is not empty, replaces `mend` while the certificate is still valid.
+/// `renewal`, if it is not empty, replaces `advice` while the certificate is still valid.
 Check check_certificate(const std::string& name, const std::string& path, const CertificateFacts& facts, UnixMillis now,
-                        const std::string& mend, const std::string& renewal);
+                        const std::string& advice, const std::string& renewal);
 /// The same for a certificate that the server can renew. It warns only if that is overdue. `who` says what renews it.
 Check check_renewable(const std::string& name, const std::string& path, const CertificateFacts& facts, UnixMillis now,
-                      const std::string& mend, const std::string& renewal, std::string_view who);
+                      const std::string& advice, const std::string& renewal, std::string_view who);
 Check check_free_space(std::uint64_t free_bytes);
 
 /// Returns 0 if the server's metrics lack this statistic.
