@@ -72,8 +72,9 @@ std::string line_of(const json::object& ticket) {
     out += fmt::format(" for {}, {} {} for {}", shown("approver"), subjects, subjects == "1" ? "subject" : "subjects",
                        shown("for"));
   } else {
-    out += fmt::format(" {} {}, {} of {} subjects", state == "open" ? "until" : "at", shown("until"),
-                       ticket.contains("counted") ? shown("counted") : "0", shown("subjects"));
+    out += fmt::format(" {} {}, {} of {} {}", state == "open" ? "until" : "at", shown("until"),
+                       ticket.contains("counted") ? shown("counted") : "0", shown("subjects"),
+                       shown("subjects") == "1" ? "subject" : "subjects");
   }
   out += fmt::format(", for {}: {}", shown("party"), shown("purpose"));
   if (ticket.contains("reason")) out += fmt::format(" ({})", shown("reason"));
