@@ -832,6 +832,27 @@ TEST_F(TrusteeTest, an_erasure_that_keeps_failing_blocks_no_start_and_is_finishe
   deposit("u1");
 }
 
+TEST_F(TrusteeTest, an_erasure_whose_first_write_fails_is_finished_without_a_retry_or_a_restart) {
+  adopt();
+  deposit("u1");
+  deposit("u2");
+  const auto followed = run(trustee_->reads().follow(kApp, {"profile", ""}, {}));
+  ASSERT_TRUE(followed) << followed.error().text();
+  faults_.fail_write(1, storage::MemoryFaults::Mode::before, 1000);
+  const std::uint64_t entries = trustee_->log().size();
+  EXPECT_FALSE(run(trustee_->rights().erase(kApp, "u1")));
+  faults_.fail_write(1, storage::MemoryFaults::Mode::before, 0);
+  EXPECT_EQ(trustee_->log().size(), entries);
+
+  const auto next = run(trustee_->reads().follow(kApp, {"profile", followed->cursor}, std::chrono::minutes(1)));
+  ASSERT_TRUE(next && next->missed) << "a follower must learn that its copy is outdated";
+  // This request waits in the same queue, so the erasure has finished when it returns.
+  EXPECT_EQ(run(trustee_->rights().erase(kApp, "u1")).error().slug, "vault.subject.unknown");
+  EXPECT_TRUE(std::holds_alternative<evidence::ErasureDone>(entry(trustee_->log().size() - 1).event));
+  EXPECT_TRUE(run(trustee_->reads().disclose(kApp, "account", "u2")));
+  deposit("u1");
+}
+
 TEST_F(TrusteeTest, an_export_gives_each_value_as_it_was_deposited_whatever_its_field_became) {
   adopt();
   deposit("u1");

@@ -61,6 +61,7 @@ class Failover:
         self.work(self.servers)
         getattr(self, kind)(leader, self.choose.choice(followers))
         self.finish()
+        self.wait_for_erasures()
         old = self.choose.sample(sorted(known), min(len(known), 10))
         # Through any server: each has its own state of `verify`, and all must see one log.
         return judge.judge(self.choose.choice(self.servers.settle()), self.memory, [*sorted(set(self.memory.subjects) - known), *old])
@@ -80,6 +81,12 @@ class Failover:
         for load in self.loads:
             load.join(HANG_SECONDS)
             assert not load.is_alive(), "a caller waits for ever"
+
+    def wait_for_erasures(self):
+        """The leader finishes a failed erasure by itself, and the judge must not read the person meanwhile."""
+        leader = self.servers.settle()[0]
+        with contextlib.closing(leader.client("oracle")) as trustee:
+            leader.wait_for(lambda: b'"erasures_unfinished"} 0\n' in trustee.call("GET", "/metrics").body)
 
     @contextlib.contextmanager
     def takeover(self, follower):

@@ -284,8 +284,11 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   out.emplace_back("subject_index_failing", subject_index.is_failing ? 1 : 0);
   out.emplace_back("erasures_waiting", impl_->role.leader().erasures.waiting());
   const TrustedClock::View time = impl_->clock.look();
+  const auto begun = impl_->vault->lifecycle().unfinished_erasures();
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
-    out.emplace_back("erasures_unfinished", ledger.erasures_unfinished().size());
+    // An erasure whose first write failed is not in the log yet.
+    const auto unlogged = std::ranges::count_if(begun, [&](const auto& each) { return !ledger.erasing(each.pseudonym); });
+    out.emplace_back("erasures_unfinished", ledger.erasures_unfinished().size() + static_cast<std::size_t>(unlogged));
     out.emplace_back("suspensions", std::ranges::count_if(ledger.suspensions(time.now), [](const auto& each) {
                        return each.says.does == ledger::Order::Does::suspend;
                      }));

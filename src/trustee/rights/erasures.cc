@@ -51,13 +51,14 @@ class Together {
   void settle(const Leaving& each, const Result<Erasure>& result) {
     for (const std::size_t place : each.asked) results_[place] = result;
   }
-  /// Drops those for whom `failed` has an error, and tells them.
+  /// Drops those for whom `failed` has an error, and tells them. KeyUpkeep finishes their erasures.
   template <class Failed>
   void keep_good(Failed failed) {
     std::vector<Leaving> good;
     for (std::size_t i = 0; i < leaving_.size(); ++i) {
       if (const Error* const error = failed(i)) {
         settle(leaving_[i], tl::unexpected<Error>(*error));
+        self_.role.leader().key_upkeep.retry_erasures();
       } else {
         good.push_back(std::move(leaving_[i]));
       }
@@ -236,10 +237,7 @@ class Together {
     auto kept = place_holds(self_, erasures);
     const auto finished =
         kept ? self_.vault->lifecycle().finish_erasures(erasures) : tl::unexpected<Error>(kept.error());
-    if (!finished) {
-      self_.role.leader().key_upkeep.retry_erasures();
-      return keep_good([&](std::size_t) { return &finished.error(); });
-    }
+    if (!finished) return keep_good([&](std::size_t) { return &finished.error(); });
     self_.maintain_records();
     for (std::size_t i = 0; i < leaving_.size(); ++i) leaving_[i].receipts.kept = std::move((*kept)[i]);
     std::vector<Trustee::Impl::Said> said;
@@ -256,7 +254,6 @@ class Together {
         leaving_[i].receipts.token = issue_erasure_token(self_, leaving_[i].receipts, leaving_[i].erasure.pseudonym);
       } else {
         failed[i] = &answer->error();
-        self_.role.leader().key_upkeep.retry_erasures();
       }
       ++answer;
     }
@@ -275,6 +272,20 @@ class Together {
 bool is_in_log(const Trustee::Impl& self, const vault::Erasure& erasure) {
   return self.state->ledger(
       [&](const ledger::Ledger& l) { return l.erasing(erasure.pseudonym) || l.erased(erasure.pseudonym); });
+}
+
+/// Logs the erasures whose requests failed before their entries. The vault refuses these subjects' writes and hides
+/// them from its indexes until the erasures finish, and their callers may never retry.
+Result<void> record_failed_erasures(Trustee::Impl& self) {
+  auto failed = self.vault->lifecycle().unfinished_erasures();
+  std::erase_if(failed, [&](const vault::Erasure& erasure) { return is_in_log(self, erasure); });
+  if (failed.empty()) return {};
+  // The first write may not be on disk, and a restart must finish every erasure that is in the log.
+  for (const Result<void>& begun : self.vault->lifecycle().begin_erasures(failed)) HF_CHECK(begun);
+  auto recorded = self.record_begun_erasures();
+  // The subjects' ids are unknown here, so followers must list again, as after a restart.
+  self.changes.invalidate();
+  return recorded;
 }
 
 }  // namespace
@@ -339,9 +350,10 @@ Result<void> Trustee::Impl::record_begun_erasures() {
 }
 
 Result<void> Trustee::Impl::finish_erasures() {
-  auto begun = vault->lifecycle().unfinished_erasures();
-  // The request of any other has failed. Its retry or the next start logs it.
-  std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
+  // After a failed write, the ledger knows requests that are not on disk. Finishing one would leave no evidence of it.
+  if (const auto failure = log_failure.load()) return tl::unexpected<Error>(*failure);
+  HF_CHECK(record_failed_erasures(*this));
+  const auto begun = vault->lifecycle().unfinished_erasures();
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
   if (begun.empty() && logged.empty()) return {};
   HF_TRY(const bool is_recovering, is_restored(store));
