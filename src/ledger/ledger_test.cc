@@ -7,6 +7,7 @@
 #include <random>
 
 #include "agreement/agreement.h"
+#include "base/build_kind.h"
 #include "base/hash.h"
 #include "ledger/limits/window.h"
 
@@ -426,7 +427,8 @@ TEST_F(LedgerTest, JudgingAReleaseCostsLessThanEncodingIt) {
   }
   const double ratio = static_cast<double>(judging) / static_cast<double>(encoding);
   std::cout << "judging takes " << ratio << " times as long as encoding\n";
-  EXPECT_LT(ratio, 1);
+  // Without optimisation, the usual ratio is about 1 instead of 0.2. Both bounds leave the same margin.
+  EXPECT_LT(ratio, quick_build_warning() ? 5 : 1);
 }
 
 }  // namespace
