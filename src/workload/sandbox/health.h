@@ -1,7 +1,7 @@
 #pragma once
 
 #include <chrono>
-#include <optional>
+#include <cstdint>
 
 #include "sealed/provenance/workload_spec.h"
 
@@ -21,16 +21,12 @@ class HealthTracker {
   }
 
   /// True if it was healthy until the disk filled, and has used up its retries again since there is room.
-  bool is_stuck_after_full_disk() const { return failures_with_room_ && *failures_with_room_ > check_.retries; }
+  bool is_stuck_after_full_disk() const { return failures_with_room_ > check_.retries; }
 
   Health record(bool has_passed, Age age, bool is_disk_full = false) {
-    if (has_passed) {
-      failures_with_room_.reset();
-    } else if (failures_with_room_) {
-      failures_with_room_ = is_disk_full ? 0 : *failures_with_room_ + 1;
-    } else if (is_disk_full && health_ == Health::healthy) {
-      failures_with_room_ = 0;
-    }
+    has_failed_on_full_disk_ =
+        !has_passed && (has_failed_on_full_disk_ || (is_disk_full && health_ == Health::healthy));
+    failures_with_room_ = has_failed_on_full_disk_ && !is_disk_full ? failures_with_room_ + 1 : 0;
     if (has_passed) {
       failures_ = 0;
       health_ = Health::healthy;
@@ -48,7 +44,8 @@ class HealthTracker {
   const sealed::HealthCheck& check_;
   Health health_ = Health::starting;
   std::uint64_t failures_ = 0;
-  std::optional<std::uint64_t> failures_with_room_;  ///< set by a failure on a full disk
+  bool has_failed_on_full_disk_ = false;
+  std::uint64_t failures_with_room_ = 0;
 };
 
 }  // namespace holdfast::workload
