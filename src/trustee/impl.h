@@ -19,6 +19,10 @@
 #include "trustee/upkeep/trusted_clock.h"
 #include "trustee/write/idempotency.h"
 
+namespace holdfast::vault {
+struct Erasure;
+}
+
 namespace holdfast::trustee {
 
 /// What a subject chose, by use.
@@ -160,9 +164,11 @@ struct Trustee::Impl {
   Result<void> open_vault();
   void open_modules();
   Result<void> start();
-  /// Logs the erasures that a crash left begun in the vault only, so that their subjects' data is not released.
+  /// The erasures that a crash or a failed write left begun in the vault, but not in the log.
+  std::vector<vault::Erasure> unlogged_erasures() const;
+  /// Logs the unlogged erasures, so that their subjects' data is not released.
   Result<void> record_begun_erasures();
-  /// Finishes the erasures that are in the log. No batch of the ErasureQueue may run meanwhile.
+  /// Logs and finishes every unfinished erasure. No batch of the ErasureQueue may run meanwhile.
   Result<void> finish_erasures();
   /// One batch of the ErasureQueue.
   std::vector<Result<Erasure>> erase_together(std::span<const AskedErasure> asked);

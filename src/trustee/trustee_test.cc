@@ -841,8 +841,11 @@ TEST_F(TrusteeTest, an_erasure_whose_first_write_fails_is_finished_without_a_ret
   faults_.fail_write(1, storage::MemoryFaults::Mode::before, 1000);
   const std::uint64_t entries = trustee_->log().size();
   EXPECT_FALSE(run(trustee_->rights().erase(kApp, "u1")));
-  faults_.fail_write(1, storage::MemoryFaults::Mode::before, 0);
+  const std::pair<std::string, std::uint64_t> unfinished{"erasures_unfinished", 1};
+  EXPECT_EQ(std::ranges::count(trustee_->statistics(), unfinished), 1);
+  EXPECT_EQ(json::parse(trustee_->status(kTrustee).value()).at("erasures-unfinished"), 1);
   EXPECT_EQ(trustee_->log().size(), entries);
+  faults_.fail_write(1, storage::MemoryFaults::Mode::before, 0);
 
   const auto next = run(trustee_->reads().follow(kApp, {"profile", followed->cursor}, std::chrono::minutes(1)));
   ASSERT_TRUE(next && next->missed) << "a follower must learn that its copy is outdated";

@@ -51,6 +51,11 @@ bool outdates_copies(const agreement::PlanPtr& before, const agreement::PlanPtr&
                              [](const analysis::Change& each) { return each.kind >= analysis::Change::Kind::alters; });
 }
 
+std::size_t count_unfinished_erasures(const Trustee::Impl& impl) {
+  const std::size_t logged = impl.state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished().size(); });
+  return logged + impl.unlogged_erasures().size();
+}
+
 }  // namespace
 
 Result<std::string> Trustee::Impl::find_pack(const agreement::PackReference& pack) const {
@@ -223,8 +228,8 @@ Result<std::string> Trustee::status(const Caller& caller) const {
     }
     out["limits"] = std::move(limits);
     out["flows"] = std::move(flows);
-    out["erasures-unfinished"] = ledger.erasures_unfinished().size();
   });
+  out["erasures-unfinished"] = count_unfinished_erasures(*impl_);
   mark_lost_snapshots(out, *impl_);
   if (const std::string failure = impl_->role.leader().sweeper.failure(); !failure.empty())
     out["sweep-failed"] = failure;
@@ -284,11 +289,8 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   out.emplace_back("subject_index_failing", subject_index.is_failing ? 1 : 0);
   out.emplace_back("erasures_waiting", impl_->role.leader().erasures.waiting());
   const TrustedClock::View time = impl_->clock.look();
-  const auto begun = impl_->vault->lifecycle().unfinished_erasures();
+  out.emplace_back("erasures_unfinished", count_unfinished_erasures(*impl_));
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
-    // An erasure whose first write failed is not in the log yet.
-    const auto unlogged = std::ranges::count_if(begun, [&](const auto& each) { return !ledger.erasing(each.pseudonym); });
-    out.emplace_back("erasures_unfinished", ledger.erasures_unfinished().size() + static_cast<std::size_t>(unlogged));
     out.emplace_back("suspensions", std::ranges::count_if(ledger.suspensions(time.now), [](const auto& each) {
                        return each.says.does == ledger::Order::Does::suspend;
                      }));

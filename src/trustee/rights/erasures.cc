@@ -269,16 +269,10 @@ class Together {
   std::unordered_map<const RequestKey*, std::uint64_t> first_uses_;  ///< Lifecycle::erasures() when each key first came
 };
 
-bool is_in_log(const Trustee::Impl& self, const vault::Erasure& erasure) {
-  return self.state->ledger(
-      [&](const ledger::Ledger& l) { return l.erasing(erasure.pseudonym) || l.erased(erasure.pseudonym); });
-}
-
 /// Logs the erasures whose requests failed before their entries. The vault refuses these subjects' writes and hides
 /// them from its indexes until the erasures finish, and their callers may never retry.
 Result<void> record_failed_erasures(Trustee::Impl& self) {
-  auto failed = self.vault->lifecycle().unfinished_erasures();
-  std::erase_if(failed, [&](const vault::Erasure& erasure) { return is_in_log(self, erasure); });
+  auto failed = self.unlogged_erasures();
   if (failed.empty()) return {};
   // The first write may not be on disk, and a restart must finish every erasure that is in the log.
   for (const Result<void>& begun : self.vault->lifecycle().begin_erasures(failed)) HF_CHECK(begun);
@@ -339,11 +333,18 @@ Trustee::Impl::Said Trustee::Impl::erasure_done(const Pseudonym& who, std::strin
   return {own_name(), std::move(done)};
 }
 
+std::vector<vault::Erasure> Trustee::Impl::unlogged_erasures() const {
+  auto begun = vault->lifecycle().unfinished_erasures();
+  state->ledger([&](const ledger::Ledger& l) {
+    std::erase_if(begun, [&](const auto& each) { return l.erasing(each.pseudonym) || l.erased(each.pseudonym); });
+  });
+  return begun;
+}
+
 Result<void> Trustee::Impl::record_begun_erasures() {
-  const auto begun = vault->lifecycle().unfinished_erasures();
   std::vector<Said> said;
-  for (const vault::Erasure& erasure : begun) {
-    if (!is_in_log(*this, erasure)) said.push_back({own_name(), evidence::ErasureAsked{erasure.pseudonym}});
+  for (const vault::Erasure& erasure : unlogged_erasures()) {
+    said.push_back({own_name(), evidence::ErasureAsked{erasure.pseudonym}});
   }
   for (const auto& appended : append_all(said)) HF_CHECK(appended);
   return {};

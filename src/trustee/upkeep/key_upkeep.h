@@ -24,7 +24,7 @@ class KeyUpkeep {
   void start();
   /// Waits for the thread to end. Set Impl::stopping first.
   void join();
-  /// Schedules another attempt at the erasures that are in the log but not finished.
+  /// Schedules another attempt at the unfinished erasures.
   void retry_erasures();
 
  private:
