@@ -39,17 +39,17 @@ TEST_P(Conformance, blobs_are_listed_and_deleted) {
   std::vector<Blob> blobs;
   for (const char* name : {"a", "t/0", "t/1", "t/2", "t/2x", "u"}) blobs.push_back({name, name});
   ASSERT_TRUE(store_->put_blobs(blobs));
-  using Names = std::vector<std::string>;
-  EXPECT_EQ(*store_->list_blobs("t/", "", 10), (Names{"t/0", "t/1", "t/2", "t/2x"}));
-  EXPECT_EQ(*store_->list_blobs("t/", "t/0", 2), (Names{"t/1", "t/2"}));
-  EXPECT_EQ(*store_->list_blobs("t/", "t/00", 1), (Names{"t/1"}));
-  EXPECT_EQ(*store_->list_blobs("t/", "a", 1), (Names{"t/0"}));
-  EXPECT_EQ(*store_->list_blobs("t/", "t/2x", 9), (Names{}));
-  EXPECT_EQ(*store_->list_blobs("t/2", "t/2", 9), (Names{"t/2x"}));
+  using BlobNames = std::vector<std::string>;
+  EXPECT_EQ(*store_->list_blobs("t/", "", 10), (BlobNames{"t/0", "t/1", "t/2", "t/2x"}));
+  EXPECT_EQ(*store_->list_blobs("t/", "t/0", 2), (BlobNames{"t/1", "t/2"}));
+  EXPECT_EQ(*store_->list_blobs("t/", "t/00", 1), (BlobNames{"t/1"}));
+  EXPECT_EQ(*store_->list_blobs("t/", "a", 1), (BlobNames{"t/0"}));
+  EXPECT_EQ(*store_->list_blobs("t/", "t/2x", 9), (BlobNames{}));
+  EXPECT_EQ(*store_->list_blobs("t/2", "t/2", 9), (BlobNames{"t/2x"}));
   EXPECT_EQ(store_->list_blobs("", "", 9)->size(), 6u);
-  const Names gone{"t/1", "absent"};
+  const BlobNames gone{"t/1", "absent"};
   ASSERT_TRUE(store_->delete_blobs(gone));
-  EXPECT_EQ(*store_->list_blobs("t/", "", 10), (Names{"t/0", "t/2", "t/2x"}));
+  EXPECT_EQ(*store_->list_blobs("t/", "", 10), (BlobNames{"t/0", "t/2", "t/2x"}));
   const Blob anew{"t/1", "other"};
   EXPECT_TRUE(store_->put_blobs({&anew, 1})) << "a deleted name is free";
 }
