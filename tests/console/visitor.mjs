@@ -59,7 +59,9 @@ export async function visit(run, { as, path = "#/", ...options } = {}) {
   const said = [];
   // After a pause the box for questions asks how what was typed can go on. The server may refuse that, and the browser tells.
   const isHalfTyped = (message) => message.location().url.endsWith("/v1/drafts/ask") && message.text().includes("status of 400");
-  page.on("console", (message) => isHalfTyped(message) || said.push(message.text()));
+  // Chromium gives this hint only if a form stays open for long enough. A key file's passphrase has no user name.
+  const isHint = (message) => message.text().startsWith("[DOM] Password forms should have");
+  page.on("console", (message) => isHalfTyped(message) || isHint(message) || said.push(message.text()));
   page.on("pageerror", (error) => said.push(error.message));
   try {
     if (as) {
