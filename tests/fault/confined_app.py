@@ -12,6 +12,7 @@ SCRIPT = b'#!/bin/sh\necho "$QUERY_STRING" >>/data/rows && printf "Content-Type:
 class ConfinedApp:
     def __init__(self, old):
         image = Image({"www/cgi-bin/add": SCRIPT}).save(old.folder / "web.tar")
+        old.preamble = Site.preamble
         Site.submit(old, image, settings="    volumes: {/data: data}\nvolumes: {data: files}\n")
         Site.approve(old)
         self.machines = [Machine(old, "old", ("--image", image)).says("web: up")]
