@@ -15,7 +15,7 @@ class Administrator:
     def __init__(self, site, patience):
         self.site, self.patience, self.remedies = site, patience, collections.Counter()
         self.last_fault, self.next_look, self.lock = 0, 0, threading.Lock()
-        self.first_seen = {}
+        self.first_seen, self.postponed = {}, ()
 
     def until(self, what, step, rule=5):
         """Repeats `step` until it returns something true. Patience counts from the last fault."""
@@ -49,7 +49,7 @@ class Administrator:
         self.first_seen = {name: self.first_seen.get(name, time.time()) for name in pauses}
         for name, count in pauses.items():
             # `unchecked` ends by itself when its cause does.
-            if name not in NEVER_CONFIRMED and (name != "unchecked" or time.time() > self.first_seen[name] + 10):
+            if name not in NEVER_CONFIRMED + self.postponed and (name != "unchecked" or time.time() > self.first_seen[name] + 10):
                 self.apply(f"mirror confirm {name}", count)
         if "recovery.unsettled" in kinds:
             self.apply("store settle")

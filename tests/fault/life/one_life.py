@@ -98,6 +98,11 @@ class Life:
         variant = [event.variant] if event.variant else []
         if operation := getattr(self.operations, event.name.replace("-", "_"), None):
             operation(*variant)
+        elif event.name == "sign-up" and not self.has_crowd:
+            # A confirmation would erase the earlier owner of the id, so a scripted sign-up must not race with it.
+            self.administrator.postponed = ("missing-people",)
+            self.administrator.until("somebody's sign-up", self.people.sign_up)
+            self.administrator.postponed = ()
         else:
             self.administrator.until(f"somebody's {event.kind}", lambda: self.people.act(chance, event.name, *variant))
         log(f"{event.kind} has ended")
