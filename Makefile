@@ -332,7 +332,7 @@ lint: deps
 tidy: deps
 	@$(call INSTALL,$(LINT_PACKAGES))
 	cmake --preset dev
-	git ls-files 'src/*.cc' | grep -Ev '_fuzz\.cc$$' | xargs -P $(JOBS) -n 4 clang-tidy-19 -p build/dev --quiet
+	git ls-files 'src/*.cc' | grep -Ev '_fuzz\.cc$$' | xargs -P $(JOBS) -n 4 clang-tidy-22 -p build/dev --quiet
 
 clean:
 	rm -rf build

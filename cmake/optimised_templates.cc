@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+// NOLINTBEGIN(bugprone-std-namespace-modification): libstdc++ allows these instantiations.
 template class std::basic_string<char>;
 template class std::basic_string_view<char>;
 template class __gnu_cxx::__normal_iterator<char*, std::string>;
@@ -18,3 +19,4 @@ template class std::vector<std::uint32_t>;
 template class std::vector<std::uint64_t>;
 template struct std::array<std::uint8_t, 16>;
 template struct std::array<std::uint8_t, 32>;
+// NOLINTEND(bugprone-std-namespace-modification)

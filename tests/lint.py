@@ -76,7 +76,7 @@ def tidy_command(name: str, build: str, is_basic: bool, *options: str) -> list[s
     checks = [f"--checks={BASIC_CHECKS}"] if is_basic else []
     # libstdc++ 12's stable_sort calls a deprecated function, which clang reports in the caller. g++ checks our own calls.
     warnings = ["--extra-arg=-Wno-unknown-warning-option", "--extra-arg=-Wno-deprecated-declarations"]
-    return ["clang-tidy-19", "--quiet", *warnings, *checks, *options, name, *flags]
+    return ["clang-tidy-22", "--quiet", *warnings, *checks, *options, name, *flags]
 
 
 def may_have_unused_alias(text: str) -> bool:

@@ -67,13 +67,14 @@ std::vector<std::string> open_ways(const agreement::PublishedPort& port) {
 void add_browser_borders(const agreement::Workload& workload, std::vector<Assurance>& out) {
   for (const agreement::PublishedPort& port : workload.ports) {
     if (!port.https || port.https->is_report_only) continue;
-    std::vector<std::string> sites = port.https->hosts;
-    for (const agreement::BrowserOrigin& each : port.https->origins) sites.push_back(each.origin);
+    const auto& https = *port.https;
+    std::vector<std::string> sites = https.hosts;
+    for (const agreement::BrowserOrigin& each : https.origins) sites.push_back(each.origin);
     out.push_back(
         {true, fmt::format("Holdfast enforces that every response from port '{}' of workload '{}' tells "
                            "browsers to contact only {}, in a Content-Security-Policy and a Connection-Allowlist.",
                            port.name, workload.name, fmt::join(sites, ", "))});
-    if (!port.https->is_isolated) continue;
+    if (!https.is_isolated) continue;
     out.push_back(
         {true, fmt::format("Holdfast enforces that port '{}' of workload '{}' is isolated. It limits the cookies in "
                            "its headers to one host, refuses CORS and WebSockets to unlisted sites, and tells browsers "

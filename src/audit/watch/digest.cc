@@ -69,7 +69,8 @@ void add_to_digest(Digest& digest, const report::Report& counted, const ledger::
   for (const report::Disclosure& each : counted.disclosures) {
     Contents contents;
     for (const auto& learned : each.learned) contents.emplace(learned.name, learned.item.form);
-    const std::string route = each.flow ? each.channel + " in flow " + counted.flows[*each.flow].name : each.channel;
+    std::string route = each.channel;
+    if (const auto flow = each.flow) route += " in flow " + counted.flows[*flow].name;
     add_transfer(digest, each.party, route, contents, {each.trace.entries.count()});
   }
   for (const report::Endpoint& each : counted.workloads.endpoints) {

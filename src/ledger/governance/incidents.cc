@@ -88,8 +88,8 @@ std::vector<std::pair<std::string, std::string>> unsigned_key_changes(const agre
   for (const agreement::Party& party : next.parties) {
     const auto was = before.find_party(party.name);
     const auto old = was ? before.parties[*was].key : std::nullopt;
-    if (!old || !party.key || old == party.key || std::ranges::count(signed_by, old->text()) > 0) continue;
-    out.emplace_back(party.name, party.key->text());
+    if (!old || old == party.key || std::ranges::count(signed_by, old->text()) > 0) continue;
+    if (party.key) out.emplace_back(party.name, party.key->text());
   }
   return out;
 }

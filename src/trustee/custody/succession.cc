@@ -86,11 +86,10 @@ Result<void> Succession::authorise(const Caller& caller, Recipient recipient) {
   const bool is_named = is_keyholder ? active->plan->is_keyholder(caller.name) : successor_of(*impl_).to == caller.name;
   if (is_named && caller.kind == Caller::Kind::party && !caller.is_gateway)
     return impl_->require_unsuspended(caller, "escrow");
-  const auto refusal = is_keyholder
-                           ? fail(Code::refused, "caller.keyholder", "",
-                                  "only a keyholder can fetch backups; the agreement names them under 'escrow'")
-                           : fail(Code::refused, "handover.successor", "",
-                                  "no handover to this party is in progress; start one with 'holdfast takeover'");
+  auto refusal = is_keyholder ? fail(Code::refused, "caller.keyholder", "",
+                                     "only a keyholder can fetch backups; the agreement names them under 'escrow'")
+                              : fail(Code::refused, "handover.successor", "",
+                                     "no handover to this party is in progress; start one with 'holdfast takeover'");
   impl_->refuse(caller, "escrow", {}, refusal.value());
   return refusal;
 }

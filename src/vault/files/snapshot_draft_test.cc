@@ -1,6 +1,7 @@
 #include "vault/files/snapshot_draft.h"
 
 #include "base/hash.h"
+#include "storage/file_store.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {

@@ -13,6 +13,7 @@ constexpr long kVaultConnectionsMax = 512;
 constexpr std::chrono::seconds kVaultSetupWithin{10};
 constexpr std::chrono::milliseconds kVaultRetryEvery{250};
 
+// NOLINTNEXTLINE(bugprone-exception-escape): moving a stream constructs only constant, valid dates for its timers.
 struct TlsPair {
   TlsStream workload, server;
   std::shared_ptr<bool> counted;

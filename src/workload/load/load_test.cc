@@ -107,7 +107,8 @@ TEST_F(Load, NamesWhatIsWrongWithAnInput) {
 
 TEST_F(Load, TakesADataFolderOnlyWhereTheServerLooks) {
   for (const std::string place : {"data", "18/docker", ".", "old/data", "_data"}) {
-    shell("rm -rf in db; mkdir -p in/" + place + "/global; touch in/" + place + "/global/pg_control");
+    shell("rm -rf in db; mkdir -p in/" + place + "/global");
+    shell("touch in/" + place + "/global/pg_control");
     const bool is_right = place == "data" || place == "18/docker";
     EXPECT_EQ(plan("db", "/").has_value(), is_right) << place;
     shell("mv in db; tar -cf in db");

@@ -239,12 +239,12 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
                             {"category", field.category.name},
                             {"reason", field.category.reason}};
     }
-    collections.push_back(
-        boost::json::object{{"name", each.name},
-                            {"table", drafted.source.tables[each.rows.table].label},
-                            {"reason", each.reason},
-                            {"key", each.key ? boost::json::value(each.key->name) : boost::json::value()},
-                            {"fields", std::move(fields)}});
+    const auto& key = each.key;
+    collections.push_back(boost::json::object{{"name", each.name},
+                                              {"table", drafted.source.tables[each.rows.table].label},
+                                              {"reason", each.reason},
+                                              {"key", key ? boost::json::value(key->name) : boost::json::value()},
+                                              {"fields", std::move(fields)}});
   }
   print_json(boost::json::object{
       {"file", path},
