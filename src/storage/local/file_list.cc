@@ -5,9 +5,11 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <mutex>
 #include <sstream>
 
+#include "base/disk_space.h"
 #include "base/file.h"
 #include "storage/local/disk.h"
 
@@ -67,7 +69,10 @@ Result<FileList> read_list_if_any(const std::string& path) {
 }
 
 Result<void> write_list(const std::string& path, const FileList& list) {
-  return write_file(path, write_list(list), 0600);
+  Result<void> written = write_file(path, write_list(list), 0600);
+  // The server resumes by itself only after this error. Any other one needs a restart.
+  if (!written && is_out_of_space(written.error())) return tl::unexpected<Error>(disk_error(ENOSPC, path));
+  return written;
 }
 
 Result<void> change_list(const std::string& path, const std::function<bool(FileList&)>& change) {
@@ -103,8 +108,9 @@ Result<bool> KeptLists::mend(const std::string& path) {
   const std::lock_guard lock(change_mutex);
   const auto there = read_list(path);
   if (there && *there == kept[path].list) return false;
+  const bool is_own_failure = there && !kept[path].is_written;
   HF_CHECK(write_kept(path, kept[path]));
-  return true;
+  return !is_own_failure;
 }
 
 }  // namespace holdfast::storage

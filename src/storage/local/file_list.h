@@ -47,7 +47,7 @@ class KeptLists {
   Result<void> keep(const std::string& path);
   /// What the list says.
   FileList known(const std::string& path) const;
-  /// Writes the file anew if it does not say that; answers whether it did not. Errors: as write_list.
+  /// Rewrites the file if it differs. Returns true if something else had changed it. Errors: as write_list.
   Result<bool> mend(const std::string& path);
 
  private:

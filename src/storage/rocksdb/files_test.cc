@@ -1,7 +1,13 @@
 // What a start makes of files that are gone, cut, or of another time.
 #include "storage/rocksdb/files.h"
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
 #include <map>
+#include <thread>
 
 #include "storage/local/disk.h"
 #include "storage/rocksdb/killed_test.h"
@@ -78,6 +84,38 @@ TEST(Files, a_log_is_not_deleted_until_the_list_on_disk_has_dropped_it) {
   std::filesystem::rename(scratch / "aside", list);
   EXPECT_TRUE(logs_env()->DeleteFile(log).ok());
   EXPECT_EQ(*read_list(list), FileList());
+}
+
+/// Makes fsync fail as on a full disk, in the calling thread only.
+bool fail_syncs_of_this_thread() {
+  sock_filter rules[]{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fsync, 0, 1),
+                      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSPC),
+                      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+  const sock_fprog filter{std::size(rules), rules};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
+
+TEST(Files, a_list_without_room_reports_a_full_disk_and_no_foreign_change) {
+  const Scratch scratch;
+  const std::string list = scratch / kListFile;
+  ASSERT_TRUE(write_list(list, {}));
+  KeptLists lists;
+  ASSERT_TRUE(lists.keep(list));
+
+  rocksdb::Status status;
+  std::thread([&] {
+    std::unique_ptr<rocksdb::WritableFile> log;
+    ASSERT_TRUE(fail_syncs_of_this_thread());
+    status = logs_env()->NewWritableFile(scratch / "000104.log", &log, {});
+  }).join();
+  EXPECT_TRUE(status.IsNoSpace()) << status.ToString();
+  EXPECT_TRUE(read_list(list)->empty());
+  EXPECT_FALSE(lists.mend(list).value());
+  EXPECT_TRUE(read_list(list)->contains("000104.log"));
+
+  ASSERT_TRUE(write_list(list, {}));
+  EXPECT_TRUE(lists.mend(list).value());
 }
 
 TEST(Files, a_journal_that_is_gone_is_named_and_nothing_is_made_in_its_place) {
