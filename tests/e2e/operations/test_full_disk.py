@@ -16,7 +16,7 @@ from mirroring import SETTINGS, Shop
 from postgres import MISSING, Postgres
 from snapshot_rig import Machine, SnapshotTrustee, service
 from watch_rig import Watcher
-from workload_rig import Image, needs_root, wait_until
+from workload_rig import Image, Site, needs_root, wait_until
 
 pytestmark = needs_root
 
@@ -147,7 +147,9 @@ def test_the_gateway_waits_and_starts_the_containers_that_a_full_disk_ended(tmp_
         one.says("web: up").says("latch: [healthy]")
         with full(disk):
             manager.shows("waiting for disk space")
-            one.says("container 'web' has failed").says("latch: [unhealthy]")
+            one.says("container 'web' has failed")
+            # A full Btrfs cannot append even one line to the containers' log.
+            wait_until(lambda: any(each["state"] == "unhealthy" for each in Site.listed(trustee)["instances"][-1]["containers"]), one.logged)
         wait_until(lambda: one.page() == "hello\n" and one.logged().count("latch: [healthy]") == 2, one.logged)
         manager.shows("")
         (one.volumes / "db/calm").touch()
