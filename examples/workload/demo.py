@@ -44,7 +44,9 @@ class Demo(SiteDemo):
 
     def wait_for_site(self, version: int) -> None:
         def is_serving() -> bool:
-            return f"starting site version {version}" in (self.folder / "site.log").read_text() and responds(self.port, "/admin/login/")
+            # The earlier version still serves after the gateway has announced this one.
+            instances = self.deployment.status("site")["instances"]
+            return any(each["version"] == version for each in instances) and responds(self.port, "/admin/login/")
         self.deployment.wait_while_running("site", self.site, is_serving, f"version {version} of the site")
         print(f"Version {version} serves {self.url}")
 
