@@ -64,7 +64,7 @@ target_compile_options(optimised_options PRIVATE -O2)
 target_link_libraries(optimised_options PRIVATE CLI11::CLI11)
 target_link_libraries(cli INTERFACE $<TARGET_OBJECTS:optimised_options>)
 add_dependencies(cli optimised_options)
-if(NOT HOLDFAST_FUZZ)
+if(NOT HOLDFAST_FUZZ AND NOT HOLDFAST_SANITIZE)
   # The loader searches 76 libraries in order, and these define most of the symbols that it looks for.
   target_link_options(cli INTERFACE -no-pie LINKER:--icf=safe -lc -lstdc++ -lrocksdb -lcrypto -lprotobuf)
 endif()
