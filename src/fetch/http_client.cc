@@ -256,6 +256,11 @@ bool append(List& list, const std::string& line) {
   return true;
 }
 
+bool has_dot_segment(const std::string& url) {
+  const std::string path = url.substr(0, url.find('?')) + '/';
+  return path.find("/./") != std::string::npos || path.find("/../") != std::string::npos;
+}
+
 }  // namespace
 
 Result<void> require_authority(const std::string& ca_file) {
@@ -357,7 +362,9 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   set(CURLOPT_ERRORBUFFER, detail);
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_URL, request.url.c_str());
-  set(CURLOPT_PATH_AS_IS, 1L);  // "." and ".." may be somebody's id
+  // "." and ".." may be part of an id or a key, and resolving them would address somebody else's data.
+  // libcurl 8.14 refuses to sign a request that has this option, so only a path with such a segment gets it.
+  if (!request.signing || has_dot_segment(request.url)) set(CURLOPT_PATH_AS_IS, 1L);
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));

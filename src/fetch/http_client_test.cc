@@ -43,6 +43,25 @@ TEST(HttpClient, SendsMethodHeadersAndBody) {
   EXPECT_EQ(client.send({"GET", server.url("/"), {{"X", "a\r\nY: b"}}, ""}).error().slug, "http.header.malformed");
 }
 
+TEST(HttpClient, SignsARequestAndNeverResolvesItsDotSegments) {
+  TestServer server([](const std::string& head, const std::string&) { return TestServer::ok(head); });
+  const AwsSigning signing{"eu-central-1", "s3", "ID", "secret"};
+  const auto remove = [&](const std::string& target) {
+    return HttpClient().send({"DELETE", server.url(target), {}, "", &signing});
+  };
+  for (const std::string target : {"/b/ann/a.png", "/b/ann/.hidden/..a", "/b/ann/...?versionId=1"}) {
+    const auto response = remove(target);
+    ASSERT_TRUE(response) << response.error().text();
+    EXPECT_TRUE(response->body.starts_with("DELETE " + target + " ")) << response->body;
+    EXPECT_NE(response->body.find("Credential=ID/"), std::string::npos);
+  }
+  // libcurl 7.88 sends these unchanged, and 8.14 refuses them.
+  for (const std::string target : {"/b/ann/../bob", "/b/ann/./a", "/b/ann/..", "/b/ann/..?versionId=1"}) {
+    const auto response = remove(target);
+    EXPECT_TRUE(!response || response->body.starts_with("DELETE " + target + " ")) << target;
+  }
+}
+
 TEST(HttpClient, ReadsRetryAfterInBothForms) {
   const auto delay = [](const char* value) {
     return Response{429, {{"date", "Fri, 31 Dec 1999 23:59:00 GMT"}, {"retry-after", value}}, {}}.retry_after().count();
