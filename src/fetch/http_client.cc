@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/gateway_proof.h"
 #include "base/key_kind.h"
+#include "fetch/aws_signature.h"
 #include "fetch/proxy.h"
 
 namespace holdfast::fetch {
@@ -256,11 +257,6 @@ bool append(List& list, const std::string& line) {
   return true;
 }
 
-bool has_dot_segment(const std::string& url) {
-  const std::string path = url.substr(0, url.find('?')) + '/';
-  return path.find("/./") != std::string::npos || path.find("/../") != std::string::npos;
-}
-
 }  // namespace
 
 Result<void> require_authority(const std::string& ca_file) {
@@ -362,20 +358,13 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   set(CURLOPT_ERRORBUFFER, detail);
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_URL, request.url.c_str());
-  // "." and ".." may be part of an id or a key, and resolving them would address somebody else's data.
-  // libcurl 8.14 refuses to sign a request that has this option, so only a path with such a segment gets it.
-  if (!request.signing || has_dot_segment(request.url)) set(CURLOPT_PATH_AS_IS, 1L);
+  set(CURLOPT_PATH_AS_IS, 1L);  // "." and ".." may be somebody's id
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   // C2SP tlog-tiles, "Log entries": bundles come compressed.
   static const bool zstd = (curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_ZSTD) != 0;
   if (!request.keeps_encoding) set(CURLOPT_ACCEPT_ENCODING, zstd ? "zstd, gzip, identity" : "gzip, identity");
-  if (const AwsSigning* const signing = request.signing) {
-    set(CURLOPT_AWS_SIGV4, ("aws:amz:" + signing->region + ":" + signing->service).c_str());
-    set(CURLOPT_USERNAME, signing->access_key.c_str());
-    set(CURLOPT_PASSWORD, signing->secret_key.c_str());
-  }
   set(CURLOPT_USERAGENT, "holdfast/" HOLDFAST_VERSION);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(options.connect_timeout.count()));
   // Without a time limit, only probes show that the peer's machine is gone.
@@ -422,13 +411,14 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
   exchange.curl = curl;
   List headers;
   // Waiting for "100 Continue" would cost a second with servers that do not send it.
-  // libcurl 7.88 would sign the header that this line removes.
-  bool listed = request.signing != nullptr || append(headers, "Expect:");
+  bool listed = append(headers, "Expect:");
   const bool empty_body = !source && request.body.empty();
   if (empty_body && request.method != "GET" && request.method != "HEAD") {
     listed = listed && append(headers, "Content-Length: 0");
   }
-  for (const auto& [name, value] : request.headers) {
+  const Headers signed_ones =
+      request.signing ? signed_headers(request, *request.signing, SystemClock().now()) : Headers();
+  for (const auto& [name, value] : request.signing ? signed_ones : request.headers) {
     if ((name + value).find_first_of("\r\n") != std::string::npos) {
       return fail(Code::invalid, "http.header.malformed", name, "a header cannot contain a line break");
     }

@@ -36,7 +36,7 @@ bool is_connection_lost(const Error& error);
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
-/// For AWS Signature Version 4. The caller encodes the path and sorts the query, which libcurl 7.88 does not do.
+/// For AWS Signature Version 4. The caller encodes the path, and encodes and sorts the query.
 struct AwsSigning {
   std::string region, service, access_key, secret_key;
 };

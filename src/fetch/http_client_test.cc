@@ -46,19 +46,11 @@ TEST(HttpClient, SendsMethodHeadersAndBody) {
 TEST(HttpClient, SignsARequestAndNeverResolvesItsDotSegments) {
   TestServer server([](const std::string& head, const std::string&) { return TestServer::ok(head); });
   const AwsSigning signing{"eu-central-1", "s3", "ID", "secret"};
-  const auto remove = [&](const std::string& target) {
-    return HttpClient().send({"DELETE", server.url(target), {}, "", &signing});
-  };
-  for (const std::string target : {"/b/ann/a.png", "/b/ann/.hidden/..a", "/b/ann/...?versionId=1"}) {
-    const auto response = remove(target);
+  for (const std::string target : {"/b/ann/a.png", "/b/ann/../bob", "/b/ann/./a", "/b/ann/..?versionId=a%2Bb"}) {
+    const auto response = HttpClient().send({"DELETE", server.url(target), {}, "", &signing});
     ASSERT_TRUE(response) << response.error().text();
     EXPECT_TRUE(response->body.starts_with("DELETE " + target + " ")) << response->body;
     EXPECT_NE(response->body.find("Credential=ID/"), std::string::npos);
-  }
-  // libcurl 7.88 sends these unchanged, and 8.14 refuses them.
-  for (const std::string target : {"/b/ann/../bob", "/b/ann/./a", "/b/ann/..", "/b/ann/..?versionId=1"}) {
-    const auto response = remove(target);
-    EXPECT_TRUE(!response || response->body.starts_with("DELETE " + target + " ")) << target;
   }
 }
 
