@@ -371,7 +371,8 @@ def test_the_slot_advances_only_behind_the_vault_and_a_commit_is_read_once_it_is
 @pytest.mark.parametrize("victim", ["nobody", "mirror", "server"])
 def test_a_backlog_is_read_while_a_batch_is_in_flight_and_a_kill_then_loses_nothing(shop, victim):
     # The read of an amount leaves a lock that shows it, and waits while the test has that lock.
-    shop.sql("CREATE FUNCTION traced(n int) RETURNS int LANGUAGE sql AS 'SELECT n FROM pg_advisory_lock_shared(n)'")
+    # On a busy machine that can outlast the mirror's lock timeout, and the mirror cannot start again while the server is stopped.
+    shop.sql("CREATE FUNCTION traced(n int) RETURNS int LANGUAGE sql SET lock_timeout = 0 AS 'SELECT n FROM pg_advisory_lock_shared(n)'")
     shop.edit("t.amount::int", "traced(t.amount::int)")
     shop.start().wait()
     try:
