@@ -257,8 +257,9 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   elseif(HOLDFAST_FUZZ)
     # The sanitizers add 40 MB of relocations, which each start of a position-independent program would apply.
     target_link_options(holdfast PRIVATE -no-pie LINKER:--compress-debug-sections=zlib)
-  elseif(HOLDFAST_QUICK)
-    # The names of unoptimised functions are half of the file. The `dev` preset is for debugging.
+  elseif(HOLDFAST_QUICK AND NOT HOLDFAST_SANITIZE)
+    # The names of unoptimised functions are half of the file. The `dev` preset is for debugging, and a sanitizer needs
+    # the names for its reports and suppressions.
     target_link_options(holdfast PRIVATE LINKER:--strip-all)
   endif()
 endif()

@@ -31,7 +31,7 @@ def main():
         ended = one.stop()
         said = (one.folder / "server.log").read_text(errors="replace")
     if "ThreadSanitizer" in said or ended != 0:
-        print(said[-6000:])
+        print(said[said.index("ThreadSanitizer"):] if "ThreadSanitizer" in said else said[-6000:])
     print(f"{memory.asked} requests, {len(memory.releases)} releases, the server ended with {ended}; "
           f"findings: {memory.findings or 'none'}")
     return 1 if ended != 0 or memory.findings else 0
