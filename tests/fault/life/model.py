@@ -105,7 +105,13 @@ class Model:
                     self.lasting(person, ["erased in the vault"], now, self.vault_losses))
 
     def note_erased_in_vault(self, person, sent, received):
-        self.begin_write(person, "erased in the vault", sent).acknowledged = received
+        write = self.begin_write(person, "erased in the vault", sent)
+        write.acknowledged = received
+        return write
+
+    def may_have_lost(self, erasure):
+        """The receipt of a lost erasure stays void, even if the mirror erases the person again."""
+        return any(loss.may_lose(erasure) for loss in self.vault_losses)
 
     def check_migrations(self, applied):
         """`applied` has (code, time). A task may run again if it was interrupted, or if other code was released in between."""

@@ -6,7 +6,7 @@ import time
 
 from installation import CUT, log
 from mailed_codes import Visitor, code_in
-from model import people_in
+from model import Write, people_in
 
 
 @dataclasses.dataclass
@@ -17,6 +17,7 @@ class Person:
     is_active: bool = True
     session: Visitor | None = None
     receipt: str = ""
+    erasure: Write | None = None
     outcome: str | None = None
     seen_in_vault: float = 0
     lock: threading.Lock = dataclasses.field(default_factory=threading.Lock)
@@ -89,8 +90,8 @@ class People:
         sent = time.time()
         answer = self.send(person, action, "My data", lambda _: person.session.call(method, f"/v1/subjects/{subject}{path}"))
         if answer and action == "erase":
+            person.erasure = self.model.note_erased_in_vault(person.name, sent, time.time())
             person.receipt = answer.json()["token"]
-            self.model.note_erased_in_vault(person.name, sent, time.time())
         return bool(answer)
 
     def read_receipt(self, person):
@@ -100,7 +101,7 @@ class People:
             return True
         answer = self.site.call("GET", f"/v1/erasures/{person.receipt}")
         if answer.status != 200:
-            return answer.status == 409 and not self.model.must_be_gone(person.name, sent)
+            return answer.status == 409 and self.model.may_have_lost(person.erasure)
         app = next(each for each in answer.json()["recipients"] if each["party"] == "site-us")
         person.outcome = app.get("outcome")
         if person.outcome == "checked":

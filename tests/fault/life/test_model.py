@@ -40,6 +40,14 @@ def test_a_receipt_binds_later_requests_until_its_log_is_lost(model):
     assert broken(model.check_flow, "person1item0", 15) is None
 
 
+def test_a_second_erasure_does_not_revive_a_lost_receipt(model):
+    first = model.note_erased_in_vault("person1", 10, 11)
+    assert not model.may_have_lost(first)
+    model.vault_losses.append(Loss(5, 12))
+    second = model.note_erased_in_vault("person1", 13, 14)
+    assert model.must_be_gone("person1", 15) and model.may_have_lost(first) and not model.may_have_lost(second)
+
+
 @pytest.mark.parametrize("losses, rule", [([], 3), ([Loss(5, 20)], None), ([Loss(10.5, 20)], None), ([Loss(12, 20)], 3), ([Loss(5, 9)], 3)])
 def test_only_a_restore_from_before_a_write_may_lose_it(model, losses, rule):
     write(model, "upload", 10)
