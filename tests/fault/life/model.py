@@ -69,7 +69,7 @@ class Model:
     def is_checked(self, person, at):
         """A restored log may lack the erasure, and its receipt then counts only if it was read since."""
         sent, received = self.checked.get(person, (math.inf, math.inf))
-        return received < at and not any(loss.may_lose(Write(person, "receipt", "", sent, received)) for loss in self.vault_losses)
+        return received < at and not self.may_have_lost(Write(person, "receipt", "", sent, received))
 
     def check_response(self, where, text, sent, person=None):
         """Without `person`, the caller asked by an id that may be anybody's."""
