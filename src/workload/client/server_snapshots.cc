@@ -24,6 +24,20 @@ fetch::HttpOptions with_long_timeout(fetch::HttpOptions http) {
   return http;
 }
 
+const char* word_for(workload::SnapshotResult result) {
+  switch (result) {
+    case workload::SnapshotResult::saved:
+      return "saved";
+    case workload::SnapshotResult::final:
+      return "final";
+    case workload::SnapshotResult::marked:
+      return "marked";
+    case workload::SnapshotResult::failed:
+      break;
+  }
+  return "failed";
+}
+
 }  // namespace
 
 ServerSnapshots::ServerSnapshots(fetch::HttpOptions http, std::string url, const std::atomic<std::uint64_t>& instance)
@@ -162,9 +176,10 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
     return needed.empty();
   }
 
-  Result<std::uint64_t> end(const char* result, const Hash& release) override {
+  Result<std::uint64_t> end(workload::SnapshotResult outcome, const Hash& release) override {
+    const char* const result = word_for(outcome);
     // A server of 0.5.0 refuses `serving`, and must still log a failure.
-    if (std::string_view(result) == "failed") return store_.report({{"result", result}, {"batches", batches_}});
+    if (outcome == workload::SnapshotResult::failed) return store_.report({{"result", result}, {"batches", batches_}});
     for (const auto& [part, digests] : parts_) {
       for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
         HF_CHECK(

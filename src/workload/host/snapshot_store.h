@@ -34,6 +34,13 @@ inline std::string index_part(const std::string& volume) { return "index/" + vol
 /// an index, an archive and the volumes.
 inline constexpr const char* kAheadTitle = "holdfast volumes 1 ";
 
+enum class SnapshotResult : std::uint8_t {
+  saved,
+  final,   ///< It is the last one before a handover.
+  marked,  ///< It is kept, but does not count as good.
+  failed,
+};
+
 /// One attempt at a snapshot. `digests` are those of pieces, one after the other.
 class SnapshotWriter {
  public:
@@ -45,8 +52,8 @@ class SnapshotWriter {
   virtual Result<void> set_part(const std::string& part, Bytes digests) = 0;
   /// Takes over a part of the previous snapshot whose name identifies its content. False if there is none.
   virtual Result<bool> reuse(const std::string& part) = 0;
-  /// Logs "saved", "final", "marked" or "failed", and returns the snapshot's id.
-  virtual Result<std::uint64_t> end(const char* result, const Hash& release) = 0;
+  /// Logs the result, and returns the snapshot's id.
+  virtual Result<std::uint64_t> end(SnapshotResult result, const Hash& release) = 0;
 };
 
 struct SnapshotInfo {

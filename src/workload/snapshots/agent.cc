@@ -124,42 +124,70 @@ void SnapshotAgent::run(const std::stop_token& stop) {
 }
 
 Result<void> SnapshotAgent::step(const Work& work) {
-  const auto save_last = [&] { return save(work, Occasion::handover, prepare_save(work, true)); };
   if (state_.is_restoring()) runtime_.permit(work.spec);
-  if (state_.phase == Phase::loading) HF_CHECK(load(work));
-  if (state_.phase == Phase::checking) return work.demand == SnapshotDemand::final ? save_last() : finish_restore(work);
-  if (work.has_moved) {
-    HF_TRY(has_ended_, delete_volumes_if_asked(setup_, state_));
-    return {};
+  AgentFacts facts{.has_moved = work.has_moved};
+  for (std::optional<SnapshotDemand> demand = work.demand;;) {
+    const AgentAction action = next_action(state_.phase, demand, facts);
+    HF_CHECK(perform(action, work));
+    if (action < AgentAction::load) return {};
+    if (action != AgentAction::follow_release) continue;
+    facts.has_followed_release = true;
+    facts.is_interrupted = work.announced || work.stop.stop_requested();
+    has_been_up_ = has_been_up_ || (!facts.is_interrupted && demand != SnapshotDemand::off && runtime_.is_up());
+    facts.has_served = has_been_up_;
+    // The release's snapshot may have met the demand.
+    if (const std::lock_guard lock(mutex_); !demand_ && demand != SnapshotDemand::off) demand = SnapshotDemand::none;
   }
-  if (!work.demand) return {};
-  if (work.demand == SnapshotDemand::frozen) return stay_frozen(work);
-  if (!state_.applied) HF_CHECK(note_applied(work.spec));
-  if (work.demand == SnapshotDemand::final) return save_last();
-  if (state_.is_handing_over()) {
-    HF_CHECK(enter(Phase::serving));
-    setup_.notify("no handover waits any more; starting the containers again");
+}
+
+Result<void> SnapshotAgent::perform(AgentAction action, const Work& work) {
+  if (work.demand && work.demand != SnapshotDemand::due) deferred_since_.reset();
+  switch (action) {
+    case AgentAction::wait:
+      return {};
+    case AgentAction::load:
+      return load(work);
+    case AgentAction::finish_restore:
+      return finish_restore(work);
+    case AgentAction::delete_volumes: {
+      HF_TRY(has_ended_, delete_volumes_if_asked(setup_, state_));
+      return {};
+    }
+    case AgentAction::stay_frozen:
+      return stay_frozen(work);
+    case AgentAction::save_final:
+      if (!state_.applied && !state_.is_restoring()) HF_CHECK(note_applied(work.spec));
+      return save(work, Occasion::handover, prepare_save(work, true));
+    case AgentAction::resume:
+      HF_CHECK(enter(Phase::serving));
+      setup_.notify("no handover waits any more; starting the containers again");
+      return {};
+    case AgentAction::follow_release:
+      return follow_release(work);
+    case AgentAction::enter_starting:
+      return enter(Phase::starting);
+    case AgentAction::enter_serving:
+      return enter(Phase::serving);
+    case AgentAction::save:
+      return save_when_due(work);
+    case AgentAction::test:
+      HF_CHECK(setup_.store.log_tested(test_snapshot(launch_, work.spec, work.endpoints, work.stop)));
+      forget_demand();
+      return {};
   }
-  const Result<void> followed = follow_release(work);
-  if (is_held_) HF_CHECK(run_all(work.stop));
-  HF_CHECK(followed);
-  if (work.announced || work.stop.stop_requested()) return {};
-  HF_CHECK(note_applied(work.spec));
-  if (work.demand == SnapshotDemand::off) return {};
-  if (state_.phase == Phase::unknown) HF_CHECK(enter(Phase::starting));
-  has_been_up_ = has_been_up_ || runtime_.is_up();
-  if (state_.phase == Phase::starting && has_been_up_) HF_CHECK(enter(Phase::serving));
-  if (const std::lock_guard lock(mutex_); !demand_) return {};  // The release's snapshot has met the demand.
-  if (work.demand == SnapshotDemand::due) return save_when_due(work);
-  deferred_since_.reset();
-  if (work.demand != SnapshotDemand::test) return {};
-  HF_CHECK(setup_.store.log_tested(test_snapshot(launch_, work.spec, work.endpoints, work.stop)));
-  forget_demand();
   return {};
 }
 
-/// Takes the snapshot before a release, and then lets that release go ahead whatever the result is.
 Result<void> SnapshotAgent::follow_release(const Work& work) {
+  if (!state_.applied) HF_CHECK(note_applied(work.spec));
+  const Result<void> admitted = admit_release(work);
+  if (is_held_) HF_CHECK(run_all(work.stop));
+  HF_CHECK(admitted);
+  return work.announced || work.stop.stop_requested() ? Result<void>() : note_applied(work.spec);
+}
+
+/// Takes the snapshot before a release, and then lets that release go ahead whatever the result is.
+Result<void> SnapshotAgent::admit_release(const Work& work) {
   const sealed::WorkloadSpec& release = work.announced ? *work.announced : work.spec;
   const std::string hash = to_hex(release.hash(setup_.workload).view());
   Result<void> noted;
@@ -400,7 +428,10 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
     HF_CHECK(sleep_unless_stopped(work.stop, {}));
     if (!is_final && occasion != Occasion::long_migration && runtime_.is_migrating()) return rollout_advanced();
     is_good = has_settled && occasion != Occasion::long_migration;
-    return writer->end(is_final ? "final" : is_good ? "saved" : "marked", release);
+    return writer->end(is_final  ? SnapshotResult::final
+                       : is_good ? SnapshotResult::saved
+                                 : SnapshotResult::marked,
+                       release);
   }();
   if (!saved) {
     // The snapshot before a release continues this one, so it has not failed.
@@ -409,7 +440,7 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
                                             (announced_ || release_.get() != &work.spec))
       return {};
     saved.error().what.insert(0, "no snapshot was saved: ");
-    if (!writer->end("failed", release)) saved.error().what += ". This failure could not be logged";
+    if (!writer->end(SnapshotResult::failed, release)) saved.error().what += ". This failure could not be logged";
   }
   HF_TRY(const std::uint64_t id, std::move(saved));
   forget_demand();

@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <thread>
 
+#include "workload/snapshots/next_action.h"
 #include "workload/snapshots/saver.h"
 
 namespace holdfast::workload {
@@ -48,11 +49,13 @@ class SnapshotAgent {
 
   void run(const std::stop_token& stop);
   Result<void> step(const Work& work);
+  Result<void> perform(AgentAction action, const Work& work);
   Result<void> load(const Work& work);
   Result<void> await_volumes(const Work& work);
   Result<void> await_health(const Work& work);
   Result<void> finish_restore(const Work& work);
   Result<void> follow_release(const Work& work);
+  Result<void> admit_release(const Work& work);
   Result<void> note_applied(const sealed::WorkloadSpec& spec);
   Result<void> save_before_release(const Work& work, Rollout rollout);
   Result<void> save_when_due(const Work& work);
