@@ -188,12 +188,13 @@ holdfast_room(workload_cluster DIR workload/cluster
 holdfast_room(workload_https DIR workload/https
   USES workload_sandbox workload_host agreement base
   LIBS OpenSSL::Crypto fmt::fmt)
+holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
 holdfast_room(workload_load DIR workload/load
-  USES workload_filter workload_host provenance base
+  USES workload_databases workload_filter workload_host provenance base
   LIBS PkgConfig::archive ZLIB::ZLIB Boost::json fmt::fmt)
 holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
-    workload_load ledger agreement provenance base
+    workload_databases workload_load ledger agreement provenance base
   LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
@@ -202,7 +203,7 @@ holdfast_room(workdir_store DIR workdir/store
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client FOLDERS compose
-  USES workload workload_cluster workload_manifests workload_image workload_host workdir config fetch agreement
+  USES workload workload_cluster workload_databases workload_manifests workload_image workload_host workdir config fetch agreement
     mirror importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
@@ -231,7 +232,7 @@ holdfast_room(cli_evidence DIR cli/evidence
   LIBS CLI11::CLI11 fmt::fmt)
 holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
   USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
-    workload_client workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
+    workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee
     trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement

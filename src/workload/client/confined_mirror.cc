@@ -10,7 +10,8 @@
 #include "importer/postgres/url.h"
 #include "mirror/source/mapping.h"
 #include "workload/client/compose/compose_release.h"
-#include "workload/client/postgres_volume.h"
+#include "workload/databases/databases.h"
+#include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
 namespace {
@@ -169,7 +170,7 @@ class MirrorBuilder {
       refuse("source", "the mapping is signed and public, so remove the password or its file; Holdfast supplies it");
     const std::string host = source_["host"];
     const bool is_socket = host.empty() || host.starts_with('/');
-    if (!is_socket) database_ = container_at("source", host, postgres_containers(spec_));
+    if (!is_socket) database_ = container_at("source", host, workload::postgres_containers(spec_));
     if (is_socket || (!database_ && (host == "localhost" || host == "::1" || host.starts_with("127."))))
       refuse("source", "expected PostgreSQL's container as the host, as in postgres://db/shop");
     for (const char* keyword : {"sslrootcert", "sslcert", "sslkey"}) {
@@ -199,7 +200,7 @@ class MirrorBuilder {
     if (source_["dbname"].empty()) copy_variable(server, "POSTGRES_DB", "PGDATABASE");
     copy_variable(server, "PGPORT", "PGPORT");
     const bool takes_options = takes_postgres_options(server.command);
-    if (const std::string port = port_in_postgres_command(server.command); takes_options && !port.empty())
+    if (const std::string port = workload::port_in_postgres_command(server.command); takes_options && !port.empty())
       out_.environment["PGPORT"] = port;
     const std::string superuser = out_.environment["PGUSER"];
     out_.command.insert(out_.command.end(), {"--set-up", "--psql",
@@ -332,29 +333,6 @@ Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file) {
   HF_TRY(const mirror::Mapping mapping, mirror::parse_mapping_without_zone(terms.text, terms.path));
   file.inputs.push_back(terms.path);
   return MirrorBuilder(terms, mapping, file).add();
-}
-
-std::string port_in_postgres_command(const std::vector<std::string>& words) {
-  std::string out;
-  for (std::size_t i = 1; i < words.size(); ++i) {
-    if (words[i - 1] == "-p" || words[i].starts_with("port=") || words[i].starts_with("--port="))
-      out = words[i].substr(words[i].find('=') + 1);
-  }
-  return out;
-}
-
-std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec) {
-  std::vector<std::string> out;
-  for (const sealed::ContainerSpec& each : spec.containers) {
-    const auto is_its_dump = [&each](const sealed::VolumeSpec& volume) {
-      return volume.container == each.name && volume == with_postgres_commands(volume);
-    };
-    const auto is_its_data = [](const auto& volume) { return is_at_or_below(volume.first, "/var/lib/postgresql"); };
-    if (!each.is_task() &&
-        (std::ranges::any_of(spec.volumes, is_its_dump) || std::ranges::any_of(each.volumes, is_its_data)))
-      out.push_back(each.name);
-  }
-  return out;
 }
 
 }  // namespace holdfast::cli

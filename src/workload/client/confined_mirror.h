@@ -22,10 +22,4 @@ struct MirrorTerms {
 /// Errors: invalid "mirror.mapping", with everything that cannot work inside; those of `image_of`.
 Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file);
 
-/// The port that PostgreSQL's options set; empty if they set none.
-std::string port_in_postgres_command(const std::vector<std::string>& words);
-
-/// The containers that seem to run PostgreSQL.
-std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec);
-
 }  // namespace holdfast::cli

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "workload/client/evident_secrets.h"
-#include "workload/client/postgres_volume.h"
+#include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
 namespace {
@@ -21,7 +21,7 @@ class ConfinedMirror : public ::testing::Test {
     given.spec.containers[2].environment = {{"MINIO_ROOT_USER", "s3"}, {"MINIO_ROOT_PASSWORD", "${S3}"}};
     given.spec.containers[2].templates.insert("environment.MINIO_ROOT_PASSWORD");
     given.spec.volumes.push_back({"app", sealed::VolumeSpec::Method::files});
-    given.spec.volumes.push_back(with_postgres_commands({"db", {}, "db"}));
+    given.spec.volumes.push_back(workload::with_postgres_commands({"db", {}, "db"}));
   }
 
   /// Returns the error's text.

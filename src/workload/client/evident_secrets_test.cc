@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "workload/client/postgres_volume.h"
+#include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
 namespace {
@@ -46,7 +46,7 @@ TEST(EvidentSecrets, InCommandsAndConfiguration) {
         "psql postgres://app:${db-password:url}@db", "<password></password>", "'password' => getenv('A')"})
     EXPECT_FALSE(is_found_in_script(text)) << text;
   sealed::WorkloadSpec spec;
-  spec.volumes.push_back(with_postgres_commands({"database"}));
+  spec.volumes.push_back(workload::with_postgres_commands({"database"}));
   EXPECT_TRUE(find_evident_secrets(spec).empty());
 }
 

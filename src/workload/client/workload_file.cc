@@ -14,7 +14,7 @@
 #include "workload/client/confined_mirror.h"
 #include "workload/client/container_terms.h"
 #include "workload/client/own_image.h"
-#include "workload/client/postgres_volume.h"
+#include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
 namespace {
@@ -292,8 +292,8 @@ class WorkloadFileReader {
     if (member.value.kind != Node::Kind::map) {
       if (member.value.text == "files") {
         volume.method = Method::files;
-      } else if (member.value.text == kPostgresWord) {
-        volume = with_postgres_commands(volume);
+      } else if (member.value.text == workload::kPostgresWord) {
+        volume = workload::with_postgres_commands(volume);
         volume.container = mounting_container(member);
       } else if (member.value.text != "none") {
         expected(member.value,
@@ -307,7 +307,7 @@ class WorkloadFileReader {
     constexpr std::string_view kWords = "a list of words, such as [mysqldump, app]";
     volume.method = Method::command;
     const Node* const save = terms.required("save", "a command that writes the data to standard output");
-    const bool is_postgres = save != nullptr && save->text == kPostgresWord;
+    const bool is_postgres = save != nullptr && save->text == workload::kPostgresWord;
     if (is_postgres && !terms.optional("container")) {
       volume.container = mounting_container(member);
     } else if (const Node* node = terms.required("container", "the container in which the commands run")) {
@@ -324,7 +324,7 @@ class WorkloadFileReader {
     if (!is_postgres) {
       volume.save = list(save, fmt::format("'postgresql', or {}", kWords));
     } else if (volume.restore.empty() && volume.restore_when.empty() && volume.restore_to.empty()) {
-      volume = with_postgres_commands(volume);
+      volume = workload::with_postgres_commands(volume);
     } else {
       findings_.add("workload.file", save->at,
                     "'postgresql' has its own commands; remove 'restore', 'restore-when' and 'restore-to'");

@@ -7,7 +7,8 @@
 #include <filesystem>
 
 #include "base/plain.h"
-#include "workload/host/postgres_shell.h"
+#include "workload/databases/databases.h"
+#include "workload/databases/postgres.h"
 #include "workload/load/tar_input.h"
 
 namespace holdfast::workload {
@@ -67,9 +68,6 @@ bool restores_with(const sealed::VolumeSpec& volume, std::initializer_list<std::
       words, [&](std::string_view each) { return command.find(fmt::format(" {} ", each)) != std::string::npos; });
 }
 
-/// The commands that `postgresql` stands for use a scratch database of this name.
-bool is_postgres_volume(const sealed::VolumeSpec& volume) { return restores_with(volume, {"holdfast_restore"}); }
-
 bool is_mysql_volume(const sealed::VolumeSpec& volume) { return restores_with(volume, {"mariadb", "mysql"}); }
 
 /// Such a command expects what its `save` has packed.
@@ -84,17 +82,10 @@ bool expects_sql(const sealed::VolumeSpec& volume) {
 
 /// On Btrfs or without snapshots, a release does not say that a volume is PostgreSQL's.
 std::string find_postgres_container(const sealed::WorkloadSpec& spec, const std::string& volume) {
-  for (const sealed::ContainerSpec& each : spec.containers) {
-    if (each.runs_once) continue;
-    const auto data = each.environment.find("PGDATA");
-    for (const auto& [path, name] : each.volumes) {
-      if (name == volume && !each.read_only.contains(path) &&
-          (path.starts_with("/var/lib/postgresql") ||
-           (data != each.environment.end() && data->second.starts_with(path))))
-        return each.name;
-    }
-  }
-  return {};
+  std::vector<Database> found = find_databases(spec);
+  std::erase_if(found,
+                [&](const auto& each) { return each.engine != Database::Engine::postgres || each.volume != volume; });
+  return found.empty() ? "" : std::ranges::max_element(found, {}, &Database::evidence)->container;
 }
 
 /// A single top folder can also be one of the volume's own, such as 2024/ among uploads.
@@ -159,7 +150,7 @@ Result<void> plan_tar(const sealed::WorkloadSpec& spec, InputFile& in, LoadPlan&
 
 Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool is_archive, LoadPlan& plan) {
   sealed::VolumeSpec& volume = plan.volume;
-  const bool has_own_commands = volume.method == sealed::VolumeSpec::Method::command && !is_postgres_volume(volume);
+  const bool has_own_commands = volume.method == sealed::VolumeSpec::Method::command && !has_postgres_commands(volume);
   if (volume.container.empty()) volume.container = find_postgres_container(spec, volume.name);
   if (volume.container.empty() || is_mysql_volume(volume) ||
       (has_own_commands && expects_sql(volume) && !restores_with(volume, {is_archive ? "pg_restore" : "psql"}))) {
@@ -179,7 +170,7 @@ Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool
   }
   plan.form = is_archive ? Form::postgres_archive : Form::postgres_script;
   volume.restore = {"psql"};
-  volume.restore_when = {"sh", "-c", kPostgresAccepts};
+  volume.restore_when = with_postgres_commands(volume).restore_when;
   return {};
 }
 

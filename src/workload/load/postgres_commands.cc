@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "workload/host/postgres_shell.h"
+#include "workload/databases/postgres.h"
 
 namespace holdfast::workload {
 namespace {
@@ -51,7 +51,7 @@ constexpr const char* kStopActingAsOwner =
 
 std::vector<std::string> as_superuser(const std::string& script, const std::string& first,
                                       const std::string& second = "") {
-  return {"sh", "-c", std::string(kPostgresAccepts) + kPostgresConnect + script, "sh", first, second};
+  return postgres_command(script, {first, second});
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include "importer/draft/amendment.h"
 #include "importer/draft/document.h"
 #include "workload/client/confined_mirror.h"
+#include "workload/databases/databases.h"
 
 namespace holdfast::cli {
 namespace {
@@ -67,7 +68,7 @@ Result<std::string> choose_database_container(const DraftTarget& target) {
   if (!file)
     return cannot_extend(target,
                          "name PostgreSQL's container with --container NAME, or correct " + file.error().text());
-  const std::vector<std::string> found = postgres_containers(file->spec);
+  const std::vector<std::string> found = workload::postgres_containers(file->spec);
   if (found.size() == 1) return found.front();
   return cannot_extend(target, fmt::format("name this database's container or host with --container {}",
                                            found.empty() ? "NAME" : fmt::to_string(fmt::join(found, " or "))));

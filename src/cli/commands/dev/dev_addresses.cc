@@ -11,9 +11,9 @@
 #include "base/process.h"
 #include "cli/commands/dev/dev_folder.h"
 #include "cli/commands/dev/dev_gateway.h"
-#include "workload/client/confined_mirror.h"
-#include "workload/client/postgres_volume.h"
 #include "workload/client/workload_settings.h"
+#include "workload/databases/databases.h"
+#include "workload/databases/postgres.h"
 #include "workload/sandbox/substitution.h"
 
 namespace holdfast::cli {
@@ -47,7 +47,8 @@ Result<std::map<std::string, std::string>> database_settings(const sealed::Conta
     if (secret != secrets.end())
       out.environment[name] = secret->second.substr(0, secret->second.find_last_not_of('\n') + 1);
   }
-  if (const std::string port = port_in_postgres_command(out.command); !port.empty()) out.environment["PGPORT"] = port;
+  if (const std::string port = workload::port_in_postgres_command(out.command); !port.empty())
+    out.environment["PGPORT"] = port;
   std::erase_if(out.environment, [](const auto& each) { return each.second.empty(); });
   out.environment.emplace("POSTGRES_USER", "postgres");
   out.environment.emplace("POSTGRES_DB", out.environment.at("POSTGRES_USER"));
@@ -56,13 +57,12 @@ Result<std::map<std::string, std::string>> database_settings(const sealed::Conta
 
 /// `dev` waits for each server to listen, so a backup tool that mounts the data must not count.
 bool is_postgres_server(const sealed::ContainerSpec& container, const sealed::WorkloadSpec& spec) {
-  const auto is_its_dump = [&container](const sealed::VolumeSpec& volume) {
-    return volume.container == container.name && volume == with_postgres_commands(volume);
-  };
-  const auto has = [&container](const char* name) { return container.environment.contains(name); };
-  return std::ranges::any_of(spec.volumes, is_its_dump) ||
-         (std::ranges::count(postgres_containers(spec), container.name) > 0 && container.depends_on.empty() &&
-          (has("POSTGRES_PASSWORD") || has("POSTGRES_PASSWORD_FILE")));
+  using Database = workload::Database;
+  return std::ranges::any_of(workload::find_databases(spec), [&container](const Database& each) {
+    return each.container == container.name && each.engine == Database::Engine::postgres &&
+           (each.evidence == Database::Evidence::declared ||
+            (!container.is_task() && container.depends_on.empty() && !each.password.empty()));
+  });
 }
 
 std::string password_file_field(std::string_view text) {

@@ -20,8 +20,8 @@
 #include "cli/frame/signing_key.h"
 #include "sealed/provenance/container_options.h"
 #include "workload/client/confined_mirror.h"
-#include "workload/client/postgres_volume.h"
 #include "workload/client/workload_file.h"
+#include "workload/databases/postgres.h"
 #include "workload/image/archive.h"
 #include "workload/manifests/claims.h"
 #include "workload/manifests/hooks.h"
@@ -57,7 +57,7 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
   for (const sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.method == sealed::VolumeSpec::Method::files) print_line("volume " + volume.name + ": saved as files");
     if (volume.method != sealed::VolumeSpec::Method::command) continue;
-    if (volume == with_postgres_commands(volume)) {
+    if (workload::has_postgres_commands(volume)) {
       print_line(
           fmt::format("volume {}: saved by Holdfast's commands for PostgreSQL in {}", volume.name, volume.container));
     } else {

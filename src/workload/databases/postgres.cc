@@ -1,12 +1,34 @@
-#include "workload/client/postgres_volume.h"
+#include "workload/databases/postgres.h"
 
-#include "workload/host/postgres_shell.h"
-
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
-using workload::kPostgresAccepts;
-using workload::kPostgresConnect;
+// Signed releases contain the next four scripts, and are recognised by them. Do not edit them.
+
+/// The stock image first runs a temporary server, which listens only on the Unix socket. The variables that name
+/// another server are dropped, because a restore replaces every database. The server's own programs come first,
+/// because Debian's wrappers in /usr/bin need Perl.
+constexpr const char* kPostgresAccepts = R"sh(set -eu
+for folder in /usr/lib/postgresql/*/bin /usr/pgsql-*/bin; do PATH=$PATH:$folder; done
+if server=$(command -v postgres); then PATH=${server%/*}:$PATH; fi
+unset PGHOST PGHOSTADDR PGSERVICE PGCLIENTENCODING
+[ -z "${POSTGRES_USER_FILE-}" ] || POSTGRES_USER=$(cat "$POSTGRES_USER_FILE")
+export PGUSER="${POSTGRES_USER:-${PGUSER:-postgres}}" PGDATABASE=postgres
+answer=$(pg_isready -h 127.0.0.1) || { echo "$answer" >&2; exit 1; }
+)sh";
+
+/// The socket comes first, because the stock image trusts it also after the password has changed.
+constexpr const char* kPostgresConnect = R"sh(
+[ -z "${POSTGRES_PASSWORD_FILE-}" ] || POSTGRES_PASSWORD=$(cat "$POSTGRES_PASSWORD_FILE")
+export PGPASSWORD="${POSTGRES_PASSWORD:-${PGPASSWORD-}}"
+export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c synchronous_commit=off -c role=none'
+sql() { psql -XwqAt -v ON_ERROR_STOP=1 "$@"; }
+fail() { echo "$*" >&2; exit 1; }
+sql -c '' 2>/dev/null || export PGHOST=127.0.0.1
+[ "$(sql -c 'SHOW is_superuser')" = on ] ||
+  fail "cannot connect as the superuser $PGUSER; set POSTGRES_USER and POSTGRES_PASSWORD_FILE in this container"
+header='-- Holdfast: PostgreSQL 1' divider='-- Holdfast: databases'
+)sh";
 
 /// pg_dumpall alone would lose the settings of the database `postgres`, and skip a closed database in silence.
 /// postgresql.auto.conf is copied as a file, because ALTER SYSTEM would quote a list as one item.
@@ -66,4 +88,21 @@ sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume) {
   return volume;
 }
 
-}  // namespace holdfast::cli
+bool has_postgres_commands(const sealed::VolumeSpec& volume) { return volume == with_postgres_commands(volume); }
+
+std::vector<std::string> postgres_command(const std::string& script, const std::vector<std::string>& arguments) {
+  std::vector<std::string> out{"sh", "-c", std::string(kPostgresAccepts) + kPostgresConnect + script, "sh"};
+  out.insert(out.end(), arguments.begin(), arguments.end());
+  return out;
+}
+
+std::string port_in_postgres_command(const std::vector<std::string>& words) {
+  std::string out;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (words[i - 1] == "-p" || words[i].starts_with("port=") || words[i].starts_with("--port="))
+      out = words[i].substr(words[i].find('=') + 1);
+  }
+  return out;
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,35 @@
+// Recognises the database servers among a release's containers.
+#pragma once
+
+#include "sealed/provenance/workload_spec.h"
+
+namespace holdfast::workload {
+
+struct Database {
+  enum class Engine : std::uint8_t { postgres, mysql };
+  enum class Evidence : std::uint8_t {
+    mount,     ///< The container can write to the data folder. A backup tool may do so too.
+    command,   ///< Its command also starts the server.
+    declared,  ///< The volume is saved as `postgresql` in this container.
+  };
+  Engine engine = Engine::postgres;
+  Evidence evidence = Evidence::mount;
+  std::string container, volume;
+  /// Shell words that give these settings inside the container, such as $POSTGRES_PASSWORD. Each is empty if unset.
+  std::string user{}, password{}, name{};
+};
+
+/// What a caller that has a container's image knows about it.
+struct ImageHints {
+  std::string name;  ///< without the registry, the owner and the tag
+  std::map<std::string, std::string> environment;
+};
+
+/// In the order of the containers. `images` is by container.
+std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
+                                     const std::map<std::string, ImageHints>& images = {});
+
+/// The containers that seem to run PostgreSQL, without tasks.
+std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec);
+
+}  // namespace holdfast::workload
