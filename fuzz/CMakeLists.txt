@@ -42,6 +42,7 @@ holdfast_fuzz(snapshot_manifest evidence/snapshot_manifest_fuzz.cc USES evidence
 holdfast_fuzz(ledger ledger/snapshot_fuzz.cc USES ledger)
 holdfast_fuzz(client_hello workload/filter/client_hello_fuzz.cc USES workload_filter)
 holdfast_fuzz(dns workload/filter/dns_fuzz.cc USES workload_filter)
+holdfast_fuzz(dump workload/databases/dump_fuzz.cc USES workload_databases)
 holdfast_fuzz(volume workload/filter/volume_fuzz.cc USES workload_filter)
 holdfast_fuzz(image_archive workload/image/archive_fuzz.cc USES workload_image)
 holdfast_fuzz(manifests workload/manifests/manifests_fuzz.cc USES workload_manifests Boost::json)

@@ -191,7 +191,7 @@ holdfast_room(workload_https DIR workload/https
 holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
 holdfast_room(workload_load DIR workload/load
   USES workload_databases workload_filter workload_host provenance base
-  LIBS PkgConfig::archive ZLIB::ZLIB Boost::json fmt::fmt)
+  LIBS PkgConfig::archive ZLIB::ZLIB PkgConfig::zstd Boost::json fmt::fmt)
 holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
     workload_databases workload_load ledger agreement provenance base

@@ -465,6 +465,7 @@ struct SnapshotTerms {
   std::chrono::seconds every = std::chrono::days(1);
   std::chrono::seconds keep{};  ///< A snapshot contains the people who were erased after it, for this long at most.
   std::uint32_t line = 0;
+  std::chrono::seconds test_every{};  ///< 0: snapshots are tested only on request
 };
 
 struct Datum;

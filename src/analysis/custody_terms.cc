@@ -65,11 +65,16 @@ void compare_escrow(const Reach& before, const Reach& after, std::vector<Change>
   }
 }
 
+std::string test_times(const SnapshotTerms& terms) {
+  return terms.test_every.count() == 0 ? "only on request" : "every " + agreement::span_text(terms.test_every);
+}
+
 std::string snapshot_terms_text(const Plan& plan, const std::string& workload, const SnapshotTerms& terms) {
   return fmt::format(
-      "workload '{}' has snapshots, taken every {}. Erased people stay in them for {}. Backups and a successor get all "
-      "that it holds{}",
-      workload, agreement::span_text(terms.every), agreement::span_text(terms.keep),
+      "workload '{}' has snapshots, taken every {}{}. Erased people stay in them for {}. Backups and a successor get "
+      "all that it holds{}",
+      workload, agreement::span_text(terms.every),
+      terms.test_every.count() == 0 ? "" : " and tested " + test_times(terms), agreement::span_text(terms.keep),
       plan.escrow ? ", and so do a rehearser and " + describe_keyholders(plan) + " together" : "");
 }
 
@@ -96,6 +101,11 @@ void compare_snapshots(const Plan& before, const Plan& after, const Workload& wo
   };
   compare(now->keep > was->keep ? Kind::loosens : Kind::tightens, "keep erased people for", was->keep, now->keep);
   compare(Kind::alters, "are taken every", was->every, now->every);
+  if (was->test_every == now->test_every) return;
+  out.push_back(term(Kind::alters,
+                     fmt::format("the snapshots of workload '{}' are tested {}; before: {}", workload.name,
+                                 test_times(*now), test_times(*was)),
+                     now->line, was->line));
 }
 
 }  // namespace

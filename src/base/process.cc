@@ -59,8 +59,12 @@ bool drop_privileges(uid_t user) {
     is_ready = is_ready &&
                (exposed.empty() || mount(exposed.c_str(), kExposedFolder, nullptr, MS_BIND | MS_REC, nullptr) == 0);
     constexpr unsigned long kInert = MS_BIND | MS_REMOUNT | MS_NOSYMFOLLOW | MS_NODEV | MS_NOSUID | MS_NOEXEC;
-    if (setup.command.distrusts_exposed)
-      is_ready = is_ready && mount(nullptr, kExposedFolder, nullptr, kInert, nullptr) == 0;
+    if (setup.command.distrusts_exposed) {
+      mount_attr read_only{MOUNT_ATTR_RDONLY, 0, 0, 0}, writable{0, MOUNT_ATTR_RDONLY, 0, 0};
+      is_ready = is_ready && mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) == 0 &&
+                 mount_setattr(AT_FDCWD, kExposedFolder, AT_RECURSIVE, &writable, sizeof writable) == 0 &&
+                 mount(nullptr, kExposedFolder, nullptr, kInert, nullptr) == 0;
+    }
   }
   if (setup.command.user != 0) is_ready = is_ready && drop_privileges(setup.command.user);
   // This comes last, because a change of user clears the signal.

@@ -33,7 +33,7 @@ struct Command {
   /// not reach it through the private folders above it.
   std::string exposed{};
   bool inherits_environment = false;
-  /// True: the kernel follows no link, and opens no device, in the exposed folder.
+  /// True: the kernel follows no link, and opens no device, in the exposed folder. Everything else is read-only.
   bool distrusts_exposed = false;
   /// Unless it is 0, the child runs as this user and group, and cannot gain privileges.
   uid_t user = 0;

@@ -69,10 +69,10 @@ struct Trustee::Facades {
   Downloads downloads{trustee, impl};
   Rights rights{trustee, impl};
   ConsoleSessions console_sessions{trustee, impl};
-  Governance governance{impl};
   Upkeep upkeep{impl};
   Modules modules{impl};
   Workloads workloads{impl};
+  Governance governance{impl, workloads.snapshots()};
   Evidence evidence{impl};
   Replication replication{impl};
   Succession succession{impl, workloads.snapshots()};
@@ -90,6 +90,7 @@ Governance& Trustee::governance() { return facades_->governance; }
 Upkeep& Trustee::upkeep() { return facades_->upkeep; }
 Modules& Trustee::modules() { return facades_->modules; }
 Workloads& Trustee::workloads() { return facades_->workloads; }
+Snapshots& Trustee::snapshots() const { return facades_->workloads.snapshots(); }
 Evidence& Trustee::evidence() { return facades_->evidence; }
 Succession& Trustee::succession() { return facades_->succession; }
 Replication& Trustee::replication() { return facades_->replication; }

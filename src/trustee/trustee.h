@@ -36,6 +36,7 @@ class StoreReaders;
 class Succession;
 class Upkeep;
 class Uploads;
+class Snapshots;
 class Workloads;
 class Writes;
 
@@ -164,6 +165,7 @@ class Trustee {
   struct Impl;  ///< what the operations share; this room's own (impl.h)
 
  private:
+  Snapshots& snapshots() const;
   struct Facades;
 
   explicit Trustee(std::unique_ptr<Impl> impl);

@@ -32,7 +32,6 @@ class RuncRuntime final : public Runtime {
     }
     HF_CHECK(stage_names(spec, next));
     staged_ = std::move(next);
-    staged_release_ = release;
     return {};
   }
 
@@ -51,7 +50,6 @@ class RuncRuntime final : public Runtime {
     const std::lock_guard lock(mutex_);
     switch_names();
     started_ = staged_;
-    started_release_ = staged_release_;
     start_allowed();
   }
 
@@ -72,6 +70,10 @@ class RuncRuntime final : public Runtime {
   Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
                             const std::set<std::string>& spared) override {
     return pod_->while_paused(longest, work, spared);
+  }
+
+  Result<void> decide_task(const std::string& container, bool has_succeeded) const override {
+    return pod_->decide(container, has_succeeded);
   }
 
   Rollout rollout() const override {
@@ -141,21 +143,31 @@ class RuncRuntime final : public Runtime {
     for (const sealed::VolumeSpec& each : spec.volumes) {
       if (each.method == sealed::VolumeSpec::Method::none) created.erase(each.name);
     }
-    // If this release has run here, the trustee has deleted the data that its tasks migrated.
-    const Hash release = spec.hash(launch_.pod.name);
-    const auto has_run = [&](const auto& each) { return history_.has(TaskHistory::mark(release, each.name)); };
-    if (!created.empty() && std::ranges::any_of(spec.containers, has_run)) HF_CHECK(history_.replace({}));
+    if (!created.empty()) HF_CHECK(forget_deleted_data(spec, created));
     if (!roots_ && std::ranges::any_of(spec.containers, &sealed::ContainerSpec::has_writable_root)) {
       HF_TRY(roots_, DisposableFolder::create(folder));
     }
     return {};
   }
 
+  /// If this release has run here, the trustee has deleted data that its tasks migrated. A return to an earlier release
+  /// can also create a volume again, while the other volumes still have its migrations.
+  Result<void> forget_deleted_data(const sealed::WorkloadSpec& spec, const std::set<std::string>& created) const {
+    const auto is_kept = [&](const auto& volume) {
+      const auto listed = std::ranges::find(spec.volumes, volume.second, &sealed::VolumeSpec::name);
+      return !created.contains(volume.second) &&
+             (listed == spec.volumes.end() || listed->method != sealed::VolumeSpec::Method::none);
+    };
+    const auto has_kept = [&](const auto& each) { return std::ranges::any_of(each.volumes, is_kept); };
+    const Hash release = spec.hash(launch_.pod.name);
+    const auto has_run = [&](const auto& each) { return history_.has(TaskHistory::mark(release, each.name)); };
+    const bool is_all_new = std::ranges::none_of(spec.containers, has_kept);
+    if (is_all_new && staged_.empty()) return history_.replace({});
+    if (std::ranges::none_of(spec.containers, has_run)) return {};
+    return history_.doubt_all(staged_.empty() ? std::optional(release) : std::nullopt);
+  }
+
   void start_allowed() {
-    if (started_release_ && !limits_.is_held) {
-      if (const Result<void> kept = history_.keep_only(*started_release_); !kept)
-        launch_.gateway.notify(kept.error().text());
-    }
     std::set<std::string> held;
     for (const auto& each : started_) {
       if (is_held(each->spec)) held.insert(each->spec.name);
@@ -221,11 +233,9 @@ class RuncRuntime final : public Runtime {
   std::string runc_;
   TaskHistory history_{launch_.pod.volumes_folder};
   std::unique_ptr<DisposableFolder> roots_;
-  Hash staged_release_{};
   Bundles staged_;
-  mutable std::mutex mutex_;  ///< guards started_, started_release_ and limits_
+  mutable std::mutex mutex_;  ///< guards started_ and limits_
   Bundles started_;
-  std::optional<Hash> started_release_;
   RunLimits limits_;
   std::unique_ptr<Pod> pod_;
 };

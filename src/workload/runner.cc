@@ -133,6 +133,7 @@ class Instance {
     if (std::exchange(was_closed_, !reason.empty()) && reason.empty() && upgrade_ == Upgrade::none)
       gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
     Result<void> applied = gateway_.apply(policy, asked + kLease);
+    if (snapshots_ && gateway_.has_served()) snapshots_->set_served();
     if (snapshots_) snapshots_->set_policy(policy, asked);
     port_wait_.set(applied ? gateway_.describe_closed_port() : describe_wait(applied.error(), "a port's address"));
     if (server_wait_.clear() && snapshots_) snapshots_->retry_now();

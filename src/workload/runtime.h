@@ -58,6 +58,8 @@ class Runtime {
     HF_CHECK(work());
     return false;
   }
+  /// Records the outcome of a container that ContainerState::is_undecided. A cluster has none.
+  virtual Result<void> decide_task(const std::string& /*container*/, bool /*has_succeeded*/) const { return {}; }
   /// Runs one of the release's commands in a running container, and blocks.
   virtual Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
                                      const Streams& streams) const = 0;

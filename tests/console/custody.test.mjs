@@ -40,11 +40,16 @@ test("the overseer sees the trustees, the gap, the handover and each copy", () =
         Object.assign(json.keyholders[0], { backup: 5, copied: new Date(Date.now() - 3 * 86_400_000).toISOString(), overdue: true });
         json.snapshots = [{ workload: "web", saved: json.keyholders[0].copied, failed: new Date().toISOString(), failing: true, overdue: true }];
         json.snapshots[0].test = { at: new Date().toISOString(), result: "failed", untested: ["vault", "ports"] };
+        Object.assign(json.snapshots[0], { gaps: ["instant", "unlisted/accounts"], "test-overdue": true });
+        json.snapshots[0].proven = { at: json.snapshots[0].saved, saved: json.snapshots[0].saved, expired: false };
+        json.snapshots.push({ workload: "blog", saved: new Date().toISOString(), lost: true, gaps: ["omitted/cache"] });
         await route.fulfill({ json });
       });
       await page.reload();
       await page.getByRole("row", { name: /^agent.*Overdue: 3 days old/ }).waitFor();
       await page.getByRole("row", { name: /^web.*Overdue:.*⚠.*Failed:.*Not tested: the vault and ports/ }).waitFor();
+      await page.getByRole("row", { name: /^web.*different times.*“accounts” is not saved.*✓ 3 days old/ }).waitFor();
+      await page.getByRole("row", { name: /^blog.*Lost:.*excludes the volume “cache”.*Never tested/ }).waitFor();
       await looksGood(page);
       assert.deepEqual(said, []);
       await shoot(holdersOn(page), "custody");

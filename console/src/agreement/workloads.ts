@@ -42,7 +42,7 @@ export interface Workload {
   isCollectionDeclared: boolean;
   isKubernetes: boolean;
   hasReleaseStatus: boolean;
-  snapshots?: { everyHours: number; keepHours: number };
+  snapshots?: { everyHours: number; keepHours: number; testEveryHours: number };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
   /** Destinations first, then each port with its origins, then log readers. */
@@ -132,7 +132,11 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
         request: { approver: partyOf(at(value, "logs", "approved-by")), minutes: hoursOf(textAt(value, "logs", "for-at-most")) * 60, subjects: 0 },
       }),
       ...(at(value, "snapshots") && {
-        snapshots: { everyHours: hoursOf(textAt(value, "snapshots", "every") || "1d"), keepHours: hoursOf(textAt(value, "snapshots", "keep")) },
+        snapshots: {
+          everyHours: hoursOf(textAt(value, "snapshots", "every") || "1d"),
+          keepHours: hoursOf(textAt(value, "snapshots", "keep")),
+          testEveryHours: hoursOf(textAt(value, "snapshots", "test-every") || "0h"),
+        },
       }),
       endpoints: readEndpoints(name, value, at(root, "parties", "subjects") !== undefined),
     };

@@ -81,6 +81,8 @@ export interface Entry {
   snapshot?: number;
   /** 1 if the restored snapshot was logged as failed, because its files never settled. */
   marked?: number;
+  /** 1 if the tested snapshot lacks nothing, and the restored data equalled it. */
+  proven?: number;
   untested?: string[];
   /** Of `escrow.stored` and `escrow.rehearsed`: the index of the `escrow.fetched`. */
   backup?: number;

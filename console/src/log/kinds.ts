@@ -126,7 +126,7 @@ export const MEMBERS: Record<Kind, string> = {
   "escrow.rehearsed": "backup document result",
   "recovery.settled": "",
   "sign-in.mailed": "subject to private? salt?",
-  "workload.tested": "instance result snapshot untested workload",
+  "workload.tested": "instance proven? result snapshot untested workload",
   "workload.accessed": "digest machine operation workload",
 };
 

@@ -79,7 +79,7 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
     case "workload.restored":
       return t.custody.says[entry.marked ? "restoredMarked" : "restored"](workload);
     case "workload.tested":
-      return t.custody.says[entry.result === "passed" ? "testPassed" : "testFailed"](workload);
+      return t.custody.says[entry.proven ? "testProven" : entry.result === "passed" ? "testPassed" : "testFailed"](workload);
     case "workload.checked":
       return says[entry.result === "passed" ? "passed" : "failed"](workload, plain(entry.party));
     default:

@@ -225,7 +225,7 @@ void read_log_access(const Node& node, Workload& workload, Draft& draft) {
 
 void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
   const std::size_t findings_before = draft.findings.count();
-  const Terms terms(node, "snapshots", {"every", "keep"}, draft.findings);
+  const Terms terms(node, "snapshots", {"every", "keep", "test-every"}, draft.findings);
   SnapshotTerms& out = workload.snapshots.emplace();
   out.line = node.at.line;
   const auto read = [&](const Node* term, std::chrono::seconds& value) {
@@ -236,6 +236,12 @@ void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
   };
   read(terms.optional("every"), out.every);
   read(terms.required("keep", "how long a snapshot may hold people who were erased after it, such as 7d"), out.keep);
+  const Node* const test = terms.optional("test-every");
+  read(test, out.test_every);
+  if (test && workload.is_kubernetes) {
+    draft.findings.add("agreement.workload.snapshots", test->at,
+                       "snapshots cannot be tested on Kubernetes; remove 'test-every'");
+  }
   if (draft.findings.count() != findings_before || out.keep >= 2 * out.every) return;
   draft.findings.add("agreement.workload.snapshots", node.at,
                      "'keep' must be at least twice 'every' (1d by default), so that a snapshot outlasts a failure "

@@ -35,7 +35,8 @@ void Counter::count(const Heard& heard, const evidence::WorkloadRestored& restor
 }
 
 void Counter::count(const Heard& heard, const evidence::WorkloadTested& tested) {
-  upkeep(heard, fmt::format("workload {}: snapshot {} {}", tested.workload, tested.snapshot, tested.result));
+  upkeep(heard, fmt::format("workload {}: snapshot {} {}", tested.workload, tested.snapshot,
+                            tested.is_proven ? "is proven" : tested.result));
 }
 
 void Counter::count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed) {

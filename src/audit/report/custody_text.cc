@@ -11,13 +11,34 @@
 namespace holdfast::report {
 namespace {
 
-std::string snapshot_test_text(const boost::json::value& test) {
-  if (test.is_null()) return "";
+std::string age_text(const boost::json::value& aged) {
+  const auto age = static_cast<UnixMillis>(json_number(aged, "age-seconds") * 1000);
+  return age < 120'000 ? "under 2 minutes" : rough_span(age);
+}
+
+std::string snapshot_proof_text(const boost::json::value& last) {
+  const boost::json::value& proven = json_member(last, "proven");
+  if (proven.is_null()) {
+    return json_member(last, "test-overdue").is_null() ? "; the log says what is proven only under 'test-every'"
+                                                       : "; none is proven";
+  }
+  return fmt::format("; the last proven one, snapshot {}, {}", json_number(proven, "snapshot"),
+                     json_member(proven, "expired") == true   ? "has EXPIRED"
+                     : json_member(proven, "lost") == true    ? "is no longer stored"
+                     : json_member(proven, "saved").is_null() ? "is from before " + json_text(proven, "at")
+                                                              : "is " + age_text(proven) + " old");
+}
+
+std::string snapshot_test_text(const boost::json::value& last) {
+  const boost::json::value& test = json_member(last, "test");
+  const std::string overdue = json_member(last, "test-overdue") == true ? "; a test is OVERDUE" : "";
+  if (test.is_null()) return "; never tested" + overdue;
   std::vector<std::string> untested;
   for (const boost::json::value& each : json_items(test, "untested")) untested.push_back(to_plain(json_string(each)));
-  return fmt::format("; the test of snapshot {} {} at {}{}", json_number(test, "snapshot"),
+  return fmt::format("; the test of snapshot {} {} at {}{}{}{}", json_number(test, "snapshot"),
                      json_string(test, "result") == "passed" ? "passed" : "FAILED", json_text(test, "at"),
-                     untested.empty() ? "" : fmt::format(" (not tested: {})", fmt::join(untested, ", ")));
+                     untested.empty() ? "" : fmt::format(" (not tested: {})", fmt::join(untested, ", ")),
+                     snapshot_proof_text(last), overdue);
 }
 
 }  // namespace
@@ -70,28 +91,44 @@ std::string holder_text(const boost::json::value& holder) {
                      json_string(holder, "result") == "passed" ? "passed" : "FAILED");
 }
 
+std::string snapshot_gaps_text(const boost::json::value& snapshot) {
+  std::vector<std::string> out;
+  for (const boost::json::value& each : json_items(snapshot, "gaps")) {
+    const std::string gap = to_plain(json_string(each)), kind = gap.substr(0, gap.find('/'));
+    const std::string volume = gap.substr(gap.find('/') + 1);
+    out.push_back(kind == "instant"      ? "its parts are not of one instant"
+                  : kind == "inventory"  ? "it has no inventory"
+                  : kind == "uncompared" ? fmt::format("no test can compare volume '{}'", volume)
+                  : kind == "omitted"    ? fmt::format("volume '{}' is declared as not saved", volume)
+                  : kind == "unlisted"   ? fmt::format("volume '{}' is NOT SAVED, because 'volumes' omits it", volume)
+                                         : gap);
+  }
+  return fmt::format("{}", fmt::join(out, "; "));
+}
+
 std::string snapshots_text(const boost::json::value& last) {
   const std::string saved = json_text(last, "saved"), failed = json_text(last, "failed");
   std::string out = fmt::format("workload {}: ", json_text(last, "workload"));
   out += saved.empty() ? "no snapshot yet"
                        : fmt::format("snapshot {} was saved at {}", json_number(last, "snapshot"), saved);
   if (json_member(last, "expired") == true) out += " and has EXPIRED";
-  if (json_member(last, "lost") == true) out += ", but is LOST: the restored store does not have it";
+  if (json_member(last, "lost") == true) out += ", but is LOST: the store does not have it";
+  if (json_member(last, "in-doubt") == true)
+    out += ", but may be lost: the store has been restored from a backup since";
+  if (const std::string gaps = snapshot_gaps_text(last); !gaps.empty()) out += " (" + gaps + ")";
   if (json_member(last, "overdue") == true) out += "; the next is OVERDUE";
   if (!failed.empty())
     out += (json_member(last, "failing") == true ? "; the last attempt FAILED at " : "; an earlier one failed at ") +
            failed;
-  out += snapshot_test_text(json_member(last, "test"));
+  out += snapshot_test_text(last);
   if (json_member(last, "restored").is_null()) return out;
   return fmt::format("{}; snapshot {} was restored at {}", out, json_number(last, "restored-snapshot"),
                      json_text(last, "restored"));
 }
 
 std::string keyholder_text(const boost::json::value& holder) {
-  const auto age = static_cast<UnixMillis>(json_number(holder, "age-seconds") * 1000);
   std::string out = json_text(holder, "party");
-  const std::string span = age < 120'000 ? "under 2 minutes" : rough_span(age);
-  out += json_member(holder, "copied").is_null() ? ": no copy" : ": its copy is " + span + " old";
+  out += json_member(holder, "copied").is_null() ? ": no copy" : ": its copy is " + age_text(holder) + " old";
   if (json_member(holder, "overdue") == true) out += ", OVERDUE";
   if (json_member(holder, "fetched").is_null()) return out;
   return fmt::format("{}; {} fetched in the period", out, counted(json_number(holder, "fetched"), "backup", "backups"));

@@ -12,12 +12,13 @@ constexpr const char* kUnfinishedErasure = "erasure.unfinished";
 constexpr const char* kWaitingTicket = "ticket.waiting";
 constexpr auto kDeadlineKinds = std::to_array<std::string_view>(
     {kUnfinishedErasure, "erasure.overdue", "escrow.overdue", "snapshot.overdue", "snapshot.expiring",
-     "agreement.ended", "flow.ended", kWaitingTicket, "limit.reached"});
+     "snapshot.untested", "agreement.ended", "flow.ended", kWaitingTicket, "limit.reached"});
 
 /// A look costs more than an entry does, so only the entries that can end a delay get a prompt one.
 UnixMillis pause_before_look(const evidence::Event& event) {
   if (std::holds_alternative<evidence::ErasureDone>(event)) return kSecond;
   const bool ends_delay = std::holds_alternative<evidence::WorkloadSaved>(event) ||
+                          std::holds_alternative<evidence::WorkloadTested>(event) ||
                           std::holds_alternative<evidence::EscrowStored>(event) ||
                           std::holds_alternative<evidence::AgreementAdopted>(event);
   return ends_delay ? 1 : kMinute;

@@ -716,6 +716,7 @@ void members(Json& json, E& entry, T& event) {
   json("instance", event.instance);
   middle(json, entry);
   json("party", entry.party);
+  json.flag("proven", event.is_proven);
   json("result", event.result);
   json("snapshot", event.snapshot);
   json("untested", event.untested);

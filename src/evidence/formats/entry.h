@@ -371,6 +371,8 @@ struct WorkloadTested {  // "workload.tested": the gateway has tried to restore 
   std::uint64_t instance = 0, snapshot = 0;
   std::string result;                 ///< "passed" or "failed"
   std::vector<std::string> untested;  ///< "vault", "destinations", "mirror" or "ports", each at most once
+  /// The restored data equalled what was saved, and the snapshot lacks nothing. It needs the term `test-every`.
+  bool is_proven = false;
 };
 /// "workload.accessed": the trustee is about to act on a workload in a way that no release describes.
 struct WorkloadAccessed {

@@ -36,6 +36,11 @@ void add_expiry(Collector& out, const std::string& name, const ledger::Custody::
 void add_snapshots(Collector& out) {
   for (const auto& [name, last] : out.ledger.custody().snapshots) {
     add_expiry(out, name, last);
+    if (const UnixMillis due = ledger::snapshot_test_due(out.plan, name, last); out.now > due) {
+      out.add("snapshot.untested", Severity::warning, single(name, {last.test.logged.entry, due}), out.trustee(),
+              "A test restore of workload {workload} has been overdue since {due}.",
+              {{"workload", name}, {"due", to_rfc3339(due)}});
+    }
     const UnixMillis due = ledger::snapshot_due(out.ledger, name, last);
     if (out.now <= due) continue;
     out.add("snapshot.overdue", Severity::warning, single(name, {last.saved.entry, due}), out.trustee(),
@@ -138,6 +143,23 @@ void add_losses(Collector& out) {
 }
 
 }  // namespace
+
+void add_lost_snapshots(std::vector<Finding>& findings, const ledger::Ledger& ledger, UnixMillis now,
+                        const std::function<bool(std::uint64_t snapshot)>& is_missing) {
+  const agreement::Plan& plan = *ledger.plan();
+  for (const auto& [name, last] : ledger.custody().snapshots) {
+    const agreement::Workload* const workload = plan.find_workload(name);
+    if (!workload || !workload->snapshots || last.saved.entry == 0 || last.saved.at < last.since ||
+        now - last.saved.at >= ledger::snapshot_keep_ms(*workload->snapshots, last) || !is_missing(last.saved.entry))
+      continue;
+    findings.push_back(make("snapshot.lost", Severity::critical, single(name, {last.saved.entry, last.saved.at}),
+                            {plan.parties[plan.trustee()].name},
+                            "The store has lost snapshot {snapshot}, the last good one of workload {workload}.",
+                            {{"workload", name}, {"snapshot", std::to_string(last.saved.entry)}}));
+    findings.back().reported_by = "trustee";
+  }
+  sort(findings);
+}
 
 void collect_custody(Collector& out) {
   add_escrow(out);

@@ -3,6 +3,7 @@
 
 #include <boost/json/fwd.hpp>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -44,6 +45,10 @@ bool is_partial_for(std::string_view party, const agreement::Plan& plan);
 
 /// Adds the proposals in `json`, the response to GET /v1/proposals. Anything else adds "unknown.proposals".
 void add_proposals(std::vector<Finding>& findings, const agreement::Plan& plan, std::string_view json, UnixMillis now);
+
+/// Adds "snapshot.lost" for each workload whose last good snapshot should still be stored. Only the server knows that.
+void add_lost_snapshots(std::vector<Finding>& findings, const ledger::Ledger& ledger, UnixMillis now,
+                        const std::function<bool(std::uint64_t snapshot)>& is_missing);
 
 /// Marks a finding as over, so that it asks nobody to act.
 void resolve(Finding& finding);

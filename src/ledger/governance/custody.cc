@@ -32,12 +32,17 @@ void adopt_holders(Custody& custody, const agreement::Plan& next, bool is_new_tr
   if (is_new_trustee) custody.holders.push_back(std::move(named));
 }
 
-void adopt_snapshots(Custody::Snapshots& last, const agreement::Workload* was, std::chrono::seconds keep,
+void adopt_snapshots(Custody::Snapshots& last, const agreement::Workload* was, const agreement::SnapshotTerms& terms,
                      UnixMillis at) {
+  if (terms.test_every.count() == 0 || !was || !was->snapshots) {
+    last.testable_since = 0;
+  } else if (last.testable_since == 0 && last.saved.entry != 0) {
+    last.testable_since = at;
+  }
   if (!was || !was->snapshots) {
     last.since = at;
     last.new_release = 0;
-  } else if (was->snapshots->keep < keep) {
+  } else if (was->snapshots->keep < terms.keep) {
     const UnixMillis former = std::chrono::milliseconds(was->snapshots->keep).count();
     if (last.former_keep_ms == 0 || former < last.former_keep_ms) last.former_keep_ms = former;
   }
@@ -72,7 +77,7 @@ void Custody::adopt(const agreement::Plan* before, const agreement::Plan& next, 
   }
   for (const agreement::Workload& workload : next.workloads) {
     const agreement::Workload* const was = before ? before->find_workload(workload.name) : nullptr;
-    if (workload.snapshots) adopt_snapshots(snapshots[workload.name], was, workload.snapshots->keep, at);
+    if (workload.snapshots) adopt_snapshots(snapshots[workload.name], was, *workload.snapshots, at);
   }
   adopt_holders(*this, next, !before || agreement::replaces_trustee(*before, next), {entry, at});
   successor.reset();
@@ -125,7 +130,7 @@ void Custody::take_release(std::string_view workload, std::uint32_t version) {
   if (const auto last = snapshots.find(workload); last != snapshots.end()) last->second.new_release = version;
 }
 
-void Custody::take_snapshot(const evidence::Event& event, Backup entry) {
+void Custody::take_snapshot(const agreement::Plan& plan, const evidence::Event& event, Backup entry) {
   if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&event)) {
     Snapshots& last = snapshots[saved->workload];
     last.new_release = 0;
@@ -134,6 +139,9 @@ void Custody::take_snapshot(const evidence::Event& event, Backup entry) {
     } else {
       last.saved = entry;
       last.former_keep_ms = 0;
+      const agreement::Workload* const workload = plan.find_workload(saved->workload);
+      if (last.testable_since == 0 && workload && workload->snapshots && workload->snapshots->test_every.count() != 0)
+        last.testable_since = entry.at;
       last.is_final = saved->result == evidence::WorkloadSaved::kFinal;
     }
   } else if (const auto* restored = std::get_if<evidence::WorkloadRestored>(&event)) {
@@ -141,7 +149,15 @@ void Custody::take_snapshot(const evidence::Event& event, Backup entry) {
     last.restored = entry;
     last.restored_snapshot = restored->snapshot;
   } else if (const auto* tested = std::get_if<evidence::WorkloadTested>(&event)) {
-    snapshots[tested->workload].test = {entry, tested->snapshot, tested->result == "passed", tested->untested};
+    Snapshots& last = snapshots[tested->workload];
+    last.test = {entry, tested->snapshot, tested->result == "passed", tested->untested};
+    if (tested->is_proven) {
+      last.proven = {tested->snapshot, tested->snapshot == last.saved.entry ? last.saved.at : 0};
+      last.proven_at = entry.at;
+    } else if (!last.test.has_passed && tested->snapshot == last.proven.entry) {
+      last.proven = {};
+      last.proven_at = 0;
+    }
   }
 }
 

@@ -73,6 +73,11 @@ struct Custody {
     std::uint32_t new_release = 0;
     /// The shortest `keep` since `saved`, if a version has raised it; otherwise 0. A longer one extends no snapshot.
     UnixMillis former_keep_ms = 0;
+    /// When the workload had both the term `test-every` and a good snapshot for the first time; otherwise 0.
+    UnixMillis testable_since = 0;
+    /// The last proven snapshot. Its time is 0 if another machine had saved a newer one before the test ended.
+    Backup proven{};
+    UnixMillis proven_at = 0;  ///< of its test
   };
 
   std::vector<Holder> holders;  ///< oldest first
@@ -97,7 +102,7 @@ struct Custody {
   /// Call it only for a workload that has run.
   void take_release(std::string_view workload, std::uint32_t version);
   /// Ignores all events but workload.saved, workload.restored and workload.tested.
-  void take_snapshot(const evidence::Event& event, Backup entry);
+  void take_snapshot(const agreement::Plan& plan, const evidence::Event& event, Backup entry);
 
   /// The present one. An agreement must be in force.
   const Holder& trustee() const;

@@ -5,6 +5,7 @@
 
 #include "ledger/governance/custody.h"
 #include "ledger/governance/deadlines.h"
+#include "ledger/governance/incidents.h"
 #include "ledger/ledger.h"
 
 namespace holdfast::ledger {
@@ -90,6 +91,29 @@ inline boost::json::object last_snapshots_json(const std::string& workload, cons
   return out;
 }
 
+inline boost::json::object proof_json(const Custody::Snapshots& last, const agreement::SnapshotTerms& terms,
+                                      UnixMillis now) {
+  boost::json::object out{{"snapshot", last.proven.entry}, {"at", to_rfc3339(last.proven_at)}};
+  const UnixMillis age = std::max<UnixMillis>(now - (last.proven.at == 0 ? last.proven_at : last.proven.at), 0);
+  if (last.proven.at != 0) {
+    out["saved"] = to_rfc3339(last.proven.at);
+    out["age-seconds"] = age / 1000;
+  }
+  out["expired"] = age >= snapshot_keep_ms(terms, last);
+  return out;
+}
+
+/// A copy of the log can be newer than the backup of a restored store, which then lacks the last snapshot.
+inline bool may_have_lost_snapshot(const Ledger& ledger, const Custody::Snapshots& last) {
+  const Incident* const restore = ledger.incidents().newest(Incident::Kind::restore, "");
+  if (!restore || last.saved.entry == 0 || restore->first.entry < last.saved.entry) return false;
+  const auto was_read = [&](const Custody::Backup& logged, std::uint64_t snapshot) {
+    return logged.entry > restore->first.entry && snapshot == last.saved.entry;
+  };
+  return !was_read(last.restored, last.restored_snapshot) &&
+         !(last.test.has_passed && was_read(last.test.logged, last.test.snapshot));
+}
+
 inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
   boost::json::array out;
   for (const auto& [name, last] : ledger.custody().snapshots) {
@@ -99,6 +123,10 @@ inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
     boost::json::object row = last_snapshots_json(name, last);
     row["overdue"] = now > snapshot_due(ledger, name, last);
     row["expired"] = last.saved.entry != 0 && now - last.saved.at >= snapshot_keep_ms(*terms, last);
+    if (may_have_lost_snapshot(ledger, last)) row["in-doubt"] = true;
+    if (last.proven.entry != 0) row["proven"] = proof_json(last, *terms, now);
+    if (workload->is_kubernetes) row["untestable"] = true;
+    if (terms->test_every.count() != 0) row["test-overdue"] = now > snapshot_test_due(*ledger.plan(), name, last);
     out.push_back(std::move(row));
   }
   return out;

@@ -47,11 +47,18 @@ Custody::Holder take_holder(ByteReader& in) {
   return out;
 }
 
+/// Only the term `test-every` sets these members, which follow the other details.
+bool has_proof_details(const Custody& custody) {
+  return std::ranges::any_of(custody.snapshots, [](const auto& each) {
+    return each.second.testable_since != 0 || each.second.proven.entry != 0;
+  });
+}
+
 /// Earlier releases lack these members, so they come last, and only if one is set.
 bool has_snapshot_details(const Custody& custody) {
-  return std::ranges::any_of(custody.snapshots, [](const auto& each) {
-    return each.second.test.logged.entry != 0 || each.second.new_release != 0 || each.second.former_keep_ms != 0;
-  });
+  return has_proof_details(custody) || std::ranges::any_of(custody.snapshots, [](const auto& each) {
+           return each.second.test.logged.entry != 0 || each.second.new_release != 0 || each.second.former_keep_ms != 0;
+         });
 }
 
 void put_snapshot_details(Bytes& out, const Custody& custody) {
@@ -63,6 +70,12 @@ void put_snapshot_details(Bytes& out, const Custody& custody) {
     put_u32(out, each.new_release);
     put_millis(out, each.former_keep_ms);
   }
+  if (!has_proof_details(custody)) return;
+  for (const auto& [workload, each] : custody.snapshots) {
+    put_millis(out, each.testable_since);
+    put_backup(out, each.proven);
+    put_millis(out, each.proven_at);
+  }
 }
 
 void take_snapshot_details(ByteReader& in, Custody& custody) {
@@ -70,6 +83,14 @@ void take_snapshot_details(ByteReader& in, Custody& custody) {
     each.test = {take_backup(in), in.varint(), in.varint() != 0, take_texts(in)};
     each.new_release = in.u32();
     each.former_keep_ms = take_millis(in);
+  }
+  if (in.ok() && !in.done()) {
+    for (auto& [workload, each] : custody.snapshots) {
+      each.testable_since = take_millis(in);
+      each.proven = take_backup(in);
+      each.proven_at = take_millis(in);
+    }
+    if (!has_proof_details(custody)) in.fail();
   }
   if (!has_snapshot_details(custody)) in.fail();
 }

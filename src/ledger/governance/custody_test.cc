@@ -260,9 +260,9 @@ TEST_F(CustodyTest, TheTransferKeyIsNewAfterARehearsalAndAfterItsOrder) {
 
 TEST_F(CustodyTest, AFailedSnapshotKeepsTheLastGoodOne) {
   Custody written = ledger.custody(), read;
-  written.take_snapshot(WorkloadSaved{"web", 1, "final"}, {5, now});
-  written.take_snapshot(WorkloadSaved{"web", 1, "failed"}, {6, now + 1000});
-  written.take_snapshot(WorkloadRestored{"web", 7, 5}, {8, now + 2000});
+  written.take_snapshot({}, WorkloadSaved{"web", 1, "final"}, {5, now});
+  written.take_snapshot({}, WorkloadSaved{"web", 1, "failed"}, {6, now + 1000});
+  written.take_snapshot({}, WorkloadRestored{"web", 7, 5}, {8, now + 2000});
   Bytes bytes;
   written.encode(bytes);
   ByteReader in(bytes);

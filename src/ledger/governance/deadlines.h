@@ -27,6 +27,15 @@ inline UnixMillis snapshot_due(const Ledger& ledger, std::string_view name, cons
   return std::max(last.since, last.saved.at) + std::chrono::milliseconds(workload->snapshots->every).count() * 3 / 2;
 }
 
+/// A test has half an interval to finish, like a snapshot.
+inline UnixMillis snapshot_test_due(const agreement::Plan& plan, std::string_view name,
+                                    const Custody::Snapshots& last) {
+  const agreement::Workload* const workload = plan.find_workload(name);
+  if (!workload || !workload->snapshots || last.testable_since == 0) return kNeverDue;
+  return std::max(last.testable_since, last.test.logged.at) +
+         std::chrono::milliseconds(workload->snapshots->test_every).count() * 3 / 2;
+}
+
 /// For how long the last good snapshot is kept.
 inline UnixMillis snapshot_keep_ms(const agreement::SnapshotTerms& terms, const Custody::Snapshots& last) {
   const UnixMillis keep = std::chrono::milliseconds(terms.keep).count();

@@ -117,6 +117,11 @@ class WorkloadRules {
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadTested& tested) const {
     HF_CHECK(has_snapshots(entry, tested.workload, tested.instance));
     HF_CHECK(is_logged(tested.workload, tested.snapshot, false));
+    const bool has_term = state_.plan->find_workload(tested.workload)->snapshots->test_every.count() != 0;
+    if (tested.is_proven && (!has_term || tested.result != "passed")) {
+      return fail(Code::invalid, "workload.snapshot.result", shown(tested.result),
+                  "only a test that has passed under the term 'test-every' can be logged as a proof");
+    }
     constexpr std::array<std::string_view, 4> kParts{"vault", "destinations", "mirror", "ports"};
     const auto named =
         std::ranges::count_if(kParts, [&](auto part) { return std::ranges::count(tested.untested, part) > 0; });
@@ -251,7 +256,7 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   if (judge(entry)) {
     incidents.take_workload(entry, workloads, custody, {index, at});
     workloads.apply(index, entry, *plan, at);
-    custody.take_snapshot(entry.event, {index, at});
+    custody.take_snapshot(*plan, entry.event, {index, at});
   }
   const evidence::Reservation* reservation = reservation_of(entry.event);
   if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);

@@ -537,6 +537,11 @@ void Doctor::examine_recovery(JsonObjectRef status) {
         json_member(last, "overdue") == true || json_string(json_member(last, "test"), "result") == "failed") {
       warn("snapshots", report::snapshots_text(last),
            "read the gateway's output, then run 'holdfast workload snapshot " + json_text(last, "workload") + "'");
+    } else if (json::serialize(json_items(last, "gaps")).find("\"unlisted/") != std::string::npos) {
+      warn("snapshots", report::snapshots_text(last), "have the operator list each volume under 'volumes', and release that");
+    } else if (json_member(last, "test-overdue") == true ||
+               (json_member(last, "test").is_null() && json_member(last, "untestable") != true)) {
+      warn("snapshots", report::snapshots_text(last), "holdfast workload snapshot " + json_text(last, "workload") + " --test");
     } else {
       good("snapshots", report::snapshots_text(last));
     }

@@ -26,9 +26,9 @@
 #include "trustee/upkeep/key_monitor.h"
 #include "trustee/upkeep/recovered_rights.h"
 #include "trustee/upkeep/whole.h"
+#include "trustee/workloads/snapshots.h"
 #include "trustee/write/lookup_index.h"
 #include "trustee/write/record_schema.h"
-#include "vault/files/snapshot_shelf.h"
 #include "vault/index/lookup_index.h"
 #include "vault/index/queries.h"
 #include "vault/lifecycle/lifecycle.h"
@@ -148,27 +148,17 @@ Task<std::string> Governance::attention(Caller caller, std::vector<findings::Exp
     std::erase_if(certificates, [&](const auto& each) { return !each.name.empty() && each.name != caller.name; });
   }
   const UnixMillis now = impl_->clock.now();
-  auto found =
-      impl_->state->ledger([&](const ledger::Ledger& ledger) { return findings::list_for(caller.name, ledger, now); });
+  auto found = impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    auto listed = findings::list_for(caller.name, ledger, now);
+    findings::add_lost_snapshots(listed, ledger, now, [this](std::uint64_t id) { return snapshots_->is_missing(id); });
+    return listed;
+  });
   findings::add_proposals(found, *active->plan, proposed.value_or(""), now);
   findings::add_expiries(found, *active->plan, certificates, now);
   json::object out;
   out["attention"] = findings::to_json(found);
   if (findings::is_partial_for(caller.name, *active->plan)) out["attention-partial"] = true;
   co_return json::serialize(out);
-}
-
-/// A copy of the log can be newer than the restored backup, and then names snapshots that the store never had.
-static void mark_lost_snapshots(json::object& status, Trustee::Impl& impl) {
-  const std::optional<UnixMillis> restored_at = impl.vault->lifecycle().restored_at();
-  if (!restored_at || !status.contains("snapshots")) return;
-  for (json::value& last : status["snapshots"].as_array()) {
-    const auto saved_at = from_rfc3339(json_string(last, "saved"));
-    if (!saved_at || *saved_at > *restored_at || json_member(last, "expired") == true) continue;
-    const auto stored = vault::SnapshotShelf(impl.store, *impl.vault).list();
-    if (stored && std::ranges::count(*stored, json_number(last, "snapshot"), &vault::SnapshotHeader::id) == 0)
-      last.as_object()["lost"] = true;
-  }
 }
 
 Result<std::string> Trustee::status(const Caller& caller) const {
@@ -230,7 +220,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
     out["flows"] = std::move(flows);
   });
   out["erasures-unfinished"] = count_unfinished_erasures(*impl_);
-  mark_lost_snapshots(out, *impl_);
+  if (json::value* const rows = out.if_contains("snapshots")) snapshots().add_to_status(rows->as_array());
   if (const std::string failure = impl_->role.leader().sweeper.failure(); !failure.empty())
     out["sweep-failed"] = failure;
   impl_->role.leader().backups.add_status(out, role == agreement::Role::trustee);

@@ -30,10 +30,12 @@ struct OrderTaken {
   std::uint64_t receipt = 0;
 };
 
+class Snapshots;
+
 /// Agreements, proposals, orders and tickets.
 class Governance {
  public:
-  explicit Governance(Trustee::Impl& impl) : impl_(&impl) {}
+  Governance(Trustee::Impl& impl, Snapshots& snapshots) : impl_(&impl), snapshots_(&snapshots) {}
 
   /// `note` is the signed agreement. conflict "agreement.unconfirmed" if it destroys data that is held, unless
   /// `confirmed`.
@@ -90,6 +92,7 @@ class Governance {
 
  private:
   Trustee::Impl* impl_;
+  Snapshots* snapshots_;
   std::mutex proposing_;          ///< guards the stored proposals, so that a signer finds all earlier signatures
   std::mutex numbering_tickets_;  ///< held until a ticket is in the log, so that the next gets another number
 };

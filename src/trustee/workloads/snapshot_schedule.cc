@@ -31,6 +31,16 @@ std::string_view SnapshotSchedule::demand(std::uint64_t index, const ledger::Wor
   return state.is_asked || (is_outdated && now >= earliest) ? "due" : "none";
 }
 
+bool SnapshotSchedule::is_test_due(std::uint64_t index, const ledger::Workloads::Instance& instance,
+                                   const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest,
+                                   const LastTest& last, UnixMillis now) const {
+  if (terms.test_every.count() == 0 || !newest || newest->version != instance.version) return false;
+  if (const Test test = test_of(index); test.result == "skipped" && now < test.at + kSnapshotRetryAfterMs) return false;
+  return !last.snapshot || last.snapshot->version != newest->version ||
+         (!last.has_passed && last.snapshot->id != newest->id) ||
+         last.at + std::chrono::milliseconds(terms.test_every).count() <= now;
+}
+
 void SnapshotSchedule::note_begun(std::uint64_t instance, Moment moment) {
   states_[instance] = {.is_saving = true, .began_frozen = moment < frozen_until_};
 }

@@ -14,6 +14,17 @@ class SnapshotSchedule {
  public:
   using Moment = std::chrono::steady_clock::time_point;
 
+  /// The last test on the instance's machine that had a result.
+  struct LastTest {
+    const vault::SnapshotHeader* snapshot = nullptr;  ///< null if there is none, or it has expired
+    UnixMillis at = 0;
+    bool has_passed = false;
+  };
+  /// True if the agreement asks for a test of `newest`: at its interval, for a release's first snapshot, and for the
+  /// first one after a failed test.
+  bool is_test_due(std::uint64_t index, const ledger::Workloads::Instance& instance,
+                   const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, const LastTest& last,
+                   UnixMillis now) const;
   /// "none", "due", "test", "final" or "frozen" (workload::SnapshotDemand). `newest` is the last good one, or null.
   std::string_view demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
                           const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, UnixMillis now,
@@ -33,6 +44,8 @@ class SnapshotSchedule {
     std::string result;  ///< "pending", "passed", "failed" or "skipped"; empty if none was asked for
     std::uint64_t snapshot = 0;
     std::vector<std::string> untested{};
+    bool is_proven = false;
+    UnixMillis at = 0;
   };
   void note_tested(std::uint64_t instance, Test test) { tests_[instance] = std::move(test); }
   Test test_of(std::uint64_t instance) const { return tests_.contains(instance) ? tests_.at(instance) : Test{}; }

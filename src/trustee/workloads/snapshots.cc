@@ -29,9 +29,20 @@ EntryRange predecessors_entries(const ledger::Ledger& ledger) {
   return out;
 }
 
+/// A gateway states what a snapshot lacks by the names of parts (workload/snapshots/inventory.h).
+boost::json::array gaps_of(const vault::SnapshotHeader& header) {
+  constexpr std::string_view kPrefix = "gap/";
+  boost::json::array out;
+  if (std::ranges::count(header.parts, "inventory") == 0) out.emplace_back("inventory");
+  for (const std::string& each : header.parts) {
+    if (each.starts_with(kPrefix)) out.emplace_back(each.substr(kPrefix.size()));
+  }
+  return out;
+}
+
 boost::json::object describe_snapshot(const vault::SnapshotHeader& header, EntryRange handover) {
   std::vector<std::string> parts = header.parts;
-  std::erase_if(parts, [](const std::string& each) { return each.starts_with("index/"); });
+  std::erase_if(parts, [](const std::string& each) { return each.starts_with("index/") || each.starts_with("gap/"); });
   return {{"snapshot", header.id},
           {"at", to_rfc3339(header.at)},
           {"machine", header.machine},
@@ -41,6 +52,7 @@ boost::json::object describe_snapshot(const vault::SnapshotHeader& header, Entry
           {"marked", header.is_marked},
           {"handed_over", header.is_final && handover.first < header.id && header.id < handover.second},
           {"restored", header.restored_at != 0},
+          {"gaps", gaps_of(header)},
           {"parts", boost::json::value_from(parts)}};
 }
 
@@ -172,6 +184,37 @@ Result<vault::SnapshotHeader> Snapshots::find(const std::string& workload, std::
   return *found;
 }
 
+bool Snapshots::is_missing(std::uint64_t snapshot) {
+  const std::lock_guard lock(mutex_);
+  return impl_->role.is_leader() && is_loaded_ && !is_committing_ &&
+         std::ranges::count(headers_, snapshot, &vault::SnapshotHeader::id) == 0;
+}
+
+void Snapshots::add_to_status(boost::json::array& rows) {
+  if (!impl_->role.is_leader() || !load()) return;
+  for (boost::json::value& each : rows) {
+    boost::json::object& row = each.as_object();
+    for (boost::json::value* named : {&each, row.if_contains("proven")}) {
+      const std::uint64_t id = json_number(named, "snapshot");
+      if (id != 0 && json_member(named, "expired") != true && is_missing(id)) named->as_object()["lost"] = true;
+    }
+    row.erase("in-doubt");
+    const std::lock_guard lock(mutex_);
+    if (const auto header = find(json_string(row, "workload"), json_number(row, "snapshot")))
+      row["gaps"] = gaps_of(*header);
+  }
+}
+
+SnapshotSchedule::LastTest Snapshots::last_test(const ledger::Ledger& ledger,
+                                                const ledger::Workloads::Instance& instance) const {
+  const ledger::Custody::SnapshotTest& logged = ledger.custody().snapshots.at(instance.workload).test;
+  SnapshotSchedule::Test test{logged.has_passed ? "passed" : "failed", logged.snapshot, {}, false, logged.logged.at};
+  if (const auto own = results_.find({instance.workload, instance.machine}); own != results_.end()) test = own->second;
+  const auto header = std::ranges::find(headers_, test.snapshot, &vault::SnapshotHeader::id);
+  if (header == headers_.end() || header->machine != instance.machine) return {};
+  return {&*header, test.at, test.result == "passed"};
+}
+
 std::string_view Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t index,
                                    const std::optional<Hash>& serving, UnixMillis now) {
   ledger::Workloads::Instance instance = *ledger.workloads().find(index);
@@ -181,8 +224,15 @@ std::string_view Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t i
   if (ledger.custody().is_stopped) return "frozen";
   const std::lock_guard lock(mutex_);
   if (serving) testing_instances_.insert(index);
-  return schedule_.demand(index, instance, *terms, newest(instance, false), is_loaded_ ? now : 0,
-                          std::chrono::steady_clock::now());
+  const vault::SnapshotHeader* const good = newest(instance, false);
+  // A snapshot that the store has lost is replaced at once.
+  const std::uint64_t logged = ledger.custody().snapshots.at(instance.workload).saved.entry;
+  const bool is_lost = !is_committing_ && !find(instance.workload, logged);
+  const std::string_view out = schedule_.demand(index, instance, *terms, is_lost ? nullptr : good, is_loaded_ ? now : 0,
+                                                std::chrono::steady_clock::now());
+  const bool tests = out == "none" && serving && !is_committing_ &&
+                     schedule_.is_test_due(index, instance, *terms, good, last_test(ledger, instance), now);
+  return tests ? "test" : out;
 }
 
 Result<Snapshots::Running> Snapshots::authorise(const Caller& caller, const Workloads::InstanceId& id) const {
@@ -336,15 +386,21 @@ Result<std::uint64_t> Snapshots::log_restored(const Caller& caller, const Runnin
 }
 
 /// A test that could not begin says nothing about the snapshot, and is not logged.
-Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const evidence::WorkloadTested& tested) {
+Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const Running& running,
+                                            evidence::WorkloadTested tested) {
   being_read_ = {};
+  const SnapshotSchedule::Test test{tested.result, tested.snapshot, tested.untested,
+                                    tested.is_proven && tested.result == "passed", impl_->clock.now()};
+  // Released verifiers know neither the term nor this member.
+  tested.is_proven = test.is_proven && running.terms.test_every.count() != 0;
   std::uint64_t entry = 0;
   if (tested.result != "skipped") {
     HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, tested));
     entry = logged.index;
   }
   const std::lock_guard lock(mutex_);
-  schedule_.note_tested(tested.instance, {tested.result, tested.snapshot, tested.untested});
+  schedule_.note_tested(tested.instance, test);
+  if (entry != 0) results_[running.key()] = test;
   return entry;
 }
 
@@ -360,16 +416,24 @@ Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, s
     if (const boost::json::array* untested = is_test ? members.list("untested") : nullptr) {
       for (const boost::json::value& each : *untested) tested.untested.push_back(json_string(each));
     }
+    if (is_test && members.has("proven")) tested.is_proven = members.number("proven") == 1;
     if (!members.done())
       return malformed_workload_request("{result, batches}, {result, snapshot} or {result, snapshot, test, untested}");
     HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
-    if (is_test) return log_tested(caller, tested);
+    if (is_test) return log_tested(caller, running, tested);
     if (result == "restored") return log_restored(caller, running, {id.workload, id.index, number});
     const auto version = [&](const ledger::Ledger& ledger) {
       return serving_version(ledger, running.instance, serving);
     };
-    return commit(caller, running, {id.workload, id.index, result}, number, impl_->state->ledger(version));
+    const auto set_committing = [this](bool value) {
+      const std::lock_guard noting(mutex_);
+      is_committing_ = value;
+    };
+    set_committing(true);
+    auto committed = commit(caller, running, {id.workload, id.index, result}, number, impl_->state->ledger(version));
+    set_committing(false);
+    return committed;
   };
   co_return co_await await_job(thread_, work);
 }
@@ -428,9 +492,12 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
       boost::json::object state{{"machine", machine},
                                 {"last", schedule_.outcome(index)},
                                 {"stored_bytes", stored_bytes_[{workload, machine}]}};
-      if (const SnapshotSchedule::Test test = schedule_.test_of(index); !test.result.empty())
-        state["test"] = boost::json::object{
+      if (const SnapshotSchedule::Test test = schedule_.test_of(index); !test.result.empty()) {
+        boost::json::object described{
             {"result", test.result}, {"snapshot", test.snapshot}, {"untested", boost::json::value_from(test.untested)}};
+        if (test.is_proven) described["proven"] = true;
+        state["test"] = std::move(described);
+      }
       machines.push_back(std::move(state));
     }
     return boost::json::serialize(boost::json::object{{"snapshots", std::move(snapshots)},

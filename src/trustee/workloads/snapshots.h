@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
+#include <boost/json/fwd.hpp>
 #include <thread>
 
 #include "ledger/ledger.h"
@@ -45,6 +46,10 @@ class Snapshots {
   enum class Wish : std::uint8_t { snapshot, checked_snapshot, test };
   /// Makes a snapshot, or a test of the newest one, due at each running instance.
   Result<void> ask(const Caller& caller, const std::string& workload, Wish wish);
+  /// True if the store is known to lack a snapshot that the log has. It does not block.
+  bool is_missing(std::uint64_t snapshot);
+  /// Adds what only the store knows to the items of `snapshots` in the status. Only the first call can block.
+  void add_to_status(boost::json::array& rows);
   /// Destroys the snapshots that the agreement in force does not allow. It blocks.
   Result<void> expire();
 
@@ -89,7 +94,9 @@ class Snapshots {
   Result<std::uint64_t> commit(const Caller& caller, const Running& running, evidence::WorkloadSaved saved,
                                std::uint64_t batches, std::uint32_t version);
   Result<std::uint64_t> log_restored(const Caller& caller, const Running& running, evidence::WorkloadRestored restored);
-  Result<std::uint64_t> log_tested(const Caller& caller, const evidence::WorkloadTested& tested);
+  Result<std::uint64_t> log_tested(const Caller& caller, const Running& running, evidence::WorkloadTested tested);
+  /// The caller holds mutex_.
+  SnapshotSchedule::LastTest last_test(const ledger::Ledger& ledger, const ledger::Workloads::Instance& instance) const;
   void expire_drafts(const agreement::Plan& plan);
   Result<void> remember_restores();
 
@@ -107,10 +114,12 @@ class Snapshots {
   /// Both mutexes are held to change these two, so either one is enough to read them.
   std::vector<vault::SnapshotHeader> headers_;
   bool is_loaded_ = false;
+  bool is_committing_ = false;  ///< The log may have a snapshot that `headers_` lacks so far.
   SnapshotSchedule schedule_;
-  std::set<std::string> suspect_workloads_;           ///< Their next snapshot decrypts every piece that it reuses.
-  std::set<std::uint64_t> testing_instances_;         ///< Their gateways know the demand "test".
-  std::map<MachineKey, std::uint64_t> stored_bytes_;  ///< of the attempts in progress
+  std::map<MachineKey, SnapshotSchedule::Test> results_;  ///< The ledger has only each workload's last test.
+  std::set<std::string> suspect_workloads_;               ///< Their next snapshot decrypts every piece that it reuses.
+  std::set<std::uint64_t> testing_instances_;             ///< Their gateways know the demand "test".
+  std::map<MachineKey, std::uint64_t> stored_bytes_;      ///< of the attempts in progress
   std::set<std::string> frozen_machines_;
   std::string successor_;
   std::map<std::uint64_t, bool> deletions_;  ///< by snapshot; true once its volumes are deleted

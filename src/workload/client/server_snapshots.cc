@@ -119,15 +119,16 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
  public:
   Upload(ServerSnapshots& store, workload::ByteSink on_piece) : store_(store), on_piece_(std::move(on_piece)) {}
 
-  /// Sends the digests, and the bytes of the waiting pieces at the positions `filled`. Returns the positions that the
-  /// server needs.
+  /// Sends the digests, and the bytes of the `pieces` at the positions `filled`. Returns the positions that the server
+  /// needs.
   Result<std::set<std::size_t>> send(const std::string& query, ByteView digests,
-                                     const std::set<std::size_t>& filled = {}) {
+                                     const std::set<std::size_t>& filled = {}, const std::vector<Bytes>& pieces = {}) {
     Bytes body;
     for (std::size_t i = 0; i < digests.size() / Hash::kSize; ++i) {
       body += digests.substr(i * Hash::kSize, Hash::kSize);
-      put_sized(body, filled.contains(i) ? ByteView(waiting_[i]) : ByteView());
+      put_sized(body, filled.contains(i) ? ByteView(pieces[i]) : ByteView());
     }
+    const std::lock_guard lock(sending_);
     auto response =
         store_.post_as_instance(fmt::format("/pieces?batch={}{}", batches_, query), body, "application/octet-stream");
     if (!response && response.error().slug == "request.query")
@@ -141,13 +142,17 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   }
 
   Result<void> stage(const std::string& part, Bytes piece, Bytes& digests) override {
+    std::unique_lock lock(mutex_);
     HF_CHECK(on_piece_(piece));
+    Waiting& waiting = waiting_[part];
+    lock.unlock();
     const Hash digest = sha256(piece);
     digests += digest.view();
-    waiting_digests_ += digest.view();
-    waiting_bytes_ += waiting_.emplace_back(std::move(piece)).size();
-    return waiting_bytes_ < kSnapshotBatchBytes && waiting_.size() < kSnapshotBatchPieces ? Result<void>()
-                                                                                          : flush(part);
+    waiting.digests += digest.view();
+    waiting.bytes += waiting.pieces.emplace_back(std::move(piece)).size();
+    return waiting.bytes < kSnapshotBatchBytes && waiting.pieces.size() < kSnapshotBatchPieces
+               ? Result<void>()
+               : flush(part, std::exchange(waiting, {}));
   }
 
   Result<std::vector<bool>> find_missing(const std::string& part, ByteView digests) override {
@@ -167,8 +172,11 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   }
 
   Result<void> set_part(const std::string& part, Bytes digests) override {
+    std::unique_lock lock(mutex_);
     parts_[part] = std::move(digests);
-    return flush(part);
+    const Waiting waiting = std::exchange(waiting_[part], {});
+    lock.unlock();
+    return flush(part, waiting);
   }
 
   Result<bool> reuse(const std::string& part) override {
@@ -200,22 +208,25 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
                 "the server did not keep the pieces that it needed");
   }
 
-  Result<void> flush(const std::string& part) {
-    HF_TRY(const auto needed, send(query_of(part, "stage"), waiting_digests_));
-    if (!needed.empty()) HF_CHECK(require_accepted(send(query_of(part, "stage"), waiting_digests_, needed)));
-    waiting_.clear();
-    waiting_digests_.clear();
-    waiting_bytes_ = 0;
-    return {};
+  struct Waiting {
+    std::vector<Bytes> pieces;
+    Bytes digests;
+    std::size_t bytes = 0;
+  };
+
+  Result<void> flush(const std::string& part, const Waiting& waiting) {
+    HF_TRY(const auto needed, send(query_of(part, "stage"), waiting.digests));
+    if (needed.empty()) return {};
+    return require_accepted(send(query_of(part, "stage"), waiting.digests, needed, waiting.pieces));
   }
 
   ServerSnapshots& store_;
-  workload::ByteSink on_piece_;
+  std::mutex sending_;  ///< guards batches_, because the server takes them in order
   std::uint64_t batches_ = 0;
+  std::mutex mutex_;  ///< guards the rest, but not the values of waiting_, each of which one thread uses
+  workload::ByteSink on_piece_;
   std::map<std::string, Bytes> parts_;
-  std::vector<Bytes> waiting_;
-  Bytes waiting_digests_;
-  std::size_t waiting_bytes_ = 0;
+  std::map<std::string, Waiting> waiting_;  ///< by part
 };
 
 Result<std::unique_ptr<workload::SnapshotWriter>> ServerSnapshots::begin(workload::ByteSink on_piece, bool is_urgent) {
@@ -235,10 +246,15 @@ Result<std::uint64_t> ServerSnapshots::log_load(const std::string& machine, cons
 }
 
 Result<void> ServerSnapshots::log_tested(const workload::SnapshotTest& test) {
-  HF_CHECK(report({{"result", "tested"},
-                   {"snapshot", test.snapshot},
-                   {"test", test.result},
-                   {"untested", boost::json::value_from(test.untested)}}));
+  boost::json::object body{{"result", "tested"},
+                           {"snapshot", test.snapshot},
+                           {"test", test.result},
+                           {"untested", boost::json::value_from(test.untested)}};
+  if (test.is_proven) body["proven"] = 1;
+  Result<std::uint64_t> logged = report(body);
+  // A server of 0.6.0 refuses that member.
+  if (!logged && logged.error().code == Code::invalid && body.erase("proven") > 0) logged = report(body);
+  HF_CHECK(logged);
   return {};
 }
 

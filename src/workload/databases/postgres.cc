@@ -1,5 +1,13 @@
 #include "workload/databases/postgres.h"
 
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <sstream>
+#include <utility>
+
+#include "base/plain.h"
+
 namespace holdfast::workload {
 namespace {
 
@@ -77,6 +85,59 @@ own=$(sql -c "SELECT format('CREATE ROLE %I;', current_user)")
   RAISE ''the dump is incomplete''; END IF; END'" -c 'DROP DATABASE holdfast_restore (FORCE)' -c CHECKPOINT >/dev/null
 )sh";
 
+/// On a shared network, another server may have the usual port. A server's postmaster.pid has its process, its start,
+/// its port, and a key that depends on its data folder (PostgreSQL's src/include/utils/pidfile.h).
+constexpr const char* kPostgresLocate = R"sh(port=$1 owner=$2; shift 2
+if [ -z "$port" ] && [ -r "${PGDATA-}/postmaster.pid" ]; then
+  { read -r pid; read -r key; read -r start; read -r port; read -r key; read -r key; read -r key id; } <"$PGDATA/postmaster.pid"
+  owner="$pid $start $port $key"
+fi
+[ -z "$port" ] || export PGPORT="$port"
+)sh";
+
+constexpr const char* kPostgresCheckOwner = R"sh(
+[ -z "$owner" ] || [ "$owner" = "$(sql -c "SELECT concat_ws(' ', line[1], line[3], line[4], split_part(btrim(line[7]), ' ', 1))
+    FROM string_to_array(pg_read_file('postmaster.pid'), chr(10)) line")" ] ||
+  fail "the PostgreSQL that answers on port $port is not the one that uses this volume"
+)sh";
+
+/// Each psql keeps a transaction open for pg_dump to share. Its `cat` blocks on the full pipe, and ends with the
+/// reader. The script in the middle is kPostgresSave, whose loop sets `oid`.
+constexpr const char* kPostgresHoldViews = R"sh(
+pg_dump() {{ eval "view=\${{view_$oid-}}"; command pg_dump ${{view:+"--snapshot=$view"}} "$@"; }}
+save() {{ {} }}
+hold() {{
+  [ $# -gt 0 ] || {{ save; return; }}
+  name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $1")
+  PGDATABASE=$name sql -c "SELECT FROM pg_settings WHERE name ~ 'transaction.*_timeout' HAVING count(set_config(name, '0', false)) < 0" \
+    -c 'BEGIN ISOLATION LEVEL REPEATABLE READ' -c 'SELECT pg_export_snapshot()' -c '\! cat /dev/zero 2>&-' | {{
+    read -r view || fail 'the view of a database cannot be fixed'
+    eval "view_$1=\$view"; shift; hold "$@"
+  }}
+}}
+hold "$@"
+)sh";
+
+/// pg_dump omits the tables of extensions, and replaces line breaks in its comments. $1 is true if rows are counted. A
+/// template has the number 0, because a view that is held in it would block the app's CREATE DATABASE.
+constexpr const char* kPostgresInventory = R"sh(
+sql -c "SELECT 'S 0 ' || system_identifier FROM pg_control_system()" -c "SELECT 'C 0 ' || translate(datname, E'\n\r', '  ')
+  FROM pg_database WHERE NOT datallowconn AND datname <> 'template0' AND datconnlimit <> -2"
+databases=$(sql -c 'SELECT oid FROM pg_database WHERE datallowconn AND datname <> $$template0$$ AND datconnlimit <> -2')
+for oid in $databases; do
+  name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $oid")
+  printf '%s\n' "SET search_path = ''; SELECT format('D %s %s', CASE WHEN datistemplate THEN 0 ELSE oid END,
+      translate(datname, E'\n\r', '  ')) FROM pg_database WHERE oid = $oid;
+    SELECT format('SELECT concat_ws(chr(32), chr(84), %s, %L)',
+      CASE WHEN $1 THEN format('(SELECT count(*) FROM ONLY %I.%I)', nspname, relname) ELSE relfilenode::text END,
+      translate(nspname || '.' || relname, E'\n\r', '  '))
+    FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+    WHERE relkind = 'r' AND relpersistence <> 't' AND nspname !~ '^(pg_|information_schema$)' AND pg_class.oid NOT IN
+      (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e') \\gexec" | PGDATABASE=$name sql
+done
+echo 'E 0 '
+)sh";
+
 }  // namespace
 
 sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume) {
@@ -90,10 +151,75 @@ sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume) {
 
 bool has_postgres_commands(const sealed::VolumeSpec& volume) { return volume == with_postgres_commands(volume); }
 
-std::vector<std::string> postgres_command(const std::string& script, const std::vector<std::string>& arguments) {
-  std::vector<std::string> out{"sh", "-c", std::string(kPostgresAccepts) + kPostgresConnect + script, "sh"};
+std::optional<PostgresOwner> parse_postgres_owner(std::string_view printed) {
+  constexpr std::size_t kStartLine = 2, kPortLine = 3, kAddressLine = 5, kKeyLine = 6;
+  std::optional<PostgresOwner> out;
+  std::uint64_t newest = 0;
+  std::istringstream files{std::string(printed)};
+  for (std::string file; std::getline(files, file, '\0');) {
+    std::istringstream text(file);
+    std::vector<std::string> lines;
+    for (std::string line; std::getline(text, line);) lines.push_back(line);
+    if (lines.size() <= kKeyLine || lines[kAddressLine].empty()) continue;
+    std::string key;
+    std::istringstream(lines[kKeyLine]) >> key;
+    const std::string identity = fmt::format("{} {} {} {}", lines[0], lines[kStartLine], lines[kPortLine], key);
+    const std::uint64_t start = std::strtoull(lines[kStartLine].c_str(), nullptr, 10);
+    if (start <= newest || lines[kPortLine].empty() || identity.find_first_not_of("0123456789 ") != std::string::npos)
+      continue;
+    newest = start;
+    out = {lines[kPortLine], identity};
+  }
+  return out;
+}
+
+std::vector<std::string> postgres_command(const PostgresOwner& owner, const std::string& script,
+                                          const std::vector<std::string>& arguments) {
+  std::vector<std::string> out{
+      "sh",
+      "-c",
+      std::string(kPostgresLocate) + kPostgresAccepts + kPostgresConnect + kPostgresCheckOwner + script,
+      "sh",
+      owner.port,
+      owner.identity};
   out.insert(out.end(), arguments.begin(), arguments.end());
   return out;
+}
+
+std::vector<std::string> postgres_save_command(const PostgresOwner& owner, const std::vector<std::string>& held) {
+  return postgres_command(owner, fmt::format(kPostgresHoldViews, kPostgresSave), held);
+}
+
+std::vector<std::string> postgres_restore_command(const PostgresOwner& owner) {
+  return postgres_command(owner, kPostgresRestore);
+}
+
+std::vector<std::string> postgres_inventory_command(const PostgresOwner& owner, bool counts_rows) {
+  return postgres_command(owner, kPostgresInventory, {counts_rows ? "true" : "false"});
+}
+
+/// Each line has a letter, a number and a name.
+std::optional<PostgresInventory> parse_postgres_inventory(std::string_view printed) {
+  PostgresInventory out{{"postgresql", ""}, {}};
+  std::string database;
+  std::uint64_t oid = 0;
+  std::istringstream lines{std::string(printed)};
+  char kind = 0;
+  std::string name;
+  for (std::uint64_t number = 0; lines >> kind >> number && lines.get() == ' ' && std::getline(lines, name);) {
+    name = to_plain(name);
+    if (kind == 'E') return out;
+    if (kind == 'S') out.server.identity = name;
+    if (kind == 'C') out.server.closed.insert(name);
+    if (kind == 'D') {
+      out.server.tables[database = name];
+      oid = number;
+    }
+    if (kind != 'T') continue;
+    if (oid != 0) out.used.push_back(std::to_string(std::exchange(oid, 0)));
+    out.server.tables[database][name] += number;  // Two names can become the same when they are made printable.
+  }
+  return {};
 }
 
 std::string port_in_postgres_command(const std::vector<std::string>& words) {

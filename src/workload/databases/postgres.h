@@ -1,8 +1,9 @@
 // The commands for which the word `postgresql` stands in a workload file's `volumes`. A statement has the commands
-// themselves, so an upgrade of Holdfast never changes what the parties have signed.
+// themselves. A gateway that recognises them runs them after lines of its own, which choose the server and the view.
 #pragma once
 
 #include "sealed/provenance/workload_spec.h"
+#include "workload/databases/server_inventory.h"
 
 namespace holdfast::workload {
 
@@ -12,8 +13,32 @@ inline constexpr std::string_view kPostgresWord = "postgresql";
 sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume);
 bool has_postgres_commands(const sealed::VolumeSpec& volume);
 
-/// Runs `script` as the superuser in PostgreSQL's container. The script can call `sql` and `fail`.
-std::vector<std::string> postgres_command(const std::string& script, const std::vector<std::string>& arguments = {});
+/// The running server that owns a volume. If it is empty, the commands look in the container's PGDATA.
+struct PostgresOwner {
+  std::string port, identity;
+};
+/// Prints what parse_postgres_owner reads. It runs in the volume's folder.
+inline constexpr const char* kFindPostgresScript =
+    R"sh(find . -maxdepth 6 -name postmaster.pid -type f -printf '\0' -exec head -c 4096 {} ';' || :)sh";
+/// The server that started last, if it listens on TCP. The stock image's temporary server does not.
+std::optional<PostgresOwner> parse_postgres_owner(std::string_view printed);
+
+/// Runs `script` as the superuser in PostgreSQL's container, and fails if another server answers. The script can call
+/// `sql` and `fail`.
+std::vector<std::string> postgres_command(const PostgresOwner& owner, const std::string& script,
+                                          const std::vector<std::string>& arguments = {});
+/// It prints nothing until it has fixed its view of the databases whose OIDs are in `held`.
+std::vector<std::string> postgres_save_command(const PostgresOwner& owner, const std::vector<std::string>& held);
+std::vector<std::string> postgres_restore_command(const PostgresOwner& owner);
+
+/// It reads the catalogues, and with `counts_rows` each table.
+std::vector<std::string> postgres_inventory_command(const PostgresOwner& owner, bool counts_rows);
+struct PostgresInventory {
+  ServerInventory server;
+  std::vector<std::string> used;  ///< the OIDs of the databases that have tables, without templates
+};
+/// Nothing if the output is malformed or cut short.
+std::optional<PostgresInventory> parse_postgres_inventory(std::string_view printed);
 
 /// The port that PostgreSQL's options set; empty if they set none.
 std::string port_in_postgres_command(const std::vector<std::string>& words);

@@ -2,6 +2,7 @@
 //
 // The caller sends `request`, and gets `commitment`. It has the server log that, and sends `receipt`. Its further
 // bytes are the command's input. It gets `output` and `errors`, and last `exit` or, at any step, `failure`.
+// `decision` takes the place of `request` for the outcome of a task.
 #pragma once
 
 #include <string>
@@ -11,10 +12,12 @@
 namespace holdfast::workload {
 
 inline constexpr const char* kExecSocket = "/exec.sock";
+/// The words of a `decision` are this option, and "succeeded" or "failed".
+inline constexpr const char* kOutcomeOption = "--outcome";
 
 /// On the socket it is the kind, a length of 32 bits, and the payload.
 struct ExecFrame {
-  enum class Kind : std::uint8_t { request = 1, commitment, receipt, output, errors, exit, failure };
+  enum class Kind : std::uint8_t { request = 1, commitment, receipt, output, errors, exit, failure, decision };
   Kind kind = Kind::failure;
   Bytes payload;
 };

@@ -71,11 +71,16 @@ void ExecServer::accept_callers(const std::stop_token& stop) {
 }
 
 /// A typing error must not alarm the overseer.
-Result<void> ExecServer::check_container(const std::string& name) const {
+Result<void> ExecServer::check_container(const std::string& name, bool is_decision) const {
   const auto refuse = [](const std::string& why) {
     return fail(Code::conflict, "workload.exec", "", to_plain(why) + ". Nothing was run or logged");
   };
   if (is_handing_over_) return refuse("the workload is being handed over, so its data must not change");
+  if (is_decision) {
+    const auto is_it = [&name](const ContainerState& each) { return each.is_undecided && each.name == name; };
+    if (std::ranges::any_of(runtime_.state().containers, is_it)) return {};
+    return refuse(fmt::format("no task '{}' waits for a decision here; the gateway names one that does", name));
+  }
   if (launch_.cluster) {
     const std::string object = parse_container_path(name).object;
     if (name.starts_with('-') || name.find('/') == std::string::npos)
@@ -102,7 +107,8 @@ Result<void> ExecServer::serve(int socket) const {
   std::getline(parts, container, '\0');
   std::vector<std::string> words;
   for (std::string word; std::getline(parts, word, '\0');) words.push_back(word);
-  HF_CHECK(check_container(container));
+  const bool is_decision = request.kind == Kind::decision;
+  HF_CHECK(check_container(container, is_decision));
 
   // The gateway chooses the salt, so one entry cannot serve for two commands.
   const Bytes salt = random_bytes(kExecSaltBytes);
@@ -115,6 +121,15 @@ Result<void> ExecServer::serve(int socket) const {
   const std::uint64_t entry = numbers.varint();
   const bool has_input = numbers.varint() != 0;
   HF_CHECK(control_.check_command_logged(entry, digest));
+  if (is_decision) {
+    const bool has_succeeded = words == std::vector<std::string>{kOutcomeOption, "succeeded"};
+    HF_CHECK(runtime_.decide_task(container, has_succeeded));
+    const std::string text = fmt::format("task '{}' {}, by the trustee's decision of log entry {}", container,
+                                         has_succeeded ? "counts as finished" : "runs again", entry);
+    launch_.gateway.notify(text);
+    HF_CHECK(send_exec_frame(socket, Kind::output, text + "\n"));
+    return send_exec_frame(socket, Kind::exit, Bytes(1, '\0'));
+  }
   launch_.gateway.notify(fmt::format("running the trustee's command of log entry {}", entry));
 
   const auto send_as = [socket](Kind kind) -> ByteSink {

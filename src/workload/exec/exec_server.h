@@ -30,7 +30,7 @@ class ExecServer {
   };
   void accept_callers(const std::stop_token& stop);
   void disconnect_all();
-  Result<void> check_container(const std::string& name) const;
+  Result<void> check_container(const std::string& name, bool is_decision) const;
   Result<void> serve(int socket) const;
 
   const Launch& launch_;

@@ -1,6 +1,8 @@
 #include "workload/filter/settling.h"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 
 namespace holdfast::workload {
 namespace {
@@ -20,6 +22,18 @@ bool stands_alone(const ListedEntry& entry) {
 
 std::pair<std::size_t, std::uint64_t> path_and_inode(const ListedEntry& entry) {
   return {std::hash<std::string_view>()(entry.path), entry.inode};
+}
+
+/// The regular files of `one` whose path has another inode in `other`, or none.
+std::vector<const ListedEntry*> files_only_in(const Listing& one, const Listing& other) {
+  std::vector<const ListedEntry*> out;
+  auto next = other.entries.begin();
+  for (const ListedEntry& each : one.entries) {
+    while (next != other.entries.end() && next->path < each.path) ++next;
+    if (each.type == 'f' && (next == other.entries.end() || next->path != each.path || next->inode != each.inode))
+      out.push_back(&each);
+  }
+  return out;
 }
 
 }  // namespace
@@ -94,23 +108,29 @@ std::string Settling::find_doubt(const Listing& copied, const Listing& after) {
   return std::string(out.empty() && !std::ranges::all_of(moving_, is_saved) ? "." : out);
 }
 
-FolderPlaces::FolderPlaces(const Listing& listing) : listed_ns_(listing.began_ns) {
-  for (const ListedEntry& each : listing.entries) {
-    if (each.is_folder()) paths_[each.inode] = path_and_inode(each).first;
+std::string find_moved_file(const std::vector<VolumeChange>& volumes) {
+  const auto name_of = [](const ListedEntry& each) { return each.path.substr(each.path.rfind('/')); };
+  std::set<std::tuple<std::uint64_t, std::uint64_t, std::int64_t>> gone;
+  // A move to another volume is a copy, which has a new inode and often a new time.
+  std::map<std::pair<std::string_view, std::uint64_t>, const VolumeChange*> gone_from;
+  for (const VolumeChange& volume : volumes) {
+    for (const ListedEntry* each : files_only_in(volume.before, volume.after)) {
+      gone.emplace(each->inode, each->size, each->modified_ns);
+      if (each->size > 0) gone_from[{name_of(*each), each->size}] = &volume;
+    }
   }
-}
-
-std::string FolderPlaces::find_moved(const Listing& later) const {
-  // A new folder can get a deleted one's inode, but has nothing old in it.
-  const auto is_old = [this](const ListedEntry& each) { return each.changed_ns < listed_ns_ - kFileClockLagNs; };
-  for (const ListedEntry& each : later.entries) {
-    if (!each.is_folder() || each.changed_ns < listed_ns_ - kFileClockLagNs) continue;
-    const auto before = paths_.find(each.inode);
-    if ((before == paths_.end() || before->second != path_and_inode(each).first) &&
-        later.any_with(Bytes(each.path) + "/", is_old))
-      return Bytes(each.path);
+  if (gone.empty()) return {};
+  for (const VolumeChange& volume : volumes) {
+    for (const ListedEntry* each : files_only_in(volume.after, volume.before)) {
+      const auto from = gone_from.find({name_of(*each), each->size});
+      if (gone.contains({each->inode, each->size, each->modified_ns}) ||
+          (from != gone_from.end() && from->second != &volume))
+        return std::string(each->path);
+    }
   }
   return {};
 }
+
+bool has_vanished_file(const VolumeChange& volume) { return !files_only_in(volume.before, volume.after).empty(); }
 
 }  // namespace holdfast::workload

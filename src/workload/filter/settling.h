@@ -30,16 +30,14 @@ class Settling {
   int round_ = 0;
 };
 
-/// Where a volume's folders were at one time.
-class FolderPlaces {
- public:
-  explicit FolderPlaces(const Listing& listing);
-  /// The present path of a folder that has moved since; empty if there is none.
-  std::string find_moved(const Listing& later) const;
-
- private:
-  std::int64_t listed_ns_;
-  std::map<std::uint64_t, std::size_t> paths_;  ///< hashes, by inode
+/// One volume at two times.
+struct VolumeChange {
+  const Listing &before, &after;
 };
+/// The present path of a file that has been renamed, or moved to another of the volumes, and has not changed otherwise.
+/// Empty if there is none.
+std::string find_moved_file(const std::vector<VolumeChange>& volumes);
+/// True if a file of `before` is no longer at its path.
+bool has_vanished_file(const VolumeChange& volume);
 
 }  // namespace holdfast::workload

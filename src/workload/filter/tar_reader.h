@@ -17,7 +17,17 @@ struct TarMember {
   char type = 0;           ///< as find's %y prints it, or 'h' for a hard link
   std::uint64_t size = 0;
   std::int64_t modified_s = 0;
+  bool is_sparse = false;  ///< Its content lacks the holes, which `size` includes.
 };
+
+/// The headers of a regular file in GNU tar's format. The content follows, padded with tar_padding().
+struct TarFile {
+  std::string name;
+  std::uint64_t mode = 0, user = 0, group = 0, size = 0;
+  std::int64_t modified_s = 0;
+};
+Bytes tar_headers(const TarFile& file);
+Bytes tar_padding(std::uint64_t size);
 
 /// Splits an archive in GNU tar's format into its members, as it passes.
 class TarReader {
@@ -37,7 +47,7 @@ class TarReader {
   Bytes headers_;
   TarMember member_;
   std::uint64_t content_bytes_ = 0, long_text_bytes_ = 0, zero_blocks_ = 0;
-  bool is_long_link_ = false;
+  bool is_long_link_ = false, has_more_map_ = false;
 };
 
 }  // namespace holdfast::workload

@@ -12,6 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!listing.finish()) return 0;
   HF_ASSERT(listing.archive_order().size() == listing.entries.size() && listing.is_same(listing));
   HF_ASSERT(workload::Settling(listing).find_doubt(listing, listing).empty());
+  HF_ASSERT(workload::find_moved_file({{listing, listing}}).empty());
   find_database(listing, [](const auto& /*entry*/) { return true; });
   return 0;
 }

@@ -151,6 +151,10 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   return out;
 }
 
+bool Gateway::has_served() const {
+  return std::ranges::any_of(endpoints_, [](const auto& each) { return each.second->totals.sent > 0; });
+}
+
 std::string Gateway::describe_closed_port() const {
   for (const auto& [name, endpoint] : endpoints_) {
     if (endpoint->is_destination()) continue;

@@ -69,6 +69,8 @@ class Gateway {
   std::uint64_t agreement_version() const { return agreement_; }
   /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
   Async<std::string> find_awaited_port();
+  /// True if the workload has sent anything to a client or a destination.
+  bool has_served() const;
   /// Names the first closed port and its reason. Empty if all are open.
   std::string describe_closed_port() const;
 

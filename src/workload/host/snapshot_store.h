@@ -41,7 +41,8 @@ enum class SnapshotResult : std::uint8_t {
   failed,
 };
 
-/// One attempt at a snapshot. `digests` are those of pieces, one after the other.
+/// One attempt at a snapshot. `digests` are those of pieces, one after the other. Threads may write different parts at
+/// the same time.
 class SnapshotWriter {
  public:
   virtual ~SnapshotWriter() = default;
@@ -72,6 +73,7 @@ struct SnapshotTest {
   std::uint64_t snapshot = 0;
   std::string result;  ///< "passed", "failed" or "skipped"
   std::vector<std::string> untested;
+  bool is_proven = false;  ///< The restored data equals what was saved, and the snapshot has no gap.
 };
 
 struct PieceRange {

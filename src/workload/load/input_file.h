@@ -7,6 +7,7 @@
 
 struct archive;
 struct gzFile_s;
+struct ZSTD_DCtx_s;
 
 namespace holdfast::workload {
 
@@ -36,11 +37,17 @@ class InputFile {
 
  private:
   static ssize_t read_stored(archive* reader, void* self, const void** bytes);
+  ssize_t read_file(const void** bytes);
+  ssize_t read_zstd(const void** bytes);
 
   ReadCount& count_;
   gzFile_s* file_ = nullptr;
   archive* reader_ = nullptr;
   Bytes stored_ = Bytes(kChunkBytes, '\0'), content_;
+  ZSTD_DCtx_s* zstd_ = nullptr;
+  ByteView compressed_;  ///< the rest of stored_, for zstd_
+  Bytes decompressed_;
+  bool is_first_read_ = true, is_in_frame_ = false;
   std::size_t used_ = 0;  ///< of content_
   bool has_ended_ = false, has_failed_ = false;
 };

@@ -170,7 +170,6 @@ Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool
   }
   plan.form = is_archive ? Form::postgres_archive : Form::postgres_script;
   volume.restore = {"psql"};
-  volume.restore_when = with_postgres_commands(volume).restore_when;
   return {};
 }
 

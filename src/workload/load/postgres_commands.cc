@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "workload/databases/postgres.h"
-
 namespace holdfast::workload {
 namespace {
 
@@ -49,25 +47,21 @@ constexpr const char* kActAsOwner =
 constexpr const char* kStopActingAsOwner =
     R"sql(\if :is_plain_owner \\ ALTER ROLE :"owner" NOSUPERUSER; RESET ROLE; \endif)sql";
 
-std::vector<std::string> as_superuser(const std::string& script, const std::string& first,
-                                      const std::string& second = "") {
-  return postgres_command(script, {first, second});
-}
-
 }  // namespace
 
-std::vector<std::string> choose_postgres_database(const PostgresDump& dump, const std::string& chosen) {
+std::vector<std::string> choose_postgres_database(const PostgresOwner& owner, const PostgresDump& dump,
+                                                  const std::string& chosen) {
   const char* const script = dump.has_several_databases() ? "echo \"${POSTGRES_DB:-postgres}\"" : kChooseDatabase;
-  return as_superuser(std::string(kReadImageDatabase) + script, chosen,
-                      dump.databases.empty() ? "" : *dump.databases.begin());
+  return postgres_command(owner, std::string(kReadImageDatabase) + script,
+                          {chosen, dump.databases.empty() ? "" : *dump.databases.begin()});
 }
 
-std::vector<std::string> psql_command(const std::string& database) {
-  return as_superuser("PGDATABASE=$1; sql -f - >/dev/null", database);
+std::vector<std::string> psql_command(const PostgresOwner& owner, const std::string& database) {
+  return postgres_command(owner, "PGDATABASE=$1; sql -f - >/dev/null", {database});
 }
 
-std::vector<std::string> pg_restore_command(const std::string& database) {
-  return as_superuser("PGDATABASE=$1; pg_restore -w --exit-on-error --no-tablespaces --dbname=postgresql://", database);
+std::vector<std::string> pg_restore_command(const PostgresOwner& owner) {
+  return postgres_command(owner, "pg_restore --no-tablespaces --file=-");
 }
 
 std::string sql_before_dump(const PostgresDump& dump) {

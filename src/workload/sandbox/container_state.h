@@ -23,6 +23,7 @@ struct ContainerState {
   Readiness readiness = Readiness::pending;
   bool has_process = false;
   std::optional<int> last_exit_code{};
+  bool is_undecided = false;  ///< It is a task whose outcome is unknown, and waits for the trustee's decision.
 };
 
 /// Of a release, at this moment.

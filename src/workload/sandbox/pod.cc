@@ -16,7 +16,9 @@
 #include <sstream>
 
 #include "base/disk_space.h"
+#include "base/service_status.h"
 #include "workload/sandbox/cgroups.h"
+#include "workload/sandbox/listeners.h"
 #include "workload/sandbox/rootfs.h"
 
 namespace holdfast::workload {
@@ -30,7 +32,9 @@ constexpr std::chrono::seconds kShortRunMax{300};
 constexpr std::size_t kOutputLineBytesMax = 16U << 10;
 constexpr std::uint64_t kTaskRestartsMax = 6;
 constexpr std::chrono::hours kTaskRunsMax{6};
-constexpr int kStartFailed = 125;
+/// After this time, a container counts as a service if only its `restart` made it a task.
+constexpr std::chrono::minutes kImpliedTaskRunsMax{5};
+constexpr int kStartFailed = 125, kFirstSignalCode = 129, kLastSignalCode = 192;
 /// These take over half a minute, which an app may spend waiting for its database.
 constexpr std::uint64_t kCrashLoopExits = 8;
 constexpr std::chrono::milliseconds kOrderCheckEvery{50}, kRoomCheckEvery{500};
@@ -197,7 +201,7 @@ bool Pod::is_waiting(const Container& container) const {
 
 bool Pod::is_task(const Container& container) const {
   const sealed::ContainerSpec& spec = container.bundle->spec;
-  return spec.is_task() || std::ranges::any_of(containers_, [&spec](const Container& other) {
+  return (spec.is_task() && !container.is_service) || std::ranges::any_of(containers_, [&spec](const Container& other) {
            const auto& awaited = other.bundle->spec.depends_on;
            return awaited.contains(spec.name) && awaited.at(spec.name) == sealed::StartCondition::completed;
          });
@@ -216,6 +220,8 @@ ContainerState Pod::state_of(const Container& container) const {
                      Readiness::pending, container.is_in_run, container.exit_code};
   if (container.has_finished) {
     out.state = container.exit_code == 0 ? "finished" : "failed";
+  } else if (container.is_undecided) {
+    return {spec.name, "waiting", container.restarts, Readiness::failed, false, container.exit_code, true};
   } else if (is_waiting(container)) {
     out.state = "waiting";
   } else if (std::chrono::steady_clock::now() < container.stable_at) {
@@ -250,7 +256,7 @@ bool Pod::has_running_task() const {
   const std::lock_guard lock(mutex_);
   const Time before = std::chrono::steady_clock::now() - kStableAfter;
   return std::ranges::any_of(containers_, [&](const Container& each) {
-    return is_task(each) && !each.has_finished && !(is_stuck && is_waiting(each)) &&
+    return is_task(each) && !each.has_finished && !each.is_undecided && !(is_stuck && is_waiting(each)) &&
            (each.runtime == 0 || before - each.started_at < kTaskRunsMax) &&
            (each.restarts < kTaskRestartsMax || (each.runtime != 0 && each.started_at < before));
   });
@@ -261,15 +267,29 @@ Result<bool> Pod::while_paused(std::chrono::milliseconds longest, const std::fun
   const std::lock_guard changing(change_mutex_);
   std::vector<std::string> cgroups;
   std::unique_lock lock(mutex_);
-  for (const Container& each : containers_) {
-    if (each.runtime != 0 && !spared.contains(each.bundle->spec.name))
+  for (Container& each : containers_) {
+    each.is_paused = !spared.contains(each.bundle->spec.name);
+    if (each.runtime != 0 && each.is_paused)
       cgroups.push_back(each.bundle->cgroups.at(static_cast<std::size_t>(each.bundle->slot)));
   }
   lock.unlock();
   ++pauses_begun_;
   Result<bool> out = while_frozen(cgroups, longest, work);
   ++pauses_ended_;
+  lock.lock();
+  for (Container& each : containers_) each.is_paused = false;
+  changed_.notify_all();
   return out;
+}
+
+Result<void> Pod::decide(const std::string& name, bool has_succeeded) const {
+  std::unique_lock lock(mutex_);
+  const auto task = std::ranges::find_if(
+      containers_, [&](const Container& each) { return each.bundle->spec.name == name && each.is_undecided; });
+  if (task == containers_.end()) return fail(Code::conflict, "workload.exec", "", "this task waits for no decision");
+  const std::string mark = task->bundle->task_mark;
+  lock.unlock();
+  return has_succeeded ? history_.record_success(mark) : history_.record_failure(mark);
 }
 
 Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::string>& words,
@@ -283,6 +303,10 @@ Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::
     if (found != containers_.end()) network = namespace_of(*found->bundle, network_);
     return found == containers_.end() ? 0 : found->runtime;
   };
+  const auto is_paused = [&name](const Container& each) { return each.is_paused && each.bundle->spec.name == name; };
+  // runc refuses to enter a paused container.
+  for (std::unique_lock lock(mutex_); std::ranges::any_of(containers_, is_paused) && !streams.stop.stop_requested();)
+    changed_.wait_for(lock, kOrderCheckEvery);
   const pid_t runtime = find_runtime();
   if (runtime == 0) return CommandEnd{kStartFailed, "[the container does not run]"};
   // runc's state is valid only in its own namespaces. The command gets the network in which runc is started.
@@ -355,15 +379,57 @@ void Pod::await_room(const Container& container, Time until, std::unique_lock<st
   }
 }
 
-/// Without its mark, the task would run again at the next start. It therefore counts as running until that is stored.
-void Pod::record_finished_task(const Container& container, std::unique_lock<std::mutex>& lock) {
+bool Pod::record_task(const Container& container, const std::function<Result<void>()>& step,
+                      std::unique_lock<std::mutex>& lock) {
   for (bool is_first = true;; is_first = false) {
     lock.unlock();
-    const Result<void> added = history_.add(container.bundle->task_mark);
-    if (!added && is_first) events_.on_output(container.bundle->spec.name, added.error().text());
+    const Result<void> recorded = step();
+    if (!recorded && is_first) events_.on_output(container.bundle->spec.name, recorded.error().text());
     lock.lock();
-    if (added || !is_out_of_space(added.error()) || container.is_stopping) return;
+    if (recorded || !is_out_of_space(recorded.error()) || container.is_stopping) return recorded.has_value();
     changed_.wait_for(lock, kRoomCheckEvery, [&container] { return container.is_stopping; });
+  }
+}
+
+/// A migration that ran twice could ruin the data, so it runs only once its start is on the disk.
+bool Pod::begin_task(Container& container, std::unique_lock<std::mutex>& lock) {
+  const std::string& mark = container.bundle->task_mark;
+  const bool was_undecided = events_.on_undecided && history_.is_open(mark);
+  if (was_undecided) {
+    container.is_undecided = true;
+    WaitStatus waiting;
+    waiting.set(events_.on_undecided(container.bundle->spec.name));
+    while (!container.is_stopping && history_.is_open(mark)) changed_.wait_for(lock, kOrderCheckEvery);
+    container.is_undecided = false;
+  }
+  if (container.is_stopping) return false;
+  const bool has_succeeded = was_undecided && history_.has(mark);
+  if (!has_succeeded && record_task(
+                            container, [&] { return history_.record_start(mark); }, lock))
+    return true;
+  container.has_finished = true;
+  container.exit_code = has_succeeded ? 0 : kStartFailed;
+  return false;
+}
+
+/// A signal can end a task after its commit, and a task that was told to stop may exit with 0 before its work is done.
+/// Neither is an outcome.
+void Pod::end_task(const Container& container, int exit_code, std::unique_lock<std::mutex>& lock) {
+  const std::string& mark = container.bundle->task_mark;
+  if ((exit_code >= kFirstSignalCode && exit_code <= kLastSignalCode) || (exit_code == 0 && container.is_stopping))
+    return;
+  record_task(
+      container, [&] { return exit_code == 0 ? history_.record_success(mark) : history_.record_failure(mark); }, lock);
+}
+
+/// Compose files often give `restart: on-failure` to a web server or a worker.
+void Pod::watch_for_service(Container& container, pid_t runtime, const std::stop_token& stop) {
+  const Time until = std::chrono::steady_clock::now() + kImpliedTaskRunsMax;
+  while (sleep_unless_stopped(stop, kRoomCheckEvery)) {
+    if (std::chrono::steady_clock::now() < until && !has_listener(runtime)) continue;
+    const std::lock_guard lock(mutex_);
+    container.is_service = true;
+    return;
   }
 }
 
@@ -378,7 +444,7 @@ void Pod::supervise(Container& container) {
     return;
   }
   std::chrono::milliseconds delay = kRestartDelayMin;
-  while (true) {
+  while (!spec.runs_once || begin_task(container, lock)) {
     container.is_in_run = true;
     lock.unlock();
     const Time started = std::chrono::steady_clock::now();
@@ -388,13 +454,13 @@ void Pod::supervise(Container& container) {
     if (ended - started > kStableAfter) delay = kRestartDelayMin;
     const bool lacks_room = exit_code.value_or(kStartFailed) != 0 && events_.is_disk_full && events_.is_disk_full();
     lock.lock();
-    // A task that was told to stop may exit with 0 before its work is done.
+    const bool has_run = exit_code && container.started_at >= started;
+    if (spec.runs_once) end_task(container, has_run ? *exit_code : kStartFailed, lock);
     if (container.is_stopping) return;
     if (std::exchange(container.is_stuck, false)) {
       ++container.restarts;
       continue;
     }
-    if (spec.runs_once && exit_code == 0) record_finished_task(container, lock);
     container.is_in_run = false;
     container.exit_code = exit_code.value_or(kStartFailed);
     const bool restarts = events_.on_exit(spec, exit_code.value_or(kStartFailed));
@@ -446,6 +512,8 @@ Result<int> Pod::run_once(Container& container) {
   std::jthread checker;
   if (!container.bundle->spec.health.command.empty())
     checker = std::jthread([this, &container](const std::stop_token& stop) { check_health(container, stop); });
+  else if (container.bundle->spec.is_task() && !container.bundle->spec.runs_once)
+    checker = std::jthread([&](const std::stop_token& stop) { watch_for_service(container, runtime, stop); });
   relay_output(container.bundle->spec.name, output.get());
   // runc holds the pipe until it exits. Its id is forgotten before it is reaped, so no other process gets a signal.
   lock.lock();

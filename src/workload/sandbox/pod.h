@@ -37,6 +37,9 @@ struct PodEvents {
   std::function<bool(const sealed::ContainerSpec& container, int exit_code)> on_exit;
   /// A container that fails while this is true starts again when it turns false, whatever on_exit returns. Optional.
   std::function<bool()> is_disk_full{};
+  /// Announces that a task with `once` waits for Pod::decide, and returns that text. If this is not set, such a task
+  /// runs again.
+  std::function<std::string(const std::string& container)> on_undecided{};
 };
 
 using Bundles = std::vector<std::shared_ptr<const Bundle>>;
@@ -67,7 +70,9 @@ class Pod {
   bool is_up() const;
   /// A task that keeps failing or never ends does not count, or it would prevent all snapshots.
   bool has_running_task() const;
-  /// As while_frozen, for the running containers. A pause within `work` ends this one too.
+  /// Records the outcome of a task that is undecided. Errors: conflict "workload.exec"; those of TaskHistory.
+  Result<void> decide(const std::string& name, bool has_succeeded) const;
+  /// As while_frozen, for the running containers. execute() waits meanwhile, except in the spared ones.
   Result<bool> while_paused(std::chrono::milliseconds longest, const std::function<Result<void>()>& work,
                             const std::set<std::string>& spared);
   /// Runs a command in a container, with its user, limits and confinement. A container that does
@@ -89,11 +94,13 @@ class Pod {
     std::uint64_t exits_in_a_row = 0;
     std::optional<int> exit_code{};  ///< of its last run
     Health health = Health::starting;
-    bool has_begun = false;  ///< Its dependencies were met.
-    bool is_stuck = false;   ///< The pod ends this run, because it has not recovered from a full disk.
-    bool is_in_run = false;  ///< from before a start until its exit code is known
+    bool has_begun = false;   ///< Its dependencies were met.
+    bool is_stuck = false;    ///< The pod ends this run, because it has not recovered from a full disk.
+    bool is_in_run = false;   ///< from before a start until its exit code is known
+    bool is_service = false;  ///< It looked like a task by its settings, but listens or does not end.
+    bool is_undecided = false, is_paused = false;
   };
-  // These ten need mutex_.
+  // The functions up to the empty line need mutex_.
   bool is_met(const std::string& name, sealed::StartCondition condition, bool accepts_unhealthy) const;
   bool is_waiting(const Container& container) const;
   bool is_task(const Container& container) const;
@@ -103,8 +110,14 @@ class Pod {
   void await_dependencies(Container& container, std::unique_lock<std::mutex>& lock);
   void end_stuck_run(Container& container, std::unique_lock<std::mutex>& lock);
   void await_room(const Container& container, Time until, std::unique_lock<std::mutex>& lock);
-  void record_finished_task(const Container& container, std::unique_lock<std::mutex>& lock);
+  /// Repeats a step of the history while the disk is full. Returns false if it has failed.
+  bool record_task(const Container& container, const std::function<Result<void>()>& step,
+                   std::unique_lock<std::mutex>& lock);
+  /// Returns true if the task may run.
+  bool begin_task(Container& container, std::unique_lock<std::mutex>& lock);
+  void end_task(const Container& container, int exit_code, std::unique_lock<std::mutex>& lock);
 
+  void watch_for_service(Container& container, pid_t runtime, const std::stop_token& stop);
   void check_health(Container& container, const std::stop_token& stop);
   void supervise(Container& container);
   Result<int> run_once(Container& container);
@@ -120,7 +133,7 @@ class Pod {
   std::atomic<std::uint64_t> pauses_begun_ = 0, pauses_ended_ = 0;
   std::recursive_mutex change_mutex_;  ///< held by start(), stop_except() and while_paused(), before mutex_
   mutable std::mutex mutex_;
-  std::condition_variable changed_;
+  mutable std::condition_variable changed_;
   std::list<Container> containers_;               ///< changed under both mutexes
   std::set<std::string> held_, ignoring_health_;  ///< under mutex_
 };

@@ -4,6 +4,7 @@
 
 #include "base/service_status.h"
 #include "workload/snapshots/awaited.h"
+#include "workload/snapshots/erasure_hold.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/loader.h"
@@ -103,6 +104,10 @@ std::string_view SnapshotAgent::closed_reason() const {
 void SnapshotAgent::run(const std::stop_token& stop) {
   std::chrono::milliseconds pause = kAgentStepEvery;
   WaitStatus waiting;
+  // In a cluster this would take a pod, so a killed gateway's hold expires there after an hour.
+  for (const sealed::VolumeSpec& each : state_.saved_volumes()) {
+    if (!launch_.cluster && follows_copy(each)) const ErasureHold ended(setup_.data, each);
+  }
   while (!has_ended_) {
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, stop, pause, [this] { return has_news_; });
@@ -134,7 +139,7 @@ Result<void> SnapshotAgent::step(const Work& work) {
     facts.has_followed_release = true;
     facts.is_interrupted = work.announced || work.stop.stop_requested();
     has_been_up_ = has_been_up_ || (!facts.is_interrupted && demand != SnapshotDemand::off && runtime_.is_up());
-    facts.has_served = has_been_up_;
+    facts.has_served = has_been_up_ || has_served_;
     // The release's snapshot may have met the demand.
     if (const std::lock_guard lock(mutex_); !demand_ && demand != SnapshotDemand::off) demand = SnapshotDemand::none;
   }
@@ -301,16 +306,25 @@ Result<void> SnapshotAgent::await_volumes(const Work& work) {
   return needed.empty() ? Result<void>() : run_all(work.stop);
 }
 
-/// The wait is bounded, because a check may call the app's own port. A cluster routes only to ready pods by itself.
+/// After a load the wait is bounded, because a check may call the app's own port. After a restore, the app has been
+/// healthy before. A cluster routes only to ready pods by itself.
 Result<void> SnapshotAgent::await_health(const Work& work) {
+  WaitStatus waiting;
   for (Moment since = steady_now(); !launch_.cluster;) {
     const std::vector<std::string> awaited = not_yet_healthy(work.spec, runtime_.state().containers);
     if (awaited.empty()) break;
     if (runtime_.is_migrating()) since = steady_now();
-    if (steady_now() > since + time_to_start(work.spec)) {
+    if (steady_now() > since + time_to_start(work.spec) && !state_.loaded.empty()) {
       setup_.notify(
           fmt::format("warning: the ports open, but these containers are not healthy: {}", fmt::join(awaited, ", ")));
       break;
+    }
+    if (steady_now() > since + kUpWithin && state_.loaded.empty()) {
+      const std::string text = fmt::format(
+          "waiting until these containers are healthy on the restored data: {}. See 'holdfast workload logs'. To open "
+          "the ports regardless, start once with --restore none",
+          fmt::join(awaited, ", "));
+      if (waiting.set(text)) setup_.notify(text);
     }
     if (const std::lock_guard lock(mutex_); !awaits_health_) awaits_health_ = true;
     HF_CHECK(sleep_unless_stopped(work.stop, kUpCheckEvery));
@@ -320,23 +334,28 @@ Result<void> SnapshotAgent::await_health(const Work& work) {
 
 Result<void> SnapshotAgent::finish_restore(const Work& work) {
   HF_CHECK(await_volumes(work));
-  if (!state_.loaded.empty()) {
-    HF_CHECK(await_health(work));
-    HF_CHECK(enter(Phase::serving));
-    std::vector<std::string> names;
-    names.reserve(state_.loaded.size());
-    for (const auto& each : state_.loaded) names.push_back(each.first);
-    setup_.notify(fmt::format("loaded the existing data into: {}", fmt::join(names, ", ")));
+  // Destinations open for the health checks, so the restore is logged first.
+  if (state_.loaded.empty() && state_.confirmed == 0) {
+    const Result<std::uint64_t> logged = setup_.store.log_restored(state_.restored);
+    // A version that ends the snapshots meanwhile must not keep the ports closed.
+    if (!logged && logged.error().slug != "workload.snapshot.undeclared") HF_CHECK(logged);
+    VolumeState next = state_;
+    next.confirmed = logged.value_or(0);
+    HF_CHECK(store(std::move(next)));
+  }
+  const std::string restored = fmt::format("restored snapshot {}", state_.restored);
+  const bool is_healthy = launch_.cluster || not_yet_healthy(work.spec, runtime_.state().containers).empty();
+  if (state_.loaded.empty() && !is_healthy) setup_.notify(restored + "; the ports open once the app is healthy");
+  HF_CHECK(await_health(work));
+  HF_CHECK(enter(Phase::serving));
+  if (state_.loaded.empty()) {
+    if (is_healthy) setup_.notify(restored);
     return {};
   }
-  const Result<std::uint64_t> logged = setup_.store.log_restored(state_.restored);
-  // A version that ends the snapshots meanwhile must not keep the ports closed.
-  if (!logged && logged.error().slug != "workload.snapshot.undeclared") HF_CHECK(logged);
-  VolumeState next = state_;
-  next.phase = Phase::serving;
-  next.confirmed = logged.value_or(0);
-  HF_CHECK(store(std::move(next)));
-  setup_.notify(fmt::format("restored snapshot {}", state_.restored));
+  std::vector<std::string> names;
+  names.reserve(state_.loaded.size());
+  for (const auto& each : state_.loaded) names.push_back(each.first);
+  setup_.notify(fmt::format("loaded the existing data into: {}", fmt::join(names, ", ")));
   return {};
 }
 
@@ -355,7 +374,7 @@ Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
   if (!was_held && !has_been_up_ && (!state_.applied || state_.applied == work.spec)) {
     HF_TRY(has_been_up_, await_up());
   }
-  if (!has_been_up_ && (state_.phase == Phase::unknown || state_.phase == Phase::starting)) {
+  if (!has_been_up_ && !has_served_ && (state_.phase == Phase::unknown || state_.phase == Phase::starting)) {
     HF_TRY(const auto earlier, setup_.store.list());
     if (!earlier.empty() || !is_final) {
       return fail(Code::unavailable, "workload.snapshot.unstarted", "",
@@ -424,10 +443,10 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
   bool is_good = false;
   Result<std::uint64_t> saved = [&]() -> Result<std::uint64_t> {
     HF_CHECK(prepared);
-    HF_TRY(const bool has_settled, SnapshotSaver(setup_, runtime_, launch_.events, request, *writer, known_).write());
+    HF_TRY(const bool is_sound, SnapshotSaver(setup_, runtime_, launch_.events, request, *writer, known_).write());
     HF_CHECK(sleep_unless_stopped(work.stop, {}));
     if (!is_final && occasion != Occasion::long_migration && runtime_.is_migrating()) return rollout_advanced();
-    is_good = has_settled && occasion != Occasion::long_migration;
+    is_good = is_sound && occasion != Occasion::long_migration;
     return writer->end(is_final  ? SnapshotResult::final
                        : is_good ? SnapshotResult::saved
                                  : SnapshotResult::marked,
@@ -455,7 +474,7 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
   setup_.notify(
       is_good
           ? fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : "")
-          : fmt::format("snapshot {} is marked, because files may be missing or torn; it does not count as good", id));
+          : fmt::format("snapshot {} is marked, because data may be missing or torn; it does not count as good", id));
   return {};
 }
 

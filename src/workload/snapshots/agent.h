@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <thread>
 
@@ -30,6 +31,8 @@ class SnapshotAgent {
   void set_policy(const Policy& policy, Moment asked);
   /// The server says that the service has moved to a successor.
   void set_moved();
+  /// The workload has sent data outside, so its volumes are worth saving even if it never starts completely.
+  void set_served() { has_served_ = true; }
   /// Ends the pause after a failure, whose cause may have passed.
   void retry_now();
   /// Why ports and destinations must be closed; empty if they may be open.
@@ -75,6 +78,7 @@ class SnapshotAgent {
   const SnapshotSetup& setup_;
   Runtime& runtime_;
   OnEnd on_end_;
+  std::atomic<bool> has_served_ = false;
   // Only `thread_` uses the members from here to the mutex.
   bool is_held_ = false, has_ended_ = false, has_been_up_ = false;
   std::optional<Moment> deferred_since_;

@@ -6,6 +6,7 @@
 #include "workload/runner.h"
 #include "workload/snapshots/file_index.h"
 #include "workload/snapshots/format.h"
+#include "workload/snapshots/holes.h"
 
 namespace holdfast::workload {
 namespace {
@@ -89,8 +90,8 @@ Result<void> AheadCopy::receive_volume(WorkloadData& data, const std::string& na
   };
   const std::string place = folder_->volumes() + "/" + name;
   HF_CHECK(make_folder(place));
-  HF_TRY(const CommandEnd end,
-         data.run_tool(place, {"sh", "-ec", std::string(kExtractScript) + "; sync -f ."}, {archive}));
+  HF_TRY(const CommandEnd end, data.run_tool(place, {"sh", "-ec", std::string(kExtractScript) + "; sync -f ."},
+                                             {with_holes(data, place, archive)}));
   if (group != groups.end() || !reader.is_complete()) return broken_stream();
   if (end.exit_code == 0) return {};
   return fail(Code::unavailable, "workload.command.failed", name,

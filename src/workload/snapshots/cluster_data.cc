@@ -40,6 +40,8 @@ class ClusterData final : public WorkloadData {
  public:
   explicit ClusterData(const ClusterSetup& setup) : setup_(setup), kubectl_(setup.kubectl) {}
 
+  bool is_cluster() const override { return true; }
+
   Result<VolumeState> read_state() override {
     HF_TRY(const AdmissionRecord record, AdmissionRecord::load(kubectl_));
     return VolumeState::parse(record.volume_state);

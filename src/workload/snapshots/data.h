@@ -21,6 +21,7 @@ struct ClusterSetup;
 class WorkloadData {
  public:
   virtual ~WorkloadData() = default;
+  virtual bool is_cluster() const { return false; }
   virtual Result<VolumeState> read_state() = 0;
   virtual Result<void> write_state(const VolumeState& state) = 0;
 
@@ -29,6 +30,10 @@ class WorkloadData {
   virtual Result<std::set<std::string>> provided_volumes(const sealed::WorkloadSpec& /*spec*/) { return {}; }
   /// The volume's files that a process has open for reading and writing, as databases do. A cluster does not show them.
   virtual std::set<std::uint64_t> open_inodes(const std::string& /*volume*/) { return {}; }
+  /// Opens a regular file without following a link. It is empty if that fails, and always in a cluster.
+  virtual Descriptor open_file(const std::string& /*volume*/, const std::string& /*path*/, int /*access*/) {
+    return Descriptor();
+  }
   virtual bool can_copy_atomically(const std::set<std::string>& /*volumes*/) { return false; }
   using WhilePaused = std::function<Result<void>(const std::function<Result<void>()>&)>;
   /// run_tool takes the path of a volume in the copy in place of its name.

@@ -28,9 +28,11 @@ ByteSink count_progress(const std::function<void(const std::string&)>& notify, c
 /// unavailable "workload.snapshot.rollout".
 tl::unexpected<Error> rollout_advanced();
 
+/// Without --absolute-names, GNU tar 1.34 puts off each link with '..', and searches all of those for each further
+/// file. The option is safe only under WorkloadData::run_tool, where nothing outside the volume can be written.
 inline constexpr const char* kExtractScript =
     "tar --extract --file=- --blocking-factor=128 --numeric-owner --same-owner --same-permissions "
-    "--warning=no-timestamp";
+    "--absolute-names --warning=no-timestamp";
 /// Archives a folder that only root can change.
 Result<void> archive_folder(const std::string& folder, const ByteSink& sink, const std::stop_token& stop);
 

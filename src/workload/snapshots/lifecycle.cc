@@ -53,8 +53,9 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
   const auto last = std::ranges::find(all, setup.machine, &SnapshotInfo::machine);
   const std::uint64_t confirmed =
       state.confirmed != 0 ? state.confirmed : std::max(state.restored + 1, last == all.end() ? 0 : last->id);
-  if (state.phase != VolumeState::Phase::unknown && !state.is_restoring() && replaced_at > confirmed)
-    return refuse("another machine has continued from the volumes here");
+  const bool has_been_current =
+      state.is_restoring() ? state.confirmed != 0 && state.loaded.empty() : state.phase != VolumeState::Phase::unknown;
+  if (has_been_current && replaced_at > confirmed) return refuse("another machine has continued from the volumes here");
   if (!has_volumes(all)) return {};
   if (state.phase == VolumeState::Phase::unknown)
     return refuse("the volumes here do not stem from " + describe(all.front()));

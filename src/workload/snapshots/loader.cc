@@ -64,11 +64,12 @@ class VolumeLoader {
 
   Result<void> write() {
     if (plan_.form == Form::folder || plan_.form == Form::tar) return write_files();
-    if (!volume_.restore.empty()) {
-      const auto within = std::min(kAcceptsLoadWithin, std::chrono::seconds(volume_.timeout_s));
-      HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, steady_now() + within));
+    const Moment until = steady_now() + std::min(kAcceptsLoadWithin, std::chrono::seconds(volume_.timeout_s));
+    if (plan_.form == Form::postgres_script || plan_.form == Form::postgres_archive) {
+      HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
+      return write_postgres(owner);
     }
-    if (plan_.form == Form::postgres_script || plan_.form == Form::postgres_archive) return write_postgres();
+    if (!volume_.restore.empty()) HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, until));
     if (plan_.form == Form::mysql) HF_CHECK(choose_mysql_database());
     return copier_.write(volume_, source());
   }
@@ -136,8 +137,8 @@ class VolumeLoader {
         "this dump has several databases, but not the one that the container's variables name; dump only the app's");
   }
 
-  Result<void> write_postgres() {
-    HF_TRY(database_, ask(choose_postgres_database(plan_.postgres, plan_.option.part)));
+  Result<void> write_postgres(const PostgresOwner& owner) {
+    HF_TRY(database_, ask(choose_postgres_database(owner, plan_.postgres, plan_.option.part)));
     if (database_.empty())
       return wrong_input("the container has several databases; append ':DATABASE' to the path to choose one");
     if (plan_.postgres.has_several_databases()) {
@@ -150,16 +151,23 @@ class VolumeLoader {
             "warning: the dump goes into the database 'postgres'. If the app uses another, load again with ':DATABASE' "
             "after the path");
     }
-    const auto run_with = [this](std::vector<std::string> words, const ByteSource& input) {
-      sealed::VolumeSpec step = volume_;
-      step.restore = std::move(words);
-      return copier_.write(step, input);
+    const auto run_sql = [&](const ByteSource& input) {
+      return copier_.run_restore(volume_, psql_command(owner, database_), with_search_path(input));
     };
-    if (plan_.form == Form::postgres_script) return run_with(psql_command(database_), source());
-    HF_CHECK(
-        run_with(psql_command(database_), [this](const ByteSink& to) { return to(sql_before_dump(plan_.postgres)); }));
-    HF_CHECK(run_with(pg_restore_command(database_), source()));
-    return run_with(psql_command(database_), [this](const ByteSink& to) { return to(sql_after_dump(plan_.postgres)); });
+    if (plan_.form == Form::postgres_script) {
+      HF_CHECK(run_sql(source()));
+      return copier_.sync(volume_);
+    }
+    // pg_restore would set an empty search path if it connected by itself.
+    const ByteSource script = [&](const ByteSink& sink) {
+      return copier_.check(volume_, "restore",
+                           runtime_.execute(volume_.container, pg_restore_command(owner),
+                                            {source(), sink, stop_, std::chrono::years(1)}));
+    };
+    HF_CHECK(run_sql([this](const ByteSink& to) { return to(sql_before_dump(plan_.postgres)); }));
+    HF_CHECK(run_sql(script));
+    HF_CHECK(run_sql([this](const ByteSink& to) { return to(sql_after_dump(plan_.postgres)); }));
+    return copier_.sync(volume_);
   }
 
   Result<void> choose_mysql_database() {

@@ -1,6 +1,8 @@
 // A workload's data under runc: folders in the machine's state folder.
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include <filesystem>
 
@@ -70,6 +72,16 @@ class LocalData final : public WorkloadData {
       }
     }
     return out;
+  }
+
+  Descriptor open_file(const std::string& volume, const std::string& path, int access) override {
+    const Descriptor folder(open(folder_of(volume).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    const open_how how{O_PATH | O_CLOEXEC, 0, RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS};
+    const Descriptor found(static_cast<int>(syscall(SYS_openat2, folder.get(), path.c_str(), &how, sizeof how)));
+    // Opening a device or a named pipe would have an effect.
+    struct stat facts {};
+    if (!found || fstat(found.get(), &facts) != 0 || !S_ISREG(facts.st_mode)) return Descriptor();
+    return Descriptor(open(("/proc/self/fd/" + std::to_string(found.get())).c_str(), access | O_NONBLOCK | O_CLOEXEC));
   }
 
   bool can_copy_atomically(const std::set<std::string>& volumes) override {

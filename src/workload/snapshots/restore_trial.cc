@@ -8,9 +8,10 @@
 #include "base/size_text.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/awaited.h"
+#include "workload/snapshots/comparison.h"
 #include "workload/snapshots/format.h"
 #include "workload/snapshots/lifecycle.h"
-#include "workload/snapshots/volume_copier.h"
+#include "workload/snapshots/volume_dump.h"
 
 namespace holdfast::workload {
 namespace {
@@ -18,10 +19,8 @@ namespace {
 constexpr std::chrono::seconds kTestStartsWithin{300}, kTestStaysUpFor{3};
 constexpr std::chrono::milliseconds kTestCheckEvery{200};
 constexpr std::uint64_t kTestRestartsMax = 6;
-
-bool is_mirror(const sealed::VolumeSpec& volume) {
-  return fmt::format("{}", fmt::join(volume.save, " ")).find("mirror save") != std::string::npos;
-}
+constexpr std::chrono::seconds kTestLastsMin = std::chrono::hours(1), kTestLastsMax = std::chrono::hours(24);
+constexpr int kTestTimeouts = 4;
 
 /// The app that serves keeps 1 GiB, or a twentieth of a small disk.
 Result<void> require_room(const std::string& folder, std::uint64_t bytes) {
@@ -50,7 +49,7 @@ bool has_failed_to_start(const std::vector<ContainerState>& containers) {
   // An app may exit until its database is healthy.
   const bool is_starting = std::ranges::count(containers, "starting", &ContainerState::state) > 0;
   return std::ranges::any_of(containers, [is_starting](const ContainerState& each) {
-    return each.state == "failed" ||
+    return each.state == "failed" || each.is_undecided ||
            (!is_starting && (each.state == "unhealthy" ||
                              (each.restarts > kTestRestartsMax && !each.has_process && each.state == "restarting")));
   });
@@ -74,8 +73,11 @@ Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, 
               "the workload's output file");
 }
 
-Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& spec, const SnapshotInfo& snapshot,
-                               const std::vector<EndpointRule>& endpoints, const std::stop_token& stop) {
+/// Returns why the snapshot is not proven.
+Result<std::vector<std::string>> restore_and_start(const Launch& live, const sealed::WorkloadSpec& spec,
+                                                   const SnapshotInfo& snapshot,
+                                                   const std::vector<EndpointRule>& endpoints,
+                                                   const std::stop_token& stop) {
   HF_TRY(const auto copy, DisposableFolder::create(live.pod.volumes_folder));
   Launch launch = live;
   // The bundles mount the shared images, so they must be outside the folder that is deleted.
@@ -89,6 +91,12 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
     launch.events.on_output(container.name, fmt::format("[exited with code {}]", exit_code));
     return container.restarts_after(exit_code);
   };
+  if (launch.events.on_undecided) {
+    launch.events.on_undecided = [&launch](const std::string& container) {
+      launch.events.on_output(container, "[the outcome of this task was unknown when the snapshot was taken]");
+      return "";
+    };
+  }
   const auto data = open_local_data(launch);
   const SnapshotSetup setup{live.snapshots->store, *data, live.pod.name, live.snapshots->machine,
                             [&live](const std::string& text) { live.snapshots->notify("test: " + text); }};
@@ -104,6 +112,7 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
   // This gateway gets no policy and has no vault, so it only answers lookups.
   launch.spec = spec;
   launch.gateway.vault.reset();
+  launch.gateway.dev = {};
   launch.gateway.resolves_all_names = true;
   Sandbox sandbox(launch, network, nullptr);
   HF_CHECK(sandbox.prepare(launch.events));
@@ -115,19 +124,22 @@ Result<void> restore_and_start(const Launch& live, const sealed::WorkloadSpec& s
   HF_CHECK(run_only({}));
   runtime->start_staged();
   VolumeCopier copier(setup, *runtime, launch.events, stop);
+  HF_TRY(std::optional<Inventory> inventory, Inventory::read(setup.store, snapshot));
+  RestoreComparison comparison(setup, copier, snapshot.id, std::move(inventory), stop);
   HF_CHECK(copier.load(
-      spec, snapshot.id, [](const std::string&) { return Result<void>(); }, run_only));
+      spec, snapshot.id, [](const std::string&) { return Result<void>(); }, run_only,
+      [&comparison](const sealed::VolumeSpec& volume) { return comparison.compare(volume); }));
   std::set<std::string> containers;
   for (const sealed::ContainerSpec& each : spec.containers) containers.insert(each.name);
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (is_mirror(each)) containers.erase(each.container);
   }
   HF_CHECK(run_only(containers));
-  HF_CHECK(await_started(*runtime, time_to_start(spec), network, endpoints, stop));
+  HF_CHECK(await_started(*runtime, time_to_start(spec) + std::chrono::minutes(1), network, endpoints, stop));
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (containers.contains(each.container)) HF_CHECK(copier.await_ready(each, steady_now() + kTestStartsWithin));
   }
-  return {};
+  return comparison.unknowns();
 }
 
 Result<void> run_test(const Launch& launch, const sealed::WorkloadSpec& spec,
@@ -144,18 +156,28 @@ Result<void> run_test(const Launch& launch, const sealed::WorkloadSpec& spec,
   std::stop_source ended;
   const std::stop_callback on_stop(stop, [&ended] { ended.request_stop(); });
   Result<void> room;
-  std::jthread guard([&](const std::stop_token& done) {
-    while (room && sleep_unless_stopped(done, kTestCheckEvery)) room = require_room(launch.pod.volumes_folder, 0);
+  // A restore has no time limit, but no snapshot is taken during a test.
+  std::chrono::seconds longest = kTestLastsMin;
+  for (const sealed::VolumeSpec& each : spec.volumes) longest += kTestTimeouts * std::chrono::seconds(each.timeout_s);
+  std::jthread guard([&, until = steady_now() + std::min(longest, kTestLastsMax)](const std::stop_token& done) {
+    while (room && sleep_unless_stopped(done, kTestCheckEvery)) {
+      room = require_room(launch.pod.volumes_folder, 0);
+      if (steady_now() > until)
+        room = fail(Code::unavailable, "workload.command.timeout", "", "the test has taken too long, and was ended");
+    }
     if (!room) ended.request_stop();
   });
-  Result<void> started = restore_and_start(launch, spec, snapshot, endpoints, ended.get_token());
+  const auto started = restore_and_start(launch, spec, snapshot, endpoints, ended.get_token());
   guard = {};
   HF_CHECK(room);
   // A suspension, a lost connection or an interruption says nothing about the snapshot.
   const bool is_undecided = !started && (stop.stop_requested() || started.error().code == Code::refused ||
                                          started.error().slug.starts_with("http."));
   if (!is_undecided) out.result = started ? "passed" : "failed";
-  return started;
+  HF_CHECK(started);
+  out.is_proven = started->empty();
+  for (const std::string& each : *started) launch.snapshots->notify("test: the snapshot is not proven: " + each);
+  return {};
 }
 
 }  // namespace
@@ -168,7 +190,10 @@ SnapshotTest test_snapshot(const Launch& launch, const sealed::WorkloadSpec& spe
   if (std::ranges::any_of(spec.volumes, is_mirror)) out.untested.emplace_back("mirror");
   if (std::ranges::any_of(endpoints, is_port)) out.untested.emplace_back("ports");
   const Result<void> ran = run_test(launch, spec, endpoints, stop, out);
-  launch.snapshots->notify(fmt::format("test: {}{}", out.result, ran ? "" : ": " + ran.error().text()));
+  launch.snapshots->notify(fmt::format("test: {}{}", out.result,
+                                       out.is_proven ? ", and the snapshot is proven"
+                                       : ran         ? ""
+                                                     : ": " + ran.error().text()));
   return out;
 }
 

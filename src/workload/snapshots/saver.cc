@@ -3,74 +3,37 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
-#include <list>
 
+#include "workload/snapshots/erasure_hold.h"
 #include "workload/snapshots/format.h"
 
 namespace holdfast::workload {
 namespace {
 
-constexpr std::int64_t kMirrorStatusNs = 60'000'000'000;
-constexpr int kDumpsMax = 4;
-constexpr std::chrono::seconds kDumpPauseMax{10};
+constexpr int kAttemptsMax = 4, kCapturesMax = 3;
 constexpr std::chrono::minutes kDumpAgainWithin{2};
-constexpr int kRoundsMax = 8, kFirstPausedRound = 3, kPausedRoundsMax = 2;
-/// A volume that never rests counts as settled after so many rounds in a row without a doubt.
-constexpr int kCalmRounds = 3;
-constexpr std::chrono::milliseconds kQuickListing{500}, kRoundPauseMax{2000}, kAtomicPauseMax{30'000};
-/// Btrfs shows a nested subvolume as an empty folder with this inode in a snapshot (btrfs-subvolume(8)).
-constexpr std::uint64_t kEmptySubvolumeInode = 2;
+constexpr std::chrono::seconds kViewsWithin{5}, kDumpPauseMax{10}, kSnapshotPauseMax{30};
+/// An app writes an upload and then its row. The mirror's state must know the file, or no erasure would find it.
+constexpr std::chrono::seconds kRowFollowsFileWithin{5};
 
-bool is_files(const sealed::VolumeSpec& volume) { return volume.method == sealed::VolumeSpec::Method::files; }
+bool is_command(const sealed::VolumeSpec& volume) { return volume.method == sealed::VolumeSpec::Method::command; }
 
-/// A mirror's state must know everybody whom the database has, so it is saved after the database's files.
-bool follows_copy(const sealed::VolumeSpec& volume) { return !volume.restore_to.empty() && !volume.ready.empty(); }
-
-/// A mirror forgets a person's files when their erasure ends. It ends none between `begin` and this object's end, so
-/// its saved state knows every file of the atomic copy.
-class ErasureHold {
- public:
-  ErasureHold(WorkloadData& data, const sealed::VolumeSpec& volume) : data_(data), volume_(volume) {}
-  ErasureHold(const ErasureHold&) = delete;
-  ErasureHold& operator=(const ErasureHold&) = delete;
-  ~ErasureHold() { static_cast<void>(run("rm -f").has_value()); }
-  Result<void> begin() const { return run("touch"); }
-
- private:
-  Result<void> run(const char* action) const {
-    constexpr const char* kScript = R"sh(state=$(dirname "./$0")
-[ ! -e "$state/status.json" ] || $1 "$state/snapshot.request")sh";
-    HF_TRY(const CommandEnd end, data_.run_tool(volume_.name, {"sh", "-c", kScript, volume_.restore_to, action}, {}));
-    if (end.exit_code == 0) return {};
-    return fail(Code::unavailable, "workload.command.failed", volume_.name,
-                "the snapshot cannot be announced to the mirror; check the disk of this volume");
+/// The containers that must run for the dumps.
+std::set<std::string> containers_of(const std::list<VolumeDump>& dumps) {
+  std::set<std::string> out;
+  for (const VolumeDump& each : dumps) {
+    out.insert(each.volume().container);
+    out.insert(each.volume().needs.begin(), each.volume().needs.end());
   }
-
-  WorkloadData& data_;
-  const sealed::VolumeSpec& volume_;
-};
-
-Result<void> refuse_database(const FileArchive::Source& source, const FoundDatabase& found) {
-  if (found.kind.empty()) return {};
-  // Other programs use this ending too. Their files count as any others, which must settle.
-  constexpr const char* kIsSqliteScript = R"sh([ "$(timeout 10 head -c 15 "$0")" = 'SQLite format 3' ])sh";
-  if (found.file.ends_with(".db")) {
-    HF_TRY(const CommandEnd end,
-           source.data.run_tool(source.place, {"sh", "-c", kIsSqliteScript, found.file}, {{}, {}, source.stop}));
-    if (end.exit_code != 0) return {};
-  }
-  source.record("a database's file: " + found.file);
-  return fail(
-      Code::refused, "workload.snapshot.database", source.volume,
-      fmt::format("this volume has a {} database that is in use, and a copy of its files would be torn. Save it as "
-                  "'postgresql' or with a 'save' command, or under runc keep the volumes on Btrfs",
-                  found.kind));
+  return out;
 }
 
 }  // namespace
 
-Result<std::string> SnapshotSaver::describe_contents(const std::vector<sealed::VolumeSpec>& volumes) const {
-  HF_TRY(const std::set<std::string> jobs, setup_.data.finished_jobs());
+Result<std::string> SnapshotSaver::describe_contents(const std::vector<sealed::VolumeSpec>& volumes,
+                                                     bool has_starts) const {
+  HF_TRY(std::set<std::string> jobs, setup_.data.finished_jobs());
+  if (!has_starts) std::erase_if(jobs, TaskHistory::is_start);
   const auto& replaced = request_.state.replaced;
   boost::json::object forms;
   boost::json::array added;
@@ -111,220 +74,248 @@ Result<void> SnapshotSaver::write_images_and_secrets() {
   return write_part(writer_, kSecretsPart, boost::json::serialize(boost::json::value_from(secrets)));
 }
 
+void SnapshotSaver::list_unsaved_volumes() {
+  const sealed::WorkloadSpec applied = request_.state.applied.value_or(request_.in_force);
+  for (const std::string& name : applied.unsaved_volumes()) {
+    if (std::ranges::count(volumes_, name, &sealed::VolumeSpec::name) > 0) continue;
+    const bool is_listed = std::ranges::count(applied.volumes, name, &sealed::VolumeSpec::name) > 0;
+    inventory_.volumes[name] = {"none"};
+    inventory_.gaps.insert((is_listed ? gaps::kOmitted : gaps::kUnlisted) + name);
+  }
+}
+
 Result<bool> SnapshotSaver::write() {
-  const std::vector<sealed::VolumeSpec> volumes = request_.state.saved_volumes();
+  volumes_ = request_.state.saved_volumes();
   std::erase_if(known_, [&](const auto& each) {
-    return std::ranges::count(volumes, each.first, &sealed::VolumeSpec::name) == 0;
+    return std::ranges::count(volumes_, each.first, &sealed::VolumeSpec::name) == 0;
   });
-  HF_TRY(const std::string contents, describe_contents(volumes));
-  if (const std::string name = unrestorable_volume(boost::json::parse(contents), request_.in_force);
-      request_.stop_containers && !name.empty()) {
+  const bool is_final = request_.stop_containers != nullptr;
+  HF_TRY(const std::string finished, describe_contents(volumes_, false));
+  if (const std::string name = unrestorable_volume(boost::json::parse(finished), request_.in_force);
+      is_final && !name.empty()) {
     return fail(Code::conflict, "workload.restore.release", name,
                 "the release in force could not restore this volume, which an earlier one still uses; correct the "
                 "release before the handover");
   }
+  HF_TRY(const std::string contents, describe_contents(volumes_, true));
   HF_CHECK(write_part(writer_, kContentsPart, contents));
   HF_CHECK(write_images_and_secrets());
-  HF_TRY(const bool has_settled, write_matching_volumes(volumes));
-  if (request_.stop_containers) HF_CHECK(request_.stop_containers());
+  list_unsaved_volumes();
+  files_.open(volumes_, is_final);
+  HF_TRY(const bool is_sound, is_final ? write_final() : write_while_serving());
+  HF_TRY(const bool is_complete, files_.finish(inventory_));
+  HF_CHECK(inventory_.write(writer_));
   // The volumes may have the results of a Job that the contents do not list, and a restore would repeat it.
-  if (!request_.stop_containers && describe_contents(volumes) != contents) return rollout_advanced();
-  return has_settled;
+  if (!is_final && describe_contents(volumes_, false) != finished) return rollout_advanced();
+  return is_sound && is_complete;
 }
 
-FileArchive::Source SnapshotSaver::source_of(const sealed::VolumeSpec& volume, const std::string& copy) {
-  return {setup_.data, volume.name, copy.empty() ? volume.name : copy + "/" + volume.name, request_.stop,
-          [this, &volume](const std::string& text) { copier_.record(volume, "tar", text); }};
+Result<SnapshotSaver::Dumps> SnapshotSaver::prepare_dumps(bool of_mirrors) {
+  Dumps out;
+  for (const sealed::VolumeSpec& each : volumes_) {
+    if (is_command(each) && follows_copy(each) == of_mirrors)
+      HF_CHECK(out.emplace_back(setup_, runtime_, events_, each, writer_, request_.stop).prepare());
+  }
+  return out;
 }
 
-/// If the app renames a folder after its dump began, the saved rows have the old name. Both are then saved again.
-Result<bool> SnapshotSaver::write_matching_volumes(const std::vector<sealed::VolumeSpec>& volumes) {
-  const auto is_dump = [](const sealed::VolumeSpec& each) { return !is_files(each) && !follows_copy(each); };
-  if (request_.stop_containers || std::ranges::none_of(volumes, is_dump)) return write_volumes(volumes);
-  bool has_settled = false, is_quick = false;
-  const auto attempt = [&]() -> Result<void> {
-    for (const sealed::VolumeSpec& each : volumes) {
-      if (!is_files(each)) continue;
-      const FileArchive::Source source = source_of(each, "");
-      KnownGroups none;
-      HF_TRY(const Listing listing, FileArchive(source, writer_, none).list());
-      places_.insert_or_assign(each.name, FolderPlaces(listing));
+Result<void> SnapshotSaver::finish_dump(VolumeDump& dump, Attempt& out) {
+  HF_CHECK(dump.finish());
+  dump.add_to(inventory_);
+  const VolumeDump::Doubts& doubts = dump.doubts();
+  if (!doubts.lasting.empty())
+    out.lasting_doubts.push_back(fmt::format("volume '{}' {}", dump.volume().name, doubts.lasting));
+  out.has_unversioned_changes = out.has_unversioned_changes || doubts.has_unversioned_changes;
+  // A migration rewrites a table once. One that is emptied during each dump is a cache.
+  for (const std::string& each : doubts.rewritten) {
+    if (rewritten_.insert(each).second) out.has_rewritten_table = true;
+  }
+  return {};
+}
+
+Result<void> SnapshotSaver::write_mirrors() {
+  HF_TRY(Dumps mirrors, prepare_dumps(true));
+  Attempt ignored;
+  for (VolumeDump& each : mirrors) {
+    each.start();
+    HF_CHECK(finish_dump(each, ignored));
+  }
+  return {};
+}
+
+/// Only the containers that `save` needs still run.
+Result<bool> SnapshotSaver::write_final() {
+  Attempt done;
+  HF_TRY(Dumps dumps, prepare_dumps(false));
+  for (VolumeDump& each : dumps) {
+    each.start();
+    HF_CHECK(finish_dump(each, done));
+  }
+  if (!done.lasting_doubts.empty()) {
+    return fail(Code::conflict, "workload.command.failed", "",
+                done.lasting_doubts.front() + ". The workload's output file has the details");
+  }
+  HF_CHECK(write_mirrors());
+  HF_CHECK(request_.stop_containers());
+  HF_CHECK(files_.read_at_rest());
+  return true;
+}
+
+/// Users notice a pause that lasts as long as a dump, so the first attempt does without.
+Result<bool> SnapshotSaver::write_while_serving() {
+  Attempt last;
+  Moment until = Moment::max();
+  for (int attempts = 1;; ++attempts) {
+    const bool pauses_throughout =
+        last.is_quick && (last.has_unversioned_changes || (last.has_moved_file && attempts > 2));
+    if (pauses_throughout) setup_.notify("the data keeps changing; pausing the app during its dump");
+    HF_TRY(last, attempt(pauses_throughout));
+    until = std::min(until, steady_now() + kDumpAgainWithin);
+    const bool may_pass =
+        last.has_moved_file || last.has_rewritten_table || (last.has_unversioned_changes && last.is_quick);
+    if (!may_pass || !last.has_settled || attempts == kAttemptsMax || steady_now() > until) break;
+  }
+  if (!last.is_of_one_instant) inventory_.gaps.insert(gaps::kInstant);
+  return report_doubts(last);
+}
+
+bool SnapshotSaver::report_doubts(const Attempt& last) const {
+  std::vector<std::string> doubts = last.lasting_doubts;
+  if (last.has_rewritten_table) doubts.emplace_back("tables kept being rewritten, so the dump may lack their rows");
+  if (last.has_unversioned_changes) {
+    doubts.emplace_back(
+        "MyISAM or Aria tables changed during a dump that takes too long for a pause, so they are from different "
+        "times. "
+        "Convert them with ALTER TABLE ... ENGINE=InnoDB, or save the volume as 'files' on Btrfs");
+  }
+  // A cluster cannot pause its pods, so a busy site would never get a good snapshot there.
+  const std::string moved = "a file was renamed after the dump began, so saved rows may have its old name";
+  if (last.has_moved_file && setup_.data.is_cluster()) {
+    setup_.notify("warning: " + moved);
+  } else if (last.has_moved_file) {
+    doubts.push_back(moved + ". Save the database as 'postgresql', or as 'files' on Btrfs");
+  }
+  for (const std::string& each : doubts) setup_.notify(each + " (see the workload's output file)");
+  return doubts.empty() && last.has_settled;
+}
+
+Result<SnapshotSaver::Attempt> SnapshotSaver::attempt(bool pauses_throughout) {
+  const auto is_dump = [](const sealed::VolumeSpec& each) { return is_command(each) && !follows_copy(each); };
+  const bool has_dumps = std::ranges::any_of(volumes_, is_dump);
+  const bool has_mirror = std::ranges::any_of(volumes_, follows_copy);
+  // A cluster reads ahead only to shorten the time between the parts.
+  if (!setup_.data.is_cluster() || volumes_.size() > 1) HF_CHECK(files_.read_ahead(has_dumps));
+  HF_TRY(Dumps dumps, prepare_dumps(false));
+  std::list<ErasureHold> holds;
+  const auto hold_erasures = [&]() -> Result<void> {
+    for (const sealed::VolumeSpec& each : volumes_) {
+      if (follows_copy(each) && files_.count() > 0) HF_CHECK(holds.emplace_back(setup_.data, each).begin());
     }
-    HF_TRY(has_settled, write_volumes(volumes));
     return {};
   };
-  const Moment until = steady_now() + kDumpAgainWithin;
-  for (int dumps = 1;; ++dumps) {
-    const Moment began = steady_now();
-    // Users notice this pause, so a plain repetition comes first.
-    if (dumps > 2 && is_quick) {
-      setup_.notify("folders keep moving; pausing the app during its dump");
-      HF_CHECK(runtime_.while_paused(kDumpPauseMax, attempt, request_.state.containers_for_saving()));
-    } else {
-      HF_CHECK(attempt());
+  const auto end_holds = [&]() -> Result<void> {
+    if (has_mirror && files_.has_recent_file(kRowFollowsFileWithin)) {
+      HF_CHECK(sleep_unless_stopped(request_.stop, std::chrono::ceil<std::chrono::milliseconds>(
+                                                       files_.listed_at() + kRowFollowsFileWithin - steady_now())));
     }
-    is_quick = !request_.in_force.cluster && steady_now() - began < kDumpPauseMax;
-    if (!std::exchange(has_moved_folder_, false) || !has_settled) return has_settled;
-    if (dumps < kDumpsMax && steady_now() < until) continue;
-    setup_.notify(
-        "warning: a folder was renamed after the dump began, so saved rows may have its old name. On Btrfs, a database "
-        "that is saved as 'files' avoids this");
-    return true;
-  }
-}
-
-Result<bool> SnapshotSaver::write_volumes(std::vector<sealed::VolumeSpec> volumes) {
-  std::set<std::string> folders;
-  for (const sealed::VolumeSpec& each : volumes) {
-    if (is_files(each)) folders.insert(each.name);
-  }
-  const bool is_final = request_.stop_containers != nullptr;
-  const bool is_atomic = !is_final && !folders.empty() && setup_.data.can_copy_atomically(folders);
-  // Dumps come first, so that each saved row finds its file.
-  const auto rank = [&](const sealed::VolumeSpec& each) {
-    return is_files(each) ? 2 : is_atomic && follows_copy(each) ? 1 : 0;
-  };
-  if (is_final || is_atomic) std::ranges::stable_sort(volumes, {}, rank);
-  std::unique_ptr<DisposableFolder> copy;
-  std::list<ErasureHold> holds;
-  bool has_settled = true;
-  for (const sealed::VolumeSpec& volume : volumes) {
-    if (is_atomic && !copy && rank(volume) > 0) {
-      const auto while_paused = [this](const std::function<Result<void>()>& work) -> Result<void> {
-        const Moment began = steady_now();
-        HF_TRY(const bool was_paused, runtime_.while_paused(kAtomicPauseMax, work));
-        setup_.notify(
-            fmt::format("paused the containers for {} ms", (steady_now() - began) / std::chrono::milliseconds(1)));
-        if (was_paused) return {};
-        return fail(Code::unavailable, "workload.snapshot.pause", "",
-                    "the containers did not stay paused for the Btrfs snapshot; check the disk's load, and that "
-                    "control groups have a freezer");
-      };
-      for (const sealed::VolumeSpec& each : volumes) {
-        if (follows_copy(each)) HF_CHECK(holds.emplace_back(setup_.data, each).begin());
-      }
-      HF_TRY(copy, setup_.data.copy_atomically(while_paused));
-    }
-    if (!is_files(volume)) {
-      HF_CHECK(write_part(writer_, volume_part(volume.name),
-                          [&](const ByteSink& sink) { return copier_.save_by_command(volume, sink); }));
-      continue;
-    }
+    HF_CHECK(write_mirrors());
     holds.clear();
-    if (is_final) HF_CHECK(request_.stop_containers());
-    HF_TRY(const bool is_good, write_files(volume, copy ? copy->volumes() : ""));
-    has_settled = has_settled && is_good;
-  }
-  return has_settled;
-}
-
-/// After a restart of the gateway, the last snapshot says what is known. Without it, every file is read.
-void SnapshotSaver::recall(const std::string& volume) {
-  const auto [known, is_new] = known_.try_emplace(volume);
-  if (!is_new) return;
-  const std::vector<SnapshotInfo> all = setup_.store.list().value_or(std::vector<SnapshotInfo>());
-  const auto last = std::ranges::find(all, setup_.machine, &SnapshotInfo::machine);
-  if (last == all.end()) return;
-  KnownGroups& groups = known->second;
-  const auto add = [&groups](const IndexedGroup& group) {
-    if (group.stamp != GroupStamp()) groups[group.stamp].digests = group.digests;
-    return Result<void>();
+    return {};
   };
-  if (!visit_groups(read_index(setup_.store, last->id, volume).value_or(""), add)) groups.clear();
-}
-
-Result<void> SnapshotSaver::refuse_databases(const FileArchive::Source& source, const Listing& listing) {
-  std::optional<std::set<std::uint64_t>> open;
-  const auto is_open = [&](const ListedEntry& entry) {
-    if (!open) open = setup_.data.open_inodes(source.volume);
-    return open->contains(entry.inode);
-  };
-  const bool is_copy = source.place != source.volume;
-  for (const ListedEntry& each : listing.entries) {
-    if (is_copy && each.is_folder() && each.inode == kEmptySubvolumeInode) {
-      source.record("a subvolume: " + Bytes(each.path));
-      return fail(Code::refused, "workload.snapshot.subvolume", source.volume,
-                  "a Btrfs snapshot omits the subvolume that the workload's output file names; make it a plain folder");
-    }
-    if (!each.path.ends_with("/state.db")) continue;
-    const Bytes folder(each.path.substr(0, each.path.rfind('/')));
-    if (!listing.find(folder + "/status.json") || !listing.find(folder + "/metrics.prom")) continue;
-    // A cluster does not show open files, but a mirror rewrites its status all the time.
-    const bool is_recent = listing.find(folder + "/status.json")->modified_ns > listing.began_ns - kMirrorStatusNs;
-    if (request_.stop_containers || !(is_recent || is_open(each))) continue;
-    return fail(Code::refused, "workload.snapshot.database", source.volume,
-                "this volume has a mirror's state, and a copy of its files would repeat no erasures. Save it with "
-                "'holdfast mirror save'");
+  Attempt out;
+  const bool is_alone = files_.count() == 0 && dumps.size() == 1 && dumps.front().has_one_view();
+  const bool shows_views = std::ranges::all_of(dumps, &VolumeDump::shows_view);
+  Paused paused = Paused::not_at_all;
+  const bool starts_together = has_dumps && files_.can_pause() && (pauses_throughout || (shows_views && !is_alone));
+  if (starts_together) {
+    HF_CHECK(hold_erasures());
+    HF_TRY(paused, start_at_one_instant(dumps, pauses_throughout));
+    if (paused != Paused::not_at_all) HF_CHECK(end_holds());
+    holds.clear();
   }
-  return is_copy ? Result<void>() : refuse_database(source, find_database(listing, is_open));
-}
-
-Result<bool> SnapshotSaver::write_files(const sealed::VolumeSpec& volume, const std::string& copy) {
-  const FileArchive::Source source = source_of(volume, copy);
-  recall(volume.name);
-  FileArchive archive(source, writer_, known_[volume.name]);
-
-  HF_TRY(Listing listing, archive.list());
-  HF_CHECK(refuse_databases(source, listing));
-  bool has_settled = true;
-  if (copy.empty() && !request_.stop_containers) {
-    HF_TRY(has_settled, settle(source, archive, listing));
+  for (VolumeDump& each : dumps) {
+    if (!starts_together) each.start();
+    HF_CHECK(finish_dump(each, out));
+  }
+  out.is_quick = files_.can_pause() &&
+                 std::ranges::all_of(dumps, [](const auto& each) { return each.duration() < kDumpPauseMax; });
+  if (paused == Paused::throughout) out.has_unversioned_changes = false;
+  std::optional<std::set<std::string>> unpaused;
+  if (paused == Paused::not_at_all) {
+    HF_CHECK(hold_erasures());
+    HF_CHECK(copy_files_alone(out, !has_dumps));
+    HF_CHECK(end_holds());
+    const bool is_one_view = dumps.size() == 1 && (dumps.front().has_one_view() || !dumps.front().has_server());
+    if (has_dumps) out.is_of_one_instant = out.is_of_one_instant && is_one_view && !files_.has_changed({});
   } else {
-    HF_CHECK(archive.update(listing));
-    if (!archive.is_exact() || archive.has_padding())
-      return fail(Code::unavailable, "workload.command.failed", volume.name,
-                  "this volume changed although no container runs; stop what else writes to it");
+    unpaused = volumes_of(containers_of(dumps));
+    out.is_of_one_instant = shows_views || !files_.has_changed(unpaused);
   }
-  if (const auto places = places_.extract(volume.name)) {
-    const std::string moved = places.mapped().find_moved(listing);
-    if (!moved.empty()) source.record("a folder has moved since the dump began: " + moved);
-    has_moved_folder_ = has_moved_folder_ || !moved.empty();
-  }
-  HF_CHECK(archive.finish());
-  if (!archive.has_long_path()) return has_settled;
-  const Error incomplete{
-      Code::refused, "workload.snapshot.path", volume.name,
-      "a path of over 4,094 bytes cannot be saved; shorten or delete the one that the workload's output file names"};
-  if (request_.stop_containers) return tl::unexpected(incomplete);
-  setup_.notify(incomplete.text());
-  return false;
+  const std::string moved = has_dumps ? files_.find_moved(unpaused) : "";
+  if (!moved.empty()) copier_.record(dumps.front().volume(), "save", "a file has moved since the dump began: " + moved);
+  out.has_moved_file = !moved.empty();
+  return out;
 }
 
-/// Each round reads what has changed, and lists the volume again. Two equal listings prove that the copy is of one
-/// moment. Where a round is quick, a short pause of the containers brings that about.
-Result<bool> SnapshotSaver::settle(const FileArchive::Source& source, FileArchive& archive, Listing& copied) {
-  Settling settling(copied);
-  bool is_quick = false;
-  for (int round = 1, calm = 0, pauses = 0;; ++round) {
-    const bool is_paused = round >= kFirstPausedRound && is_quick && pauses++ < kPausedRoundsMax;
-    Listing after;
-    const auto read = [&]() -> Result<void> {
-      if (is_paused) {
-        HF_TRY(copied, archive.list());
-      }
-      HF_CHECK(archive.update(copied));
-      const Moment began = steady_now();
-      HF_TRY(after, archive.list());
-      is_quick = steady_now() - began < kQuickListing;
-      return {};
+/// The dumps run afterwards in any case.
+Result<SnapshotSaver::Paused> SnapshotSaver::start_at_one_instant(Dumps& dumps, bool pauses_throughout) {
+  const std::set<std::string> spared = containers_of(dumps);
+  for (int captures = 1;; ++captures) {
+    bool has_views = false;
+    const auto pause_for_dumps = [&](const std::function<Result<void>()>& capture) {
+      return pause(
+          [&]() -> Result<void> {
+            const Moment until = steady_now() + (pauses_throughout ? kDumpPauseMax : kViewsWithin);
+            for (VolumeDump& each : dumps) each.start();
+            const auto await = [&](VolumeDump& each) { return each.await(pauses_throughout, until); };
+            // A command that is awaited to its end may write to a volume itself.
+            if (pauses_throughout) has_views = std::ranges::all_of(dumps, await);
+            HF_CHECK(capture());
+            if (!pauses_throughout) has_views = std::ranges::all_of(dumps, await);
+            return {};
+          },
+          spared);
     };
-    if (is_paused) HF_CHECK(runtime_.while_paused(kRoundPauseMax, read));
-    if (!is_paused) HF_CHECK(read());
-    if (archive.is_exact() && !archive.has_padding() && copied.is_same(after)) return true;
-    const std::string doubt = settling.find_doubt(copied, after);
-    const FoundDatabase database =
-        find_database(copied, [&](const ListedEntry& each) { return settling.has_changed(each, after); });
-    calm = doubt.empty() && database.kind.empty() && !archive.has_padding() ? calm + 1 : 0;
-    if (calm >= kCalmRounds) return true;
-    if (round == kRoundsMax) {
-      HF_CHECK(refuse_database(source, database));
-      source.record("files keep changing" + (doubt.empty() ? "" : ", such as " + doubt));
-      setup_.notify(
-          fmt::format("the files of volume '{}' did not settle; see the workload's output file", source.volume));
-      return false;
-    }
-    copied = std::move(after);
+    HF_TRY(const bool is_captured, files_.capture(pause_for_dumps, volumes_of(spared), captures > 1));
+    if (is_captured && has_views) return pauses_throughout ? Paused::throughout : Paused::for_views;
+    if (!has_views || !files_.can_pause() || captures == kCapturesMax) return Paused::not_at_all;
+    dumps.clear();
+    HF_CHECK(files_.read_ahead(true));
+    HF_TRY(dumps, prepare_dumps(false));
   }
+}
+
+Result<void> SnapshotSaver::copy_files_alone(Attempt& out, bool has_read_ahead) {
+  out.is_of_one_instant = true;
+  if (files_.count() == 0) return {};
+  const auto pause_all = [this](const std::function<Result<void>()>& work) { return pause(work, {}); };
+  for (int captures = 1; captures <= kCapturesMax && files_.can_pause(); ++captures) {
+    if (captures > 1 || !has_read_ahead) HF_CHECK(files_.read_ahead(false));
+    if (!files_.can_pause()) break;
+    HF_TRY(const bool is_captured, files_.capture(pause_all, {}, captures > 1));
+    if (is_captured) return {};
+  }
+  HF_TRY(out.has_settled, files_.settle());
+  out.is_of_one_instant = files_.is_settled_at_one_instant();
+  return {};
+}
+
+Result<bool> SnapshotSaver::pause(const std::function<Result<void>()>& work, const std::set<std::string>& spared) {
+  const Moment began = steady_now();
+  HF_TRY(const bool has_lasted, runtime_.while_paused(kSnapshotPauseMax, work, spared));
+  setup_.notify(fmt::format("paused the containers for {} ms", (steady_now() - began) / std::chrono::milliseconds(1)));
+  return has_lasted;
+}
+
+std::set<std::string> SnapshotSaver::volumes_of(const std::set<std::string>& containers) const {
+  std::set<std::string> out;
+  const sealed::WorkloadSpec& applied = request_.state.applied ? *request_.state.applied : request_.in_force;
+  for (const sealed::ContainerSpec& each : applied.containers) {
+    for (const auto& [path, name] : each.volumes) {
+      if (containers.contains(each.name) && !each.read_only.contains(path)) out.insert(name);
+    }
+  }
+  return out;
 }
 
 }  // namespace holdfast::workload

@@ -1,8 +1,7 @@
 #pragma once
 
-#include "workload/filter/settling.h"
-#include "workload/snapshots/file_archive.h"
-#include "workload/snapshots/volume_copier.h"
+#include "workload/snapshots/volume_dump.h"
+#include "workload/snapshots/volume_files.h"
 
 namespace holdfast::workload {
 
@@ -20,33 +19,55 @@ class SnapshotSaver {
                 SnapshotWriter& writer, std::map<std::string, KnownGroups>& known)
       : setup_(setup),
         runtime_(runtime),
+        events_(events),
         request_(request),
         writer_(writer),
         known_(known),
-        copier_(setup, runtime, events, request.stop) {}
+        copier_(setup, runtime, events, request.stop),
+        files_(setup, copier_, writer, known, request.stop) {}
 
-  /// Returns false if the files of a volume never settled.
+  /// Returns false if data may be missing or torn, after notifying why.
   Result<bool> write();
 
  private:
-  Result<std::string> describe_contents(const std::vector<sealed::VolumeSpec>& volumes) const;
+  using Dumps = std::list<VolumeDump>;
+  /// What one attempt at all volumes has achieved.
+  struct Attempt {
+    bool is_of_one_instant = false, has_settled = true;
+    bool has_moved_file = false, has_unversioned_changes = false, has_rewritten_table = false;
+    bool is_quick = false;  ///< The app could stay paused for as long as the dumps took.
+    std::vector<std::string> lasting_doubts{};
+  };
+  /// How far the app was paused while the dumps ran.
+  enum class Paused : std::uint8_t { not_at_all, for_views, throughout };
+
+  Result<std::string> describe_contents(const std::vector<sealed::VolumeSpec>& volumes, bool has_starts) const;
   Result<void> write_images_and_secrets();
-  Result<bool> write_matching_volumes(const std::vector<sealed::VolumeSpec>& volumes);
-  FileArchive::Source source_of(const sealed::VolumeSpec& volume, const std::string& copy);
-  Result<bool> write_volumes(std::vector<sealed::VolumeSpec> volumes);
-  Result<bool> write_files(const sealed::VolumeSpec& volume, const std::string& copy);
-  void recall(const std::string& volume);
-  Result<void> refuse_databases(const FileArchive::Source& source, const Listing& listing);
-  Result<bool> settle(const FileArchive::Source& source, FileArchive& archive, Listing& copied);
+  void list_unsaved_volumes();
+  Result<Dumps> prepare_dumps(bool of_mirrors);
+  Result<bool> write_final();
+  Result<bool> write_while_serving();
+  Result<Attempt> attempt(bool pauses_throughout);
+  Result<Paused> start_at_one_instant(Dumps& dumps, bool pauses_throughout);
+  Result<void> copy_files_alone(Attempt& out, bool has_read_ahead);
+  Result<void> write_mirrors();
+  Result<void> finish_dump(VolumeDump& dump, Attempt& out);
+  Result<bool> pause(const std::function<Result<void>()>& work, const std::set<std::string>& spared);
+  /// The volumes to which these containers can write.
+  std::set<std::string> volumes_of(const std::set<std::string>& containers) const;
+  bool report_doubts(const Attempt& last) const;
 
   const SnapshotSetup& setup_;
   Runtime& runtime_;
+  const PodEvents& events_;
   const Request& request_;
   SnapshotWriter& writer_;
   std::map<std::string, KnownGroups>& known_;
   VolumeCopier copier_;
-  std::map<std::string, FolderPlaces> places_;  ///< before the dumps, by volume
-  bool has_moved_folder_ = false;
+  VolumeFiles files_;
+  std::vector<sealed::VolumeSpec> volumes_;
+  Inventory inventory_;
+  std::set<std::string> rewritten_;  ///< tables for which the dump was repeated
 };
 
 }  // namespace holdfast::workload

@@ -3,16 +3,20 @@
 #include <fmt/format.h>
 
 #include <sstream>
+#include <thread>
 
 #include "base/json_access.h"
+#include "workload/databases/dump_readers.h"
 #include "workload/snapshots/ahead_copy.h"
 #include "workload/snapshots/format.h"
+#include "workload/snapshots/holes.h"
 
 namespace holdfast::workload {
 namespace {
 
 constexpr std::chrono::milliseconds kRepeatAfterMin{100}, kRepeatAfterMax{2000};
-constexpr std::chrono::seconds kAcceptsSaveWithin{60};
+constexpr std::chrono::minutes kStillLoadingEvery{5};
+constexpr std::size_t kInspectedBytesMax = 128U << 20;
 
 /// A new volume has the image's files, which the workload may have deleted since.
 constexpr const char* kEmptyScript = "find . -mindepth 1 ! -path ./lost+found -delete";
@@ -23,7 +27,27 @@ while [ "$path" != . ]; do chown --reference=. "$path"; path=${path%/*}; done)sh
 
 std::chrono::seconds timeout_of(const sealed::VolumeSpec& volume) { return std::chrono::seconds(volume.timeout_s); }
 
+ByteSink append_to(std::string& out) {
+  return [&out](ByteView bytes) -> Result<void> {
+    if (out.append(bytes).size() <= kInspectedBytesMax) return {};
+    return fail(Code::unavailable, "workload.command.failed", "", "this volume's database has too many tables to list");
+  };
+}
+
 }  // namespace
+
+ByteSource with_search_path(const ByteSource& dump) {
+  return [dump](const ByteSink& sink) -> Result<void> {
+    PostgresDumpReader reader;
+    Bytes adapted;
+    HF_CHECK(dump([&](ByteView bytes) {
+      adapted.clear();
+      reader.add(bytes, &adapted);
+      return sink(adapted);
+    }));
+    return sink(reader.rest());
+  };
+}
 
 void VolumeCopier::record(const sealed::VolumeSpec& volume, const char* step, const std::string& messages) {
   const std::string label = fmt::format("[{} {}] ", step, volume.name);
@@ -46,28 +70,80 @@ Result<void> VolumeCopier::check(const sealed::VolumeSpec& volume, const char* s
               fmt::format("'{}' failed for this volume; the workload's output file shows why", step));
 }
 
-Result<void> VolumeCopier::repeat(const sealed::VolumeSpec& volume, const char* step,
-                                  const std::vector<std::string>& words, Moment until) {
-  if (words.empty()) return {};
+Result<void> VolumeCopier::retry(const std::function<Result<void>()>& attempt, Moment until) {
   for (auto pause = kRepeatAfterMin;; pause = std::min(2 * pause, kRepeatAfterMax)) {
-    Result<void> passed =
-        check(volume, step, runtime_.execute(volume.container, words, {{}, {}, stop_, timeout_of(volume)}));
+    Result<void> passed = attempt();
     if (passed || steady_now() > until) return passed;
     HF_CHECK(sleep_unless_stopped(stop_, pause));
   }
 }
 
-Result<void> VolumeCopier::save_by_command(const sealed::VolumeSpec& volume, const ByteSink& sink) {
-  // A database that is still being initialised would give an empty dump.
-  HF_CHECK(repeat(volume, "restore-when", volume.restore_when,
-                  steady_now() + std::min(kAcceptsSaveWithin, timeout_of(volume))));
+Result<void> VolumeCopier::repeat(const sealed::VolumeSpec& volume, const char* step,
+                                  const std::vector<std::string>& words, Moment until) {
+  if (words.empty()) return {};
+  return retry(
+      [&] {
+        return check(volume, step, runtime_.execute(volume.container, words, {{}, {}, stop_, timeout_of(volume)}));
+      },
+      until);
+}
+
+Result<std::string> VolumeCopier::inspect(const sealed::VolumeSpec& volume, const char* script) {
+  std::string out;
+  HF_CHECK(check(volume, "inspect",
+                 setup_.data.run_tool(volume.name, {"sh", "-ec", script, volume.restore_to},
+                                      {{}, append_to(out), stop_, timeout_of(volume)})));
+  return out;
+}
+
+Result<PostgresOwner> VolumeCopier::await_postgres(const sealed::VolumeSpec& volume, Moment until) {
+  PostgresOwner out;
+  const auto connect = [&]() -> Result<void> {
+    // A pod has a network of its own, and reading its claim would take another pod.
+    if (!setup_.data.is_cluster()) {
+      HF_TRY(const std::string printed, inspect(volume, kFindPostgresScript));
+      const std::optional<PostgresOwner> found = parse_postgres_owner(printed);
+      if (!found) {
+        return fail(Code::unavailable, "workload.command.failed", volume.name,
+                    "no PostgreSQL that listens on TCP has its data folder in this volume; check PGDATA, and see "
+                    "'holdfast workload logs'");
+      }
+      out = *found;
+    }
+    return repeat(volume, "restore-when", postgres_command(out, ""), {});
+  };
+  HF_CHECK(retry(connect, until));
+  return out;
+}
+
+Result<PostgresInventory> VolumeCopier::list_postgres(const sealed::VolumeSpec& volume, const PostgresOwner& owner,
+                                                      bool counts_rows) {
+  std::string printed;
+  HF_CHECK(check(volume, "inventory",
+                 runtime_.execute(volume.container, postgres_inventory_command(owner, counts_rows),
+                                  {{}, append_to(printed), stop_, timeout_of(volume)})));
+  if (auto parsed = parse_postgres_inventory(printed)) return *std::move(parsed);
+  return fail(Code::unavailable, "workload.command.failed", volume.name,
+              "the list of this server's tables ended early");
+}
+
+Result<void> VolumeCopier::run_restore(const sealed::VolumeSpec& volume, const std::vector<std::string>& words,
+                                       const ByteSource& data) {
+  const std::jthread reporter([&](const std::stop_token& done) {
+    for (auto waited = kStillLoadingEvery; sleep_unless_stopped(done, kStillLoadingEvery); waited += kStillLoadingEvery)
+      setup_.notify(fmt::format("volume '{}' has been loading for {} minutes", volume.name, waited.count()));
+  });
+  return check(volume, "restore", runtime_.execute(volume.container, words, {data, {}, stop_, std::chrono::years(1)}));
+}
+
+Result<void> VolumeCopier::run_save(const sealed::VolumeSpec& volume, const std::vector<std::string>& words,
+                                    const ByteSink& sink) {
   bool has_output = false;
   const ByteSink pass = [&](ByteView bytes) {
     has_output = true;
     return sink(bytes);
   };
-  HF_CHECK(
-      check(volume, "save", runtime_.execute(volume.container, volume.save, {{}, pass, stop_, timeout_of(volume)})));
+  HF_CHECK(check(volume, "save", runtime_.execute(volume.container, words, {{}, pass, stop_, timeout_of(volume)})));
   if (has_output) return {};
   return fail(Code::unavailable, "workload.command.failed", volume.name,
               "'save' printed nothing; it must write the volume's data to standard output");
@@ -90,8 +166,8 @@ Result<void> VolumeCopier::restore(const sealed::VolumeSpec& volume, std::uint64
       run_script(volume, "delete", "xargs -0r rm -f", [&](const ByteSink& sink) { return sink(difference->files); }));
   HF_CHECK(run_script(volume, "delete", "xargs -0r rmdir --ignore-fail-on-non-empty",
                       [&](const ByteSink& sink) { return sink(difference->folders); }));
-  HF_CHECK(run_script(volume, "extract", kExtractScript, part));
-  return run_script(volume, "sync", "sync -f .");
+  HF_CHECK(run_script(volume, "extract", kExtractScript, with_holes(setup_.data, volume.name, part)));
+  return sync(volume);
 }
 
 Result<void> VolumeCopier::run_script(const sealed::VolumeSpec& volume, const char* step, const char* script,
@@ -101,19 +177,24 @@ Result<void> VolumeCopier::run_script(const sealed::VolumeSpec& volume, const ch
 }
 
 Result<void> VolumeCopier::write(const sealed::VolumeSpec& volume, const ByteSource& data) {
-  if (volume.restore.empty()) {
-    if (volume.restore_to.empty()) HF_CHECK(run_script(volume, "delete", kEmptyScript));
-    HF_CHECK(run_script(volume, "extract", volume.restore_to.empty() ? kExtractScript : kWriteFileScript, data));
-  } else {
+  if (has_postgres_commands(volume)) {
+    HF_TRY(const PostgresOwner owner, await_postgres(volume, steady_now() + timeout_of(volume)));
+    HF_CHECK(run_restore(volume, postgres_restore_command(owner), with_search_path(data)));
+  } else if (!volume.restore.empty()) {
     HF_CHECK(repeat(volume, "restore-when", volume.restore_when, steady_now() + timeout_of(volume)));
-    HF_CHECK(check(volume, "restore",
-                   runtime_.execute(volume.container, volume.restore, {data, {}, stop_, timeout_of(volume)})));
+    HF_CHECK(run_restore(volume, volume.restore, data));
+  } else if (!volume.restore_to.empty()) {
+    HF_CHECK(run_script(volume, "extract", kWriteFileScript, data));
+  } else {
+    HF_CHECK(run_script(volume, "delete", kEmptyScript));
+    HF_CHECK(run_script(volume, "extract", kExtractScript, with_holes(setup_.data, volume.name, data)));
   }
-  return run_script(volume, "sync", "sync -f .");
+  return sync(volume);
 }
 
 Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t snapshot,
-                                const BeforeWriting& before_writing, const RunOnly& run_only) {
+                                const BeforeWriting& before_writing, const RunOnly& run_only,
+                                const OnVolume& after_writing) {
   HF_TRY(const boost::json::value contents, read_json_part(setup_.store, snapshot, kContentsPart));
   if (!unrestorable_volume(contents, spec).empty())
     return fail(Code::conflict, "workload.restore.release", "",
@@ -122,12 +203,14 @@ Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t 
   std::erase_if(volumes, [&](const auto& each) {
     return json_string(json_member(contents, "volumes"), each.name) != form_of(each);
   });
-  const auto restore_one = [&](const sealed::VolumeSpec& volume) { return restore(volume, snapshot); };
+  const auto restore_one = [&](const sealed::VolumeSpec& volume) -> Result<void> {
+    HF_CHECK(restore(volume, snapshot));
+    return after_writing ? after_writing(volume) : Result<void>();
+  };
   return fill(std::move(volumes), restore_one, before_writing, run_only);
 }
 
-Result<void> VolumeCopier::fill(std::vector<sealed::VolumeSpec> volumes,
-                                const std::function<Result<void>(const sealed::VolumeSpec&)>& write_one,
+Result<void> VolumeCopier::fill(std::vector<sealed::VolumeSpec> volumes, const OnVolume& write_one,
                                 const BeforeWriting& before_writing, const RunOnly& run_only) {
   std::ranges::stable_partition(volumes, [](const auto& each) { return each.restore.empty(); });
   HF_CHECK(run_only({}));

@@ -9,6 +9,13 @@ interface SnapshotTest {
   untested: ("vault" | "destinations" | "mirror" | "ports")[];
 }
 
+interface Proof {
+  at: string;
+  saved?: string;
+  expired: boolean;
+  lost?: boolean;
+}
+
 /** An item of `snapshots` in the status. */
 export interface LastSnapshots {
   workload: string;
@@ -16,6 +23,12 @@ export interface LastSnapshots {
   failed?: string;
   restored?: string;
   test?: SnapshotTest;
+  proven?: Proof;
+  gaps?: string[];
+  lost?: boolean;
+  untestable?: boolean;
+  /** It is present only under the term `test-every`. */
+  "test-overdue"?: boolean;
   failing: boolean;
   overdue: boolean;
   expired: boolean;
@@ -28,6 +41,32 @@ function TestResult({ at, result, untested }: SnapshotTest): VNode {
     <>
       {result === "passed" ? t.passed : <b class="refused">⚠ {t.failed}</b>} {moment(at)}
       {untested.length > 0 && <div>{t.untested(list(untested.map((part) => t.parts[part])))}</div>}
+    </>
+  );
+}
+
+function Proven({ row: { proven, test, untestable, "test-overdue": isOverdue } }: { row: LastSnapshots }): VNode {
+  const { t: all, duration, moment } = useWords();
+  const t = all.custody.snapshots;
+  if (!proven) return <>{untestable ? t.untestable : !test ? t.neverTested : isOverdue === undefined ? t.notLogged : t.unproven}</>;
+  const minutes = Math.floor((Date.now() - Date.parse(proven.saved ?? proven.at)) / 60_000);
+  return (
+    <>
+      {proven.expired || proven.lost ? <b class="refused">⚠ {proven.expired ? t.expired : t.lost} </b> : <span class="good">✓ </span>}
+      {!proven.saved ? t.before(moment(proven.at)) : minutes < 1 ? all.custody.fresh : all.custody.age(duration(minutes * 60))}
+    </>
+  );
+}
+
+function Gaps({ gaps }: { gaps: string[] }): VNode {
+  const t = useWords().t.custody.snapshots.gaps;
+  return (
+    <>
+      {gaps.map((gap) => {
+        const [kind = "", volume = ""] = gap.split("/");
+        const text = Object.hasOwn(t, kind) ? t[kind as keyof typeof t](plain(volume)) : plain(gap);
+        return <div key={gap}>{kind === "unlisted" ? <b class="refused">⚠ {text}</b> : <span class="soft">{text}</span>}</div>;
+      })}
     </>
   );
 }
@@ -58,12 +97,19 @@ export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode {
               <tr key={row.workload}>
                 <th scope="row">{plain(row.workload)}</th>
                 <td>
-                  {(row.overdue || row.expired) && <b class="refused">⚠ {row.expired ? t.expired : custody.overdue} </b>}
+                  {(row.overdue || row.expired || row.lost) && <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>}
                   {when(row.saved)}
+                  <Gaps gaps={row.gaps ?? []} />
+                </td>
+                <td>
+                  <Proven row={row} />
                 </td>
                 <td>{row.failing ? <b class="refused">⚠ {when(row.failed)}</b> : when(row.failed)}</td>
                 <td>{when(row.restored)}</td>
-                <td>{row.test ? <TestResult {...row.test} /> : none}</td>
+                <td>
+                  {row["test-overdue"] && <b class="refused">⚠ {custody.overdue} </b>}
+                  {row.test ? <TestResult {...row.test} /> : none}
+                </td>
               </tr>
             ))}
           </tbody>

@@ -56,8 +56,11 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
   if (workload.is_kubernetes) out["runs_on"] = "kubernetes";
   if (workload.answers_all_names) out["dns"] = "answer-all";
   if (workload.has_release_status && !workload.is_kubernetes) out["release_status"] = "operator";
-  if (const auto& terms = workload.snapshots)
-    out["snapshots"] = json::object{{"every_s", terms->every.count()}, {"keep_s", terms->keep.count()}};
+  if (const auto& terms = workload.snapshots) {
+    json::object snapshots{{"every_s", terms->every.count()}, {"keep_s", terms->keep.count()}};
+    if (terms->test_every.count() != 0) snapshots["test_every_s"] = terms->test_every.count();
+    out["snapshots"] = std::move(snapshots);
+  }
   if (const auto& logs = workload.logs) {
     out["logs"] = json::object{{"to", json::value_from(names_of(plan, logs->readers))},
                                {"use", logs->use},

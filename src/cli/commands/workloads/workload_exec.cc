@@ -20,7 +20,7 @@ namespace {
 using ExecKind = workload::ExecFrame::Kind;
 
 struct WorkloadExecOptions {
-  std::string name, container, state;
+  std::string name, container, state, outcome;
   std::vector<std::string> before_dashes;
   ClientOptions client;
 };
@@ -77,18 +77,22 @@ Result<std::uint64_t> log_workload_command(Client& client, const std::string& na
 
 Result<int> exec_in_workload(const WorkloadExecOptions& options, const Session& session) {
   HF_CHECK(check_workload_name(options.name));
-  if (session.passed_on.empty() || !options.before_dashes.empty()) {
+  const bool is_decision = !options.outcome.empty();
+  if (is_decision && !(session.passed_on.empty() && options.before_dashes.empty()))
+    return fail(Code::invalid, "cli.usage", workload::kOutcomeOption, "this option takes the place of a command");
+  if (!is_decision && (session.passed_on.empty() || !options.before_dashes.empty())) {
     return fail(Code::invalid, "cli.usage", "COMMAND",
                 "give Holdfast's options first, then -- and the command: holdfast workload exec site web -- ls -l");
   }
-  const bool has_input = has_standard_input();
+  const bool has_input = !is_decision && has_standard_input();
   signal(SIGPIPE, SIG_IGN);
   HF_TRY(Client client, Client::create(options.client));
   const std::string state = choose_state_folder(options.state, options.client);
   HF_TRY(const Descriptor gateway, workload::connect_for_exec(state + "/workloads/" + options.name));
   Bytes request = options.container + '\0';
   for (const std::string& word : session.passed_on) request += word + '\0';
-  HF_CHECK(workload::send_exec_frame(gateway.get(), ExecKind::request, request));
+  if (is_decision) request += std::string(workload::kOutcomeOption) + '\0' + options.outcome + '\0';
+  HF_CHECK(workload::send_exec_frame(gateway.get(), is_decision ? ExecKind::decision : ExecKind::request, request));
   HF_TRY(const workload::ExecFrame commitment, workload::receive_exec_frame(gateway.get()));
   HF_TRY(const std::uint64_t entry, log_workload_command(client, options.name, commitment.payload, session.json));
   Bytes receipt;
@@ -114,6 +118,9 @@ void add_workload_exec(CLI::App& group, Session& session) {
   exec->add_option("CONTAINER", options->container, "Container; in a cluster KIND/NAME or KIND/NAME/CONTAINER")
       ->required();
   exec->add_option("COMMAND", options->before_dashes, "Program and its arguments, after --");
+  exec->add_option(workload::kOutcomeOption, options->outcome,
+                   "In place of a command, decide on an interrupted task: succeeded, or failed to run it again")
+      ->check(CLI::IsMember({"succeeded", "failed"}));
   exec->add_option("--state", options->state, "State folder on this machine, as given to 'workload run'");
   add_client_options(*exec, options->client);
 }

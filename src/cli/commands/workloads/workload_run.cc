@@ -200,6 +200,21 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
                        restarts ? "exited and will be restarted; 'holdfast workload logs' shows why" : end));
     return restarts;
   };
+  // Under `dev`, the data is made up, and nobody should have to decide about it.
+  if (options.dev.empty()) {
+    const std::string state_option = state == kWorkloadStateDefault ? "" : " --state " + shell_word(state);
+    out.events.on_undecided = [output, notify = out.gateway.notify, name = options.name,
+                               state_option](const std::string& container) {
+      std::string text = fmt::format(
+          "waiting for a decision: it is unknown whether task '{0}' has done its work on this data. Check the data, "
+          "and run 'holdfast workload exec {1} {0} --outcome succeeded{2}' as the trustee, or '--outcome failed' to "
+          "run the task again",
+          container, name, state_option);
+      output->append(container, "[" + text + "]");
+      notify(text);
+      return text;
+    };
+  }
   out.events.is_disk_full = [volumes = out.pod.volumes_folder] { return !workload::find_full_disk(volumes).empty(); };
   return out;
 }

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <thread>
 
+#include "audit/report/custody_text.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
@@ -51,8 +52,8 @@ Result<boost::json::array> await_snapshots(Client& client, const std::string& pa
     });
     if (found != all.end() && json_member(*found, "marked") == true) {
       return fail(Code::conflict, "workload.snapshot.marked", machine,
-                  fmt::format("snapshot {} is kept but marked, because files may be missing or torn; the gateway on "
-                              "that machine has printed why. If files keep changing, keep the volumes on Btrfs",
+                  fmt::format("snapshot {} is kept but marked, because data may be missing or torn; the gateway on "
+                              "that machine has printed why, and what to do",
                               json_number(*found, "snapshot")));
     }
     if (found == all.end() || json_text(each, "last") == "failed") {
@@ -85,8 +86,16 @@ Result<int> test_newest_snapshot(Client& client, const std::string& path, bool a
     std::vector<std::string> untested;
     for (const boost::json::value& word : json_items(test, "untested")) untested.push_back(to_plain(json_string(word)));
     if (!as_json) {
-      print_line(fmt::format("snapshot {} passed on {}: the data loaded, and the app started. Not tested: {}",
-                             json_number(test, "snapshot"), machine, fmt::join(untested, ", ")));
+      const boost::json::array& all = json_items(listed, "snapshots");
+      const auto* const tested = std::ranges::find(all, json_number(test, "snapshot"),
+                                                   [](const auto& one) { return json_number(one, "snapshot"); });
+      const std::string gaps = tested == all.end() ? "" : report::snapshot_gaps_text(*tested);
+      print_line(fmt::format("snapshot {} passed on {}{}. Not tested: {}", json_number(test, "snapshot"), machine,
+                             json_member(test, "proven") == true
+                                 ? ", and is proven: the restored data equals what was saved, and the app started"
+                                 : ", but is NOT PROVEN: the app started, and the gateway has printed what is unknown",
+                             fmt::join(untested, ", ")));
+      if (!gaps.empty()) print_line("  " + gaps);
     }
     test["machine"] = machine;
     tests.push_back(std::move(test));
@@ -124,6 +133,7 @@ Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool 
                            json_member(each, "final") == true    ? ", for a handover"
                            : json_member(each, "marked") == true ? ", MARKED: files may be missing or torn"
                                                                  : ""));
+    if (const std::string gaps = report::snapshot_gaps_text(each); !gaps.empty()) print_line("  " + gaps);
   }
   return exit_ok;
 }
@@ -141,7 +151,7 @@ void add_workload_snapshot(CLI::App& group, Session& session) {
   command->add_flag("--list", options->only_lists, "List the stored snapshots, and take none");
   command
       ->add_flag("--test", options->tests,
-                 "Restore the newest good snapshot into a scratch sandbox, and start the app there")
+                 "Restore the newest good snapshot into a scratch sandbox, compare it, and start the app there")
       ->excludes("--list");
   command
       ->add_flag("--check-pieces", options->checks_pieces,

@@ -38,7 +38,7 @@ workloads:
     runs-as: app
     dns: answer-all
     collects: [user]
-    snapshots: {{every: 1d, keep: 7d}}
+    snapshots: {{every: 1d, keep: 7d, test-every: 1d}}
     ports:
       web:
         port: {1}

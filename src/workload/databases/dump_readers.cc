@@ -1,0 +1,94 @@
+#include "workload/databases/dump_readers.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/plain.h"
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::size_t kDumpLineBytesMax = 256U << 10;
+
+/// A dump loads with an empty search path, but an app's function may call another one without naming its schema. The
+/// dump itself leaves only the names of pg_catalog unqualified, so that comes first.
+constexpr std::string_view kSetSearchPath =
+    "SELECT pg_catalog.set_config('search_path', concat_ws(', ', 'pg_catalog', nullif(reset_val, ''), 'public', "
+    "(SELECT string_agg(quote_ident(nspname), ', ') FROM (SELECT nspname FROM pg_namespace "
+    "WHERE nspname !~ '^(pg_|information_schema$)' ORDER BY oid LIMIT 32) schemas)), false) "
+    "FROM pg_settings WHERE name = 'search_path';";
+
+/// The text between two marks; nothing if one is missing.
+std::optional<ByteView> text_between(ByteView line, ByteView before, ByteView after) {
+  const std::size_t start = line.find(before);
+  const std::size_t end = start == ByteView::npos ? start : line.find(after, start + before.size());
+  if (end == ByteView::npos) return {};
+  return line.substr(start + before.size(), end - start - before.size());
+}
+
+}  // namespace
+
+void LineSplitter::add(ByteView bytes, const OnPart& on_part) {
+  while (!bytes.empty()) {
+    const std::size_t end = bytes.find('\n');
+    const bool ends_line = end != ByteView::npos;
+    ByteView part = ends_line ? bytes.substr(0, end + 1) : bytes;
+    bytes.remove_prefix(part.size());
+    if (!ends_line || !pending_.empty()) part = pending_.append(part);
+    if (!ends_line && part.size() < kDumpLineBytesMax) return;
+    on_part(part, is_start_);
+    is_start_ = ends_line;
+    pending_.clear();
+  }
+}
+
+void PostgresDumpReader::add(ByteView bytes, Bytes* adapted) {
+  lines_.add(bytes, [this, adapted](ByteView part, bool is_start) {
+    if (adapted) *adapted += part;
+    if (!is_start) return;
+    if (!rows_) {
+      // The statement has no line feed, so that psql's line numbers stay true.
+      if (take_statement(part) && adapted) *adapted += kSetSearchPath;
+    } else if (part == "\\.\n") {
+      rows_ = nullptr;
+      table_.clear();
+    } else {
+      ++*rows_;
+    }
+  });
+}
+
+bool PostgresDumpReader::take_statement(ByteView line) {
+  if (line == "SELECT pg_catalog.set_config('search_path', '', false);\n") lacks_search_path_ = true;
+  if (!table_.empty() && line.starts_with("-- load via partition root ")) redistributed_.emplace(database_, table_);
+  if (!table_.empty() && !line.starts_with("--") && line.ends_with(" FROM stdin;\n"))
+    rows_ = &tables_[database_][table_];
+  if (!line.starts_with("-- Name: ") && !line.starts_with("-- Data for Name: ")) return false;
+  const auto name = text_between(line, "Name: ", "; Type: "), type = text_between(line, "; Type: ", "; Schema: ");
+  const auto schema = text_between(line, "; Schema: ", "; Owner: ");
+  if (!name || !type || !schema) return false;
+  if (type == "DATABASE") tables_[database_ = to_plain(*name)];
+  table_ = type == "TABLE DATA" ? to_plain(*schema) + "." + to_plain(*name) : "";
+  // The schemas come first, and must exist by then.
+  const bool is_of_schema = type == "SCHEMA" || type == "COMMENT" || type == "SECURITY LABEL" || type == "ACL";
+  return !is_of_schema && std::exchange(lacks_search_path_, false);
+}
+
+Tables PostgresDumpReader::counted_tables() const {
+  Tables out = tables_;
+  for (const auto& [database, table] : redistributed_) out[database].erase(table);
+  return out;
+}
+
+void MysqlDumpReader::add(ByteView bytes) {
+  lines_.add(bytes, [this](ByteView part, bool is_start) {
+    if (is_start) is_comment_ = part.starts_with("--");
+    if (!is_comment_) digest_.add(part);
+    if (!is_start || !part.starts_with("CREATE ")) return;
+    has_begun_ = true;
+    if (const auto name = text_between(part, "`", "`"); name && part.starts_with("CREATE TABLE "))
+      tables_.emplace(*name);
+  });
+}
+
+}  // namespace holdfast::workload

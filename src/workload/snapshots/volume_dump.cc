@@ -1,0 +1,140 @@
+#include "workload/snapshots/volume_dump.h"
+
+#include <fmt/format.h>
+
+#include "workload/snapshots/format.h"
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::chrono::seconds kAcceptsSaveWithin{60};
+/// Each view takes one of the app's connections until the dump ends.
+constexpr std::size_t kHeldViewsMax = 8;
+
+}  // namespace
+
+bool is_mirror(const sealed::VolumeSpec& volume) {
+  return fmt::format("{}", fmt::join(volume.save, " ")).find("mirror save") != std::string::npos;
+}
+
+VolumeDump::VolumeDump(const SnapshotSetup& setup, const Runtime& runtime, const PodEvents& events,
+                       sealed::VolumeSpec volume, SnapshotWriter& writer, const std::stop_token& stop)
+    : setup_(setup),
+      volume_(std::move(volume)),
+      writer_(writer),
+      on_stop_(stop, [this] { ended_.request_stop(); }),
+      copier_(setup, runtime, events, ended_.get_token()) {}
+
+Result<void> VolumeDump::prepare() {
+  // A database that is still being initialised would give an empty dump.
+  const Moment until = steady_now() + std::min(kAcceptsSaveWithin, std::chrono::seconds(volume_.timeout_s));
+  if (has_postgres_commands(volume_)) {
+    HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
+    HF_TRY(PostgresInventory listed, copier_.list_postgres(volume_, owner, false));
+    postgres_ = owner;
+    server_ = std::move(listed.server);
+    shows_view_ = listed.used.size() <= kHeldViewsMax;
+    if (shows_view_) held_ = std::move(listed.used);
+    return {};
+  }
+  HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, until));
+  if (!has_mysql_commands(volume_) || setup_.data.is_cluster()) return {};
+  HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
+  if (std::optional<MysqlFiles> files = parse_mysql_files(printed)) {
+    server_ = std::move(files->server);
+    const std::string save = fmt::format("{}", fmt::join(volume_.save, " "));
+    // By default, each database's tables are locked only while that database is dumped.
+    const bool locks_all = save.find("--lock-all-tables") != std::string::npos;
+    const bool has_transaction = save.find("--single-transaction") != std::string::npos;
+    shows_view_ = has_transaction || locks_all;
+    if (has_transaction) unversioned_ = std::move(files->unversioned);
+  }
+  return {};
+}
+
+void VolumeDump::take(ByteView bytes) {
+  if (server_) postgres_ ? postgres_dump_.add(bytes) : mysql_dump_.add(bytes);
+  const std::lock_guard lock(mutex_);
+  if (!has_view_ && (postgres_ || mysql_dump_.has_begun())) {
+    has_view_ = true;
+    changed_.notify_all();
+  }
+}
+
+void VolumeDump::start() {
+  thread_ = std::jthread([this] {
+    const Moment began = steady_now();
+    const std::vector<std::string> words = postgres_ ? postgres_save_command(*postgres_, held_) : volume_.save;
+    written_ = write_part(writer_, volume_part(volume_.name), [&](const ByteSink& sink) {
+      return copier_.run_save(volume_, words, [&](ByteView bytes) {
+        take(bytes);
+        return sink(bytes);
+      });
+    });
+    duration_ = steady_now() - began;
+    const std::lock_guard lock(mutex_);
+    has_ended_ = true;
+    changed_.notify_all();
+  });
+}
+
+bool VolumeDump::await(bool to_end, Moment until) {
+  std::unique_lock lock(mutex_);
+  return changed_.wait_until(lock, until, [&] { return has_ended_ || (has_view_ && !to_end); });
+}
+
+Result<void> VolumeDump::finish() {
+  if (thread_.joinable()) thread_.join();
+  HF_CHECK(written_);
+  if (!server_) return {};
+  return postgres_ ? check_postgres(*postgres_, *server_) : check_mysql(*server_);
+}
+
+Result<void> VolumeDump::check_postgres(const PostgresOwner& owner, ServerInventory& server) {
+  HF_TRY(const PostgresInventory after, copier_.list_postgres(volume_, owner, false));
+  const Tables& dumped = postgres_dump_.tables();
+  server.tables = common_tables(server.tables, after.server.tables);
+  if (!server.closed.empty()) {
+    copier_.record(volume_, "save",
+                   fmt::format("these databases refuse connections: {}", fmt::join(server.closed, ", ")));
+    doubts_.lasting =
+        "has a database that refuses connections, so no dump can have it. Allow them with ALTER DATABASE "
+        "... ALLOW_CONNECTIONS true, and keep the app out with CONNECTION LIMIT 0";
+  } else if (const std::string missing = find_missing_table(server.tables, dumped); !missing.empty()) {
+    copier_.record(volume_, "save", "the dump lacks " + missing);
+    doubts_.lasting = "has a database or a table that its dump lacks";
+  }
+  // A table that TRUNCATE or ALTER TABLE has rewritten looks empty to an older view (PostgreSQL's manual, 13.6).
+  for (const auto& [database, tables] : common_tables(server.tables, dumped)) {
+    for (const auto& [table, storage] : tables) {
+      if (dumped.at(database).at(table) == 0 && after.server.tables.at(database).at(table) != storage)
+        doubts_.rewritten.insert(fmt::format("{} {} {}", volume_.name, database, table));
+    }
+  }
+  return {};
+}
+
+Result<void> VolumeDump::check_mysql(ServerInventory& server) {
+  HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
+  const MysqlFiles after = parse_mysql_files(printed).value_or(MysqlFiles());
+  server.tables = common_tables(server.tables, after.server.tables);
+  doubts_.has_unversioned_changes = !unversioned_.empty() && unversioned_ != after.unversioned;
+  // The command may compress its output, and a file's name encodes other characters than letters and digits.
+  std::size_t plain = 0, dumped = 0;
+  for (const auto& [database, tables] : server.tables) {
+    for (const auto& each : tables) {
+      if (each.first.find('@') == std::string::npos) ++plain;
+      dumped += mysql_dump_.tables().count(each.first);
+    }
+  }
+  if (plain > 0 && dumped == 0 && mysql_dump_.has_begun())
+    doubts_.lasting = "has none of its tables in its dump; check that 'save' reaches the server that uses this volume";
+  return {};
+}
+
+void VolumeDump::add_to(Inventory& inventory) const {
+  inventory.volumes[volume_.name] = {.form = form_of(volume_), .server = server_};
+  if (!server_ && !is_mirror(volume_)) inventory.gaps.insert(gaps::kUncompared + volume_.name);
+}
+
+}  // namespace holdfast::workload
