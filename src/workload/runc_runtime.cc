@@ -150,8 +150,8 @@ class RuncRuntime final : public Runtime {
     return {};
   }
 
-  /// If this release has run here, the trustee has deleted data that its tasks migrated. A return to an earlier release
-  /// can also create a volume again, while the other volumes still have its migrations.
+  /// If this release has run here, the trustee has deleted data that its tasks migrated. They run again by themselves
+  /// only if all saved volumes are new, because a kept one still has their work.
   Result<void> forget_deleted_data(const sealed::WorkloadSpec& spec, const std::set<std::string>& created) const {
     const auto is_kept = [&](const auto& volume) {
       const auto listed = std::ranges::find(spec.volumes, volume.second, &sealed::VolumeSpec::name);
@@ -161,10 +161,8 @@ class RuncRuntime final : public Runtime {
     const auto has_kept = [&](const auto& each) { return std::ranges::any_of(each.volumes, is_kept); };
     const Hash release = spec.hash(launch_.pod.name);
     const auto has_run = [&](const auto& each) { return history_.has(TaskHistory::mark(release, each.name)); };
-    const bool is_all_new = std::ranges::none_of(spec.containers, has_kept);
-    if (is_all_new && staged_.empty()) return history_.replace({});
-    if (std::ranges::none_of(spec.containers, has_run)) return {};
-    return history_.doubt_all(staged_.empty() ? std::optional(release) : std::nullopt);
+    if (staged_.empty() && std::ranges::none_of(spec.containers, has_kept)) return history_.doubt_all(release);
+    return std::ranges::any_of(spec.containers, has_run) ? history_.doubt_all(std::nullopt) : Result<void>();
   }
 
   void start_allowed() {

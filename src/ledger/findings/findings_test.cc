@@ -403,6 +403,24 @@ TEST_F(SnapshotFindingsTest, AFailedTestStaysUntilOnePasses) {
   EXPECT_EQ(kinds(), "(snapshot.unrestorable)");
 }
 
+TEST_F(SnapshotFindingsTest, ATestIsOverdueOnlyUnderItsTermAndAfterTheFirstSnapshot) {
+  edit("{keep: 7d}", "{every: 20d, keep: 60d, test-every: 2d}");
+  adopt_terms();
+  release_and_start(1);
+  now += 4 * kDayMs;
+  const std::uint64_t saved = save("saved");
+  since = now += 3 * kDayMs;
+  EXPECT_EQ(kinds(), "");
+  ++now;
+  EXPECT_EQ(kinds(), "snapshot.untested");
+  append("site", WorkloadTested{"web", instance, saved, "passed", {}, true});
+  EXPECT_EQ(kinds(), "");
+  edit(", test-every: 2d", "");
+  adopt_terms();
+  since = now += 4 * kDayMs;
+  EXPECT_EQ(kinds(), "");
+}
+
 TEST_F(SnapshotFindingsTest, AnExpiryIsUrgentUntilTheNextGoodSnapshot) {
   release_and_start(1);
   save("saved");

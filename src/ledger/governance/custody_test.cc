@@ -273,6 +273,22 @@ TEST_F(CustodyTest, AFailedSnapshotKeepsTheLastGoodOne) {
             (std::vector<std::uint64_t>{5, 6, 8, 5}));
 }
 
+TEST_F(CustodyTest, AProofIsStoredAndEndsIfItsSnapshotFailsLater) {
+  Custody written = ledger.custody(), read;
+  written.take_snapshot({}, WorkloadSaved{"web", 1, "saved"}, {5, now});
+  written.take_snapshot({}, WorkloadTested{"web", 1, 5, "passed", {}, true}, {6, now + 1000});
+  written.take_snapshot({}, WorkloadSaved{"web", 1, "saved"}, {7, now + 2000});
+  written.take_snapshot({}, WorkloadTested{"web", 1, 7, "failed", {}}, {8, now + 3000});
+  Bytes bytes;
+  written.encode(bytes);
+  ByteReader in(bytes);
+  ASSERT_TRUE(read.decode(in) && in.done());
+  const Custody::Snapshots& last = read.snapshots.at("web");
+  EXPECT_TRUE(last.proven.entry == 5 && last.proven.at == now && last.proven_at == now + 1000);
+  read.take_snapshot({}, WorkloadTested{"web", 1, 5, "failed", {}}, {9, now + 4000});
+  EXPECT_EQ(last.proven.entry, 0U);
+}
+
 TEST_F(CustodyTest, AGapThatALaterVersionRepeatsCountsOnce) {
   ASSERT_EQ(adopt_text(succeeded + gap_line, others), "");
   ASSERT_EQ(adopt_text(edit(succeeded, "version: 2", "version: 3") + gap_line, {"acme", "newco", "treasury"}), "");

@@ -47,6 +47,28 @@ TEST_F(SnapshotScheduleTest, IsDueByAgeOrReleaseAndPausesAfterAFailure) {
   EXPECT_EQ(demand(kDay + 1000), "due");
 }
 
+TEST_F(SnapshotScheduleTest, ATestIsDueByAgeOrReleaseAndAfterAFailure) {
+  vault::SnapshotHeader tested = newest;
+  const auto is_due = [&](const SnapshotSchedule::LastTest& last, UnixMillis after) {
+    return schedule.is_test_due(1, instance, terms, &newest, last, kStart + after);
+  };
+  EXPECT_FALSE(is_due({}, 0));
+  terms.test_every = 72h;
+  EXPECT_TRUE(is_due({}, 0));
+  EXPECT_FALSE(is_due({&tested, kStart, false}, 1));
+  ++newest.id;
+  EXPECT_TRUE(is_due({&tested, kStart, false}, 1));
+  EXPECT_FALSE(is_due({&tested, kStart, true}, 3 * kDay - 1));
+  EXPECT_TRUE(is_due({&tested, kStart, true}, 3 * kDay));
+  ++instance.version;
+  EXPECT_FALSE(is_due({}, 0)) << "the release has no snapshot yet";
+  ++newest.version;
+  EXPECT_TRUE(is_due({&tested, kStart, true}, 1));
+  schedule.note_tested(1, {.result = "skipped", .at = kStart});
+  EXPECT_FALSE(is_due({}, 60'000));
+  EXPECT_TRUE(is_due({}, 900'000));
+}
+
 TEST_F(SnapshotScheduleTest, AFinalSnapshotCountsOnlyInItsOwnFreeze) {
   schedule.note_begun(1, moment);
   schedule.freeze(moment);

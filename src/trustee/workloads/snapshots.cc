@@ -192,12 +192,14 @@ bool Snapshots::is_missing(std::uint64_t snapshot) {
 
 void Snapshots::add_to_status(boost::json::array& rows) {
   if (!impl_->role.is_leader() || !load()) return;
+  const auto mark_if_lost = [this](boost::json::object& named) {
+    const std::uint64_t id = json_number(named, "snapshot");
+    if (id != 0 && json_member(named, "expired") != true && is_missing(id)) named["lost"] = true;
+  };
   for (boost::json::value& each : rows) {
     boost::json::object& row = each.as_object();
-    for (boost::json::value* named : {&each, row.if_contains("proven")}) {
-      const std::uint64_t id = json_number(named, "snapshot");
-      if (id != 0 && json_member(named, "expired") != true && is_missing(id)) named->as_object()["lost"] = true;
-    }
+    if (boost::json::value* const proven = row.if_contains("proven")) mark_if_lost(proven->as_object());
+    mark_if_lost(row);
     row.erase("in-doubt");
     const std::lock_guard lock(mutex_);
     if (const auto header = find(json_string(row, "workload"), json_number(row, "snapshot")))

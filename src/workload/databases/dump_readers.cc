@@ -84,6 +84,7 @@ void MysqlDumpReader::add(ByteView bytes) {
   lines_.add(bytes, [this](ByteView part, bool is_start) {
     if (is_start) is_comment_ = part.starts_with("--");
     if (!is_comment_) digest_.add(part);
+    if (is_start && part.starts_with("/*!40101 SET @OLD_CHARACTER_SET_CLIENT=")) ++headers_;
     if (!is_start || !part.starts_with("CREATE ")) return;
     has_begun_ = true;
     if (const auto name = text_between(part, "`", "`"); name && part.starts_with("CREATE TABLE "))

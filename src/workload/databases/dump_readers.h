@@ -51,6 +51,8 @@ class MysqlDumpReader {
   void add(ByteView bytes);
   /// True once it creates something, which it does only after its transaction has begun.
   bool has_begun() const { return has_begun_; }
+  /// True if it is the output of several runs, each with a transaction of its own.
+  bool is_of_several_runs() const { return headers_ > 1; }
   const std::set<std::string>& tables() const { return tables_; }
   /// Of everything but the comments, which have the time of the dump. Call it once.
   Hash digest() { return digest_.add(lines_.rest()).finish(); }
@@ -59,6 +61,7 @@ class MysqlDumpReader {
   LineSplitter lines_;
   Sha256 digest_;
   std::set<std::string> tables_;
+  std::uint64_t headers_ = 0;
   bool has_begun_ = false, is_comment_ = false;
 };
 

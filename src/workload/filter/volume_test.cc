@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/process.h"
 #include "workload/filter/settling.h"
 #include "workload/filter/tar_reader.h"
 
@@ -103,6 +104,44 @@ TEST(Settling, ARewrittenOrReplacedFileIsInDoubt) {
   EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"refs/main", 2, 15}})), "./refs/main");
   EXPECT_EQ(settling.find_doubt(first, listing_at(20, {{"refs/main", 3, 15, 9}})), "./refs/main");
   EXPECT_EQ(settling.find_doubt(during, during), "./refs/main");
+}
+
+TEST(Moves, AFileAtRestThatHasAnotherPathHasMoved) {
+  const Listing before = listing_at(10, {{"a/scan", 2}, {"cache", 3}});
+  const auto moved = [&](const std::vector<File>& later) { return find_moved_file({{before, listing_at(20, later)}}); };
+  EXPECT_EQ(moved({{"b/scan", 2}, {"cache", 3}}), "./b/scan");
+  EXPECT_EQ(moved({{"a/scan", 3}, {"cache", 2}}), "./a/scan") << "two files have changed places";
+  EXPECT_EQ(moved({{"a/scan", 2}, {"upload", 3, 15}}), "") << "a new file has got a deleted one's inode";
+  EXPECT_EQ(moved({{"a/scan", 2, 15, 9}}), "");
+}
+
+TEST(Moves, AMoveToAnotherVolumeIsACopy) {
+  const Listing inbox = listing_at(10, {{"scan", 2}}), empty = listing_at(20, {});
+  const Listing filed = listing_at(20, {{"2027/scan", 7, 15}});
+  EXPECT_EQ(find_moved_file({{inbox, empty}, {empty, filed}}), "./2027/scan");
+  EXPECT_TRUE(has_vanished_file({inbox, empty}) && !has_vanished_file({empty, filed}));
+}
+
+TEST(TarHeaders, GnuTarAndTheReaderAgreeWithThem) {
+  const TarFile file{"./" + std::string(150, 'a'), 04750, 3'000'000, 77, 3, -5};
+  const Bytes archive = tar_headers(file) + "abc" + tar_padding(3) + Bytes(kTarEndBytes, '\0');
+  EXPECT_EQ(Split(archive).names, std::vector{file.name});
+  const std::string listed =
+      read_output({{"/bin/tar", "--list", "--verbose", "--utc", "--full-time"}}, archive).value();
+  EXPECT_TRUE(listed.starts_with("-rwsr-x--- 3000000/77 ") &&
+              listed.ends_with(" 3 1969-12-31 23:59:55 " + file.name + "\n"))
+      << listed;
+}
+
+TEST(TarReader, ASparseFileWithManyHolesIsOneMember) {
+  const TemporaryFolder folder = TemporaryFolder::create(testing::TempDir()).value();
+  constexpr const char* kScript = R"sh(cd "$0"; echo >after
+for n in $(seq 40); do echo data | dd of=index bs=64K seek=$n conv=notrunc status=none; done
+tar --create --format=gnu --sparse index after)sh";
+  const Bytes archive = read_output({{"/bin/sh", "-ec", kScript, folder.path()}}, "").value();
+  const Split split(archive);
+  EXPECT_EQ(split.names, (std::vector<std::string>{"index", "after"}));
+  EXPECT_TRUE(split.is_complete && archive.starts_with(split.bytes) && split.bytes.size() < 1U << 20);
 }
 
 }  // namespace

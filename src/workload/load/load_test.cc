@@ -84,6 +84,17 @@ TEST_F(Load, RefusesATarFileThatIsCutAnywhere) {
   }
 }
 
+TEST_F(Load, ReadsZstdWithALongWindowAndRefusesItIfItIsCut) {
+  // One frame with a window of 2 GiB and one raw block (RFC 8878, 3.1.1), which zstd --long=31 writes to a pipe.
+  const std::string frame = std::string("\x28\xb5\x2f\xfd\x00\xa8\x21\x00\x00", 9) + "rows";
+  EXPECT_EQ(input(frame + frame)->read().value(), "rowsrows");
+  for (const std::string& damaged : {frame + frame.substr(0, 11), frame + "other"}) {
+    std::ofstream(path) << damaged;
+    const auto opened = InputFile::open(path, count);
+    EXPECT_FALSE(opened && (*opened)->read());
+  }
+}
+
 TEST_F(Load, NamesWhatIsWrongWithAnInput) {
   for (const auto& [script, cause] :
        std::vector<std::pair<std::string, std::string>>{{":", "No such file"},

@@ -412,12 +412,11 @@ bool Pod::begin_task(Container& container, std::unique_lock<std::mutex>& lock) {
   return false;
 }
 
-/// A signal can end a task after its commit, and a task that was told to stop may exit with 0 before its work is done.
-/// Neither is an outcome.
-void Pod::end_task(const Container& container, int exit_code, std::unique_lock<std::mutex>& lock) {
+/// A signal or a stop can end a task after its commit, and a task that was told to stop may exit with 0 before its work
+/// is done. Its exit code is then no outcome.
+void Pod::end_task(const Container& container, std::optional<int> exit_code, std::unique_lock<std::mutex>& lock) {
   const std::string& mark = container.bundle->task_mark;
-  if ((exit_code >= kFirstSignalCode && exit_code <= kLastSignalCode) || (exit_code == 0 && container.is_stopping))
-    return;
+  if (exit_code && (container.is_stopping || (exit_code >= kFirstSignalCode && exit_code <= kLastSignalCode))) return;
   record_task(
       container, [&] { return exit_code == 0 ? history_.record_success(mark) : history_.record_failure(mark); }, lock);
 }
@@ -455,7 +454,7 @@ void Pod::supervise(Container& container) {
     const bool lacks_room = exit_code.value_or(kStartFailed) != 0 && events_.is_disk_full && events_.is_disk_full();
     lock.lock();
     const bool has_run = exit_code && container.started_at >= started;
-    if (spec.runs_once) end_task(container, has_run ? *exit_code : kStartFailed, lock);
+    if (spec.runs_once) end_task(container, has_run ? std::optional(*exit_code) : std::nullopt, lock);
     if (container.is_stopping) return;
     if (std::exchange(container.is_stuck, false)) {
       ++container.restarts;
@@ -463,6 +462,10 @@ void Pod::supervise(Container& container) {
     }
     container.is_in_run = false;
     container.exit_code = exit_code.value_or(kStartFailed);
+    if (spec.runs_once && events_.on_undecided && history_.is_open(container.bundle->task_mark)) {
+      events_.on_output(spec.name, "[exited with code " + std::to_string(*container.exit_code) + "]");
+      continue;
+    }
     const bool restarts = events_.on_exit(spec, exit_code.value_or(kStartFailed));
     if (lacks_room) {
       events_.on_output(spec.name, "[the disk is full; starts again when there is room]");

@@ -115,7 +115,8 @@ class Pod {
                    std::unique_lock<std::mutex>& lock);
   /// Returns true if the task may run.
   bool begin_task(Container& container, std::unique_lock<std::mutex>& lock);
-  void end_task(const Container& container, int exit_code, std::unique_lock<std::mutex>& lock);
+  /// `exit_code` is empty if the task did not run.
+  void end_task(const Container& container, std::optional<int> exit_code, std::unique_lock<std::mutex>& lock);
 
   void watch_for_service(Container& container, pid_t runtime, const std::stop_token& stop);
   void check_health(Container& container, const std::stop_token& stop);

@@ -306,15 +306,16 @@ Result<void> SnapshotAgent::await_volumes(const Work& work) {
   return needed.empty() ? Result<void>() : run_all(work.stop);
 }
 
-/// After a load the wait is bounded, because a check may call the app's own port. After a restore, the app has been
-/// healthy before. A cluster routes only to ready pods by itself.
+/// After a load the wait is bounded, because a check may call the app's own port. After a restore, it is bounded only
+/// for containers that no port needs. A cluster routes only to ready pods by itself.
 Result<void> SnapshotAgent::await_health(const Work& work) {
   WaitStatus waiting;
   for (Moment since = steady_now(); !launch_.cluster;) {
     const std::vector<std::string> awaited = not_yet_healthy(work.spec, runtime_.state().containers);
     if (awaited.empty()) break;
     if (runtime_.is_migrating()) since = steady_now();
-    if (steady_now() > since + time_to_start(work.spec) && !state_.loaded.empty()) {
+    if (steady_now() > since + time_to_start(work.spec) &&
+        (!state_.loaded.empty() || needed_for_ports(work.spec, awaited).empty())) {
       setup_.notify(
           fmt::format("warning: the ports open, but these containers are not healthy: {}", fmt::join(awaited, ", ")));
       break;

@@ -36,6 +36,15 @@ std::vector<std::string> not_yet_healthy(const sealed::WorkloadSpec& spec, const
   return out;
 }
 
+std::vector<std::string> needed_for_ports(const sealed::WorkloadSpec& spec, std::vector<std::string> containers) {
+  std::set<std::string> needed;
+  for (const sealed::ContainerSpec& each : spec.containers) {
+    if (!each.network.ports.empty()) needed.merge(with_dependencies(spec, each.name));
+  }
+  if (!needed.empty()) std::erase_if(containers, [&needed](const std::string& each) { return !needed.contains(each); });
+  return containers;
+}
+
 std::chrono::seconds time_to_start(const sealed::WorkloadSpec& spec) {
   std::chrono::seconds out = std::chrono::minutes(5);
   for (const sealed::ContainerSpec& each : spec.containers) {

@@ -4,7 +4,6 @@
 
 #include <boost/json.hpp>
 
-#include "workload/snapshots/erasure_hold.h"
 #include "workload/snapshots/format.h"
 
 namespace holdfast::workload {
@@ -126,14 +125,28 @@ Result<void> SnapshotSaver::finish_dump(VolumeDump& dump, Attempt& out) {
   if (!doubts.lasting.empty())
     out.lasting_doubts.push_back(fmt::format("volume '{}' {}", dump.volume().name, doubts.lasting));
   out.has_unversioned_changes = out.has_unversioned_changes || doubts.has_unversioned_changes;
-  // A migration rewrites a table once. One that is emptied during each dump is a cache.
+  if (!doubts.failure) out.failure = doubts.failure;
+  // A migration rewrites a table once. One that is emptied during each dump is probably a cache, which costs the proof.
+  out.has_several_views = out.has_several_views || doubts.has_several_views || !doubts.rewritten.empty();
   for (const std::string& each : doubts.rewritten) {
     if (rewritten_.insert(each).second) out.has_rewritten_table = true;
   }
   return {};
 }
 
+Result<std::list<ErasureHold>> SnapshotSaver::hold_erasures() {
+  std::list<ErasureHold> out;
+  for (const sealed::VolumeSpec& each : volumes_) {
+    if (follows_copy(each) && files_.count() > 0) HF_CHECK(out.emplace_back(setup_.data, each).begin());
+  }
+  return out;
+}
+
 Result<void> SnapshotSaver::write_mirrors() {
+  if (std::ranges::any_of(volumes_, follows_copy) && files_.has_recent_file(kRowFollowsFileWithin)) {
+    const auto left = files_.listed_at() + kRowFollowsFileWithin - steady_now();
+    HF_CHECK(sleep_unless_stopped(request_.stop, std::chrono::ceil<std::chrono::milliseconds>(left)));
+  }
   HF_TRY(Dumps mirrors, prepare_dumps(true));
   Attempt ignored;
   for (VolumeDump& each : mirrors) {
@@ -151,6 +164,7 @@ Result<bool> SnapshotSaver::write_final() {
     each.start();
     HF_CHECK(finish_dump(each, done));
   }
+  HF_CHECK(done.failure);
   if (!done.lasting_doubts.empty()) {
     return fail(Code::conflict, "workload.command.failed", "",
                 done.lasting_doubts.front() + ". The workload's output file has the details");
@@ -166,16 +180,21 @@ Result<bool> SnapshotSaver::write_while_serving() {
   Attempt last;
   Moment until = Moment::max();
   for (int attempts = 1;; ++attempts) {
-    const bool pauses_throughout =
-        last.is_quick && (last.has_unversioned_changes || (last.has_moved_file && attempts > 2));
-    if (pauses_throughout) setup_.notify("the data keeps changing; pausing the app during its dump");
-    HF_TRY(last, attempt(pauses_throughout));
+    Overlap overlap = Overlap::until_views;
+    if (last.has_moved_file && (!last.is_quick || attempts == kAttemptsMax)) {
+      overlap = Overlap::until_output;
+    } else if (last.is_quick && (last.has_unversioned_changes || (last.has_moved_file && attempts > 2))) {
+      overlap = Overlap::throughout;
+      setup_.notify("the data keeps changing; pausing the app during its dump");
+    }
+    HF_TRY(last, attempt(overlap));
     until = std::min(until, steady_now() + kDumpAgainWithin);
-    const bool may_pass =
-        last.has_moved_file || last.has_rewritten_table || (last.has_unversioned_changes && last.is_quick);
+    const bool may_pass = !last.failure || last.has_moved_file || last.has_rewritten_table ||
+                          (last.has_unversioned_changes && last.is_quick);
     if (!may_pass || !last.has_settled || attempts == kAttemptsMax || steady_now() > until) break;
   }
-  if (!last.is_of_one_instant) inventory_.gaps.insert(gaps::kInstant);
+  HF_CHECK(last.failure);
+  if (!last.is_of_one_instant || last.has_several_views) inventory_.gaps.insert(gaps::kInstant);
   return report_doubts(last);
 }
 
@@ -199,57 +218,42 @@ bool SnapshotSaver::report_doubts(const Attempt& last) const {
   return doubts.empty() && last.has_settled;
 }
 
-Result<SnapshotSaver::Attempt> SnapshotSaver::attempt(bool pauses_throughout) {
+Result<SnapshotSaver::Attempt> SnapshotSaver::attempt(Overlap overlap) {
   const auto is_dump = [](const sealed::VolumeSpec& each) { return is_command(each) && !follows_copy(each); };
   const bool has_dumps = std::ranges::any_of(volumes_, is_dump);
-  const bool has_mirror = std::ranges::any_of(volumes_, follows_copy);
   // A cluster reads ahead only to shorten the time between the parts.
   if (!setup_.data.is_cluster() || volumes_.size() > 1) HF_CHECK(files_.read_ahead(has_dumps));
   HF_TRY(Dumps dumps, prepare_dumps(false));
-  std::list<ErasureHold> holds;
-  const auto hold_erasures = [&]() -> Result<void> {
-    for (const sealed::VolumeSpec& each : volumes_) {
-      if (follows_copy(each) && files_.count() > 0) HF_CHECK(holds.emplace_back(setup_.data, each).begin());
-    }
-    return {};
-  };
-  const auto end_holds = [&]() -> Result<void> {
-    if (has_mirror && files_.has_recent_file(kRowFollowsFileWithin)) {
-      HF_CHECK(sleep_unless_stopped(request_.stop, std::chrono::ceil<std::chrono::milliseconds>(
-                                                       files_.listed_at() + kRowFollowsFileWithin - steady_now())));
-    }
-    HF_CHECK(write_mirrors());
-    holds.clear();
-    return {};
-  };
-  Attempt out;
   const bool is_alone = files_.count() == 0 && dumps.size() == 1 && dumps.front().has_one_view();
   const bool shows_views = std::ranges::all_of(dumps, &VolumeDump::shows_view);
-  Paused paused = Paused::not_at_all;
-  const bool starts_together = has_dumps && files_.can_pause() && (pauses_throughout || (shows_views && !is_alone));
+  const bool starts_together =
+      has_dumps && files_.can_pause() &&
+      (overlap == Overlap::throughout || (shows_views && !is_alone) ||
+       (overlap == Overlap::until_output && std::ranges::all_of(dumps, &VolumeDump::may_show_view)));
+  bool is_together = false;
   if (starts_together) {
-    HF_CHECK(hold_erasures());
-    HF_TRY(paused, start_at_one_instant(dumps, pauses_throughout));
-    if (paused != Paused::not_at_all) HF_CHECK(end_holds());
-    holds.clear();
+    HF_TRY(const auto holds, hold_erasures());
+    HF_TRY(is_together, start_at_one_instant(dumps, overlap));
+    if (is_together) HF_CHECK(write_mirrors());
   }
+  Attempt out;
+  out.is_quick = files_.can_pause();
   for (VolumeDump& each : dumps) {
     if (!starts_together) each.start();
     HF_CHECK(finish_dump(each, out));
+    out.is_quick = out.is_quick && each.duration() < kDumpPauseMax;
   }
-  out.is_quick = files_.can_pause() &&
-                 std::ranges::all_of(dumps, [](const auto& each) { return each.duration() < kDumpPauseMax; });
-  if (paused == Paused::throughout) out.has_unversioned_changes = false;
   std::optional<std::set<std::string>> unpaused;
-  if (paused == Paused::not_at_all) {
-    HF_CHECK(hold_erasures());
+  if (is_together) {
+    unpaused = volumes_of(containers_of(dumps));
+    out.is_of_one_instant = (shows_views || overlap == Overlap::throughout) && !files_.has_changed(unpaused);
+    if (overlap == Overlap::throughout) out.has_unversioned_changes = out.has_several_views = false;
+  } else {
+    HF_TRY(const auto holds, hold_erasures());
     HF_CHECK(copy_files_alone(out, !has_dumps));
-    HF_CHECK(end_holds());
+    HF_CHECK(write_mirrors());
     const bool is_one_view = dumps.size() == 1 && (dumps.front().has_one_view() || !dumps.front().has_server());
     if (has_dumps) out.is_of_one_instant = out.is_of_one_instant && is_one_view && !files_.has_changed({});
-  } else {
-    unpaused = volumes_of(containers_of(dumps));
-    out.is_of_one_instant = shows_views || !files_.has_changed(unpaused);
   }
   const std::string moved = has_dumps ? files_.find_moved(unpaused) : "";
   if (!moved.empty()) copier_.record(dumps.front().volume(), "save", "a file has moved since the dump began: " + moved);
@@ -257,28 +261,28 @@ Result<SnapshotSaver::Attempt> SnapshotSaver::attempt(bool pauses_throughout) {
   return out;
 }
 
-/// The dumps run afterwards in any case.
-Result<SnapshotSaver::Paused> SnapshotSaver::start_at_one_instant(Dumps& dumps, bool pauses_throughout) {
-  const std::set<std::string> spared = containers_of(dumps);
+Result<bool> SnapshotSaver::start_at_one_instant(Dumps& dumps, Overlap overlap) {
+  const std::set<std::string> spared = containers_of(dumps), unpaused = volumes_of(spared);
+  const bool to_end = overlap == Overlap::throughout;
+  // Listing the files while the dumps start shortens the pause. A volume that can change meanwhile is listed
+  // afterwards, so that each row finds its file.
+  const bool awaits_first = std::ranges::any_of(volumes_, [&unpaused](const sealed::VolumeSpec& each) {
+    return !is_command(each) && unpaused.contains(each.name);
+  });
   for (int captures = 1;; ++captures) {
     bool has_views = false;
-    const auto pause_for_dumps = [&](const std::function<Result<void>()>& capture) {
-      return pause(
-          [&]() -> Result<void> {
-            const Moment until = steady_now() + (pauses_throughout ? kDumpPauseMax : kViewsWithin);
-            for (VolumeDump& each : dumps) each.start();
-            const auto await = [&](VolumeDump& each) { return each.await(pauses_throughout, until); };
-            // A command that is awaited to its end may write to a volume itself.
-            if (pauses_throughout) has_views = std::ranges::all_of(dumps, await);
-            HF_CHECK(capture());
-            if (!pauses_throughout) has_views = std::ranges::all_of(dumps, await);
-            return {};
-          },
-          spared);
+    const auto start_and_capture = [&](const std::function<Result<void>()>& capture) -> Result<void> {
+      const Moment until = steady_now() + (to_end ? kDumpPauseMax : kViewsWithin);
+      for (VolumeDump& each : dumps) each.start();
+      if (!awaits_first) HF_CHECK(capture());
+      has_views = std::ranges::all_of(dumps, [&](VolumeDump& each) { return each.await(to_end, until); });
+      return awaits_first ? capture() : Result<void>();
     };
-    HF_TRY(const bool is_captured, files_.capture(pause_for_dumps, volumes_of(spared), captures > 1));
-    if (is_captured && has_views) return pauses_throughout ? Paused::throughout : Paused::for_views;
-    if (!has_views || !files_.can_pause() || captures == kCapturesMax) return Paused::not_at_all;
+    const auto pause_for_dumps = [&](const std::function<Result<void>()>& capture) {
+      return pause([&] { return start_and_capture(capture); }, spared);
+    };
+    HF_TRY(const bool is_captured, files_.capture(pause_for_dumps, unpaused, captures > 1));
+    if (is_captured || !has_views || !files_.can_pause() || captures == kCapturesMax) return is_captured && has_views;
     dumps.clear();
     HF_CHECK(files_.read_ahead(true));
     HF_TRY(dumps, prepare_dumps(false));

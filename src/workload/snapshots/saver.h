@@ -1,5 +1,6 @@
 #pragma once
 
+#include "workload/snapshots/erasure_hold.h"
 #include "workload/snapshots/volume_dump.h"
 #include "workload/snapshots/volume_files.h"
 
@@ -36,10 +37,16 @@ class SnapshotSaver {
     bool is_of_one_instant = false, has_settled = true;
     bool has_moved_file = false, has_unversioned_changes = false, has_rewritten_table = false;
     bool is_quick = false;  ///< The app could stay paused for as long as the dumps took.
+    bool has_several_views = false;
     std::vector<std::string> lasting_doubts{};
+    Result<void> failure{};  ///< as in VolumeDump::Doubts
   };
-  /// How far the app was paused while the dumps ran.
-  enum class Paused : std::uint8_t { not_at_all, for_views, throughout };
+  /// For how long the dumps run within the pause.
+  enum class Overlap : std::uint8_t {
+    until_views,   ///< It applies only to dumps that show their views. Others run before the pause.
+    until_output,  ///< Most tools have fixed their view when they begin to print.
+    throughout,
+  };
 
   Result<std::string> describe_contents(const std::vector<sealed::VolumeSpec>& volumes, bool has_starts) const;
   Result<void> write_images_and_secrets();
@@ -47,9 +54,11 @@ class SnapshotSaver {
   Result<Dumps> prepare_dumps(bool of_mirrors);
   Result<bool> write_final();
   Result<bool> write_while_serving();
-  Result<Attempt> attempt(bool pauses_throughout);
-  Result<Paused> start_at_one_instant(Dumps& dumps, bool pauses_throughout);
+  Result<Attempt> attempt(Overlap overlap);
+  /// Returns false if the files must be copied again after the dumps, which have been started in any case.
+  Result<bool> start_at_one_instant(Dumps& dumps, Overlap overlap);
   Result<void> copy_files_alone(Attempt& out, bool has_read_ahead);
+  Result<std::list<ErasureHold>> hold_erasures();
   Result<void> write_mirrors();
   Result<void> finish_dump(VolumeDump& dump, Attempt& out);
   Result<bool> pause(const std::function<Result<void>()>& work, const std::set<std::string>& spared);

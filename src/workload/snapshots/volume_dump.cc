@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::chrono::seconds kAcceptsSaveWithin{60};
 /// Each view takes one of the app's connections until the dump ends.
-constexpr std::size_t kHeldViewsMax = 8;
+constexpr std::size_t kHeldViewsMax = 16;
 
 }  // namespace
 
@@ -44,9 +44,10 @@ Result<void> VolumeDump::prepare() {
     server_ = std::move(files->server);
     const std::string save = fmt::format("{}", fmt::join(volume_.save, " "));
     // By default, each database's tables are locked only while that database is dumped.
-    const bool locks_all = save.find("--lock-all-tables") != std::string::npos;
-    const bool has_transaction = save.find("--single-transaction") != std::string::npos;
-    shows_view_ = has_transaction || locks_all;
+    const auto is_named = [&save](const char* word) { return save.find(word) != std::string::npos; };
+    const bool locks_all = is_named("--lock-all-tables"), has_transaction = is_named("--single-transaction");
+    const bool is_compressed = std::ranges::any_of(std::array{"gzip", "pigz", "zstd", "xz", "bzip2", "lz4"}, is_named);
+    shows_view_ = (has_transaction || locks_all) && !is_compressed;
     if (has_transaction) unversioned_ = std::move(files->unversioned);
   }
   return {};
@@ -55,7 +56,7 @@ Result<void> VolumeDump::prepare() {
 void VolumeDump::take(ByteView bytes) {
   if (server_) postgres_ ? postgres_dump_.add(bytes) : mysql_dump_.add(bytes);
   const std::lock_guard lock(mutex_);
-  if (!has_view_ && (postgres_ || mysql_dump_.has_begun())) {
+  if (!has_view_ && (postgres_ || !shows_view_ || mysql_dump_.has_begun())) {
     has_view_ = true;
     changed_.notify_all();
   }
@@ -85,6 +86,14 @@ bool VolumeDump::await(bool to_end, Moment until) {
 
 Result<void> VolumeDump::finish() {
   if (thread_.joinable()) thread_.join();
+  if (!written_ && postgres_ && server_) {
+    // pg_dump fails if its view has a table that was dropped before it could lock it.
+    const Result<PostgresInventory> after = copier_.list_postgres(volume_, *postgres_, false);
+    if (after && !find_missing_table(server_->tables, after->server.tables).empty()) {
+      doubts_.failure = written_;
+      return {};
+    }
+  }
   HF_CHECK(written_);
   if (!server_) return {};
   return postgres_ ? check_postgres(*postgres_, *server_) : check_mysql(*server_);
@@ -118,6 +127,7 @@ Result<void> VolumeDump::check_mysql(ServerInventory& server) {
   HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
   const MysqlFiles after = parse_mysql_files(printed).value_or(MysqlFiles());
   server.tables = common_tables(server.tables, after.server.tables);
+  doubts_.has_several_views = mysql_dump_.is_of_several_runs();
   doubts_.has_unversioned_changes = !unversioned_.empty() && unversioned_ != after.unversioned;
   // The command may compress its output, and a file's name encodes other characters than letters and digits.
   std::size_t plain = 0, dumped = 0;

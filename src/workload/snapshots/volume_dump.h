@@ -29,6 +29,8 @@ class VolumeDump {
   bool has_server() const { return server_.has_value(); }
   /// True if its output shows when it has fixed its view of all the data.
   bool shows_view() const { return shows_view_; }
+  /// False if it is known to print before it has fixed its view.
+  bool may_show_view() const { return shows_view_ || !postgres_; }
   /// True if it has only one view to fix, and so is of one instant without a pause.
   bool has_one_view() const { return shows_view_ && held_.size() <= 1; }
 
@@ -43,6 +45,8 @@ class VolumeDump {
     std::string lasting;                   ///< why the dump is incomplete, which another attempt would not change
     bool has_unversioned_changes = false;  ///< It needs a pause until its end.
     std::set<std::string> rewritten{};     ///< tables that may seem empty only because they were rewritten meanwhile
+    bool has_several_views = false;
+    Result<void> failure{};  ///< It failed when a table was dropped, so another attempt may succeed.
   };
   /// These three are valid after finish().
   std::chrono::steady_clock::duration duration() const { return duration_; }

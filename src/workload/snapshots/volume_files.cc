@@ -13,7 +13,7 @@ constexpr int kAheadRoundsMax = 4, kRoundsMax = 8;
 constexpr int kCalmRounds = 3;
 /// After a round that reads less, the pause follows at once.
 constexpr std::uint64_t kSmallRoundBytes = 8U << 20;
-constexpr std::uint64_t kPauseBudgetBytes = 32U << 20, kPatientPauseBudgetBytes = 1U << 30;
+constexpr std::uint64_t kPauseBudgetBytes = 32U << 20, kPatientPauseBudgetBytes = 256U << 20;
 constexpr std::chrono::milliseconds kQuickListing{100}, kPausedListingMax{5000};
 /// An app renames a file and changes its row in two steps, and the pause should not come between them.
 constexpr std::chrono::seconds kRowFollowsMoveWithin{3};
