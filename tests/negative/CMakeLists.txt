@@ -54,6 +54,8 @@ holdfast_mutant(erasure-not-repeated mirror src/mirror/erasure/erasures.cc)
 holdfast_mutant(finished-task-forgotten workload_sandbox src/workload/sandbox/pod.cc)
 holdfast_mutant(expiry-frees-shared-pieces trustee src/trustee/workloads/snapshots.cc)
 holdfast_mutant(killed-container-not-restarted workload_sandbox src/workload/sandbox/pod.cc)
+holdfast_mutant(view-after-pause workload src/workload/snapshots/saver.cc)
+holdfast_mutant(files-after-mirror workload src/workload/snapshots/saver.cc)
 holdfast_mutant(gap-misplaced verify src/audit/verify/auditor.cc)
 
 get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)

@@ -1,4 +1,4 @@
-"""The trustee's administrator, who repeats a step that a fault has interrupted, and otherwise does only what a finding names."""
+"""The trustee's administrator, who repeats a step that a fault has interrupted, and otherwise does only what a finding or the gateway names."""
 import collections
 import contextlib
 import threading
@@ -16,6 +16,7 @@ class Administrator:
         self.site, self.patience, self.remedies = site, patience, collections.Counter()
         self.last_fault, self.next_look, self.lock = 0, 0, threading.Lock()
         self.first_seen, self.postponed = {}, ()
+        self.duties = []  # These follow a gateway's messages.
 
     def until(self, what, step, rule=5):
         """Repeats `step` until it returns something true. Patience counts from the last fault."""
@@ -39,6 +40,9 @@ class Administrator:
         try:
             with contextlib.suppress(AssertionError):
                 self.follow_findings(self.site.get("/v1/status"))
+            for duty in self.duties:
+                with contextlib.suppress(AssertionError):
+                    duty()
         finally:
             self.next_look = time.time() + 1.5
             self.lock.release()

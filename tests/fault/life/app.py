@@ -1,6 +1,7 @@
-"""The app that lives the random life: accounts, posts and uploads in PostgreSQL and a folder. It runs in the container `web`.
+"""The app that lives the random life: accounts, posts, uploads and scans in PostgreSQL and two volumes. It runs in the container `web`.
 
 POST /ACTION/LOGIN/ITEM acts for the user with that login. With IDS=counter, ids come from a table, so a restore hands them out again.
+A scan moves between the volumes, and only its row says whose it is. A second PostgreSQL has the number of each post.
 """
 import contextlib
 import functools
@@ -14,21 +15,22 @@ import struct
 import threading
 
 UPLOADS = pathlib.Path("/uploads")
+PLACES = {"inbox": pathlib.Path("/inbox"), "filed": UPLOADS}
 NEXT_ID = {"sequence": "SELECT nextval('users_id_seq') AS id", "counter": "UPDATE counter SET id = id + 1 RETURNING id"}
 
 
 class Database:
     """PostgreSQL's simple query protocol, so that the image needs no driver."""
 
-    def __init__(self):
-        self.stream, self.lock = None, threading.Lock()
+    def __init__(self, port):
+        self.port, self.stream, self.lock = port, None, threading.Lock()
 
     @contextlib.contextmanager
     def transaction(self):
         with self.lock:
             try:
                 if not self.stream:
-                    self.stream = socket.create_connection(("127.0.0.1", 5432)).makefile("rwb")
+                    self.stream = socket.create_connection(("127.0.0.1", self.port)).makefile("rwb")
                     self.exchange(b"", b"\0\3\0\0user\0postgres\0")
                 self.query("BEGIN")
                 yield self.query
@@ -71,10 +73,35 @@ def call_vault(method, path):
     return int(response[9:12] or 503), response.partition("\r\n\r\n")[2]
 
 
-def read_upload(user, item):
+def read_file(path):
     with contextlib.suppress(FileNotFoundError):
-        return (UPLOADS / user / item).read_text()
+        return path.read_text()
     return ""
+
+
+def read_upload(user, item):
+    return read_file(UPLOADS / user / item)
+
+
+def rows_without_files(query):
+    """An erasure deletes rows before their files, so a row counts only if it still exists afterwards."""
+    def paths():
+        scans = (row.split("/") for row in query("SELECT place || '/' || name FROM scans"))
+        return {PLACES[place] / name for place, name in scans} | {UPLOADS / row for row in query("SELECT owner || '/' || name FROM uploads")}
+
+    missing = {path for path in paths() if read_file(path) != path.name}
+    return " ".join(map(str, missing & paths()))
+
+
+def move_scans(query, user):
+    """A crash at any step leaves each row with its file. Returns the copies to delete after the commit."""
+    old = []
+    for place, name in (row.split("/") for row in query(f"SELECT place || '/' || name FROM scans WHERE owner = {user} ORDER BY id DESC LIMIT 3")):
+        other = "filed" if place == "inbox" else "inbox"
+        (PLACES[other] / name).write_text((PLACES[place] / name).read_text())
+        query(f"UPDATE scans SET place = '{other}' WHERE name = '{name}'")
+        old.append(PLACES[place] / name)
+    return old
 
 
 def act(query, action, user, item):
@@ -84,6 +111,10 @@ def act(query, action, user, item):
         query(f"INSERT INTO uploads (owner, name) VALUES ({user}, '{item}')")
         (UPLOADS / user).mkdir(exist_ok=True)
         (UPLOADS / user / item).write_text(item)
+    elif action == "scan":
+        name = item.replace("item", "scan")
+        query(f"INSERT INTO scans (owner, name, place) VALUES ({user}, '{name}', 'inbox')")
+        (PLACES["inbox"] / name).write_text(name)
     elif action == "rename":
         query(f"UPDATE users SET email = '{item}@example.org' WHERE id = {user}")
     elif action == "erase":
@@ -95,18 +126,43 @@ def act(query, action, user, item):
 
 
 def respond(action, login="", item=""):
-    if action == "files":  # Uploads are public to those who know their address, with or without a row.
-        return 200, " ".join(read_upload(login, name) for name in item.split(",") if name)
+    if action == "files":  # Files are public to those who know their address, with or without a row.
+        names = [name for name in item.split(",") if name]
+        return 200, " ".join(read_file(folder / name) for name in names for folder in (UPLOADS / login, *PLACES.values()))
+    if action == "numbers":
+        with SECOND.transaction() as query:
+            return 200, " ".join(query("SELECT id FROM counter"))
+    with MOVING:
+        status, text = respond_from_database(action, login, item)
+    if action == "write" and status == 200:
+        with SECOND.transaction() as query:
+            query(f"INSERT INTO counter VALUES ({item.partition('item')[2]})")
+    return (status, text) if status else call_for(action, text)
+
+
+def respond_from_database(action, login, item):
+    """The status is 0 if the vault must answer, and the text is then the user's id."""
     with DATABASE.transaction() as query:
         if action == "version":
-            return 200, " ".join([os.environ["CODE"], *query("SELECT code || '@' || extract(epoch FROM at) FROM migrations")])
+            return 200, " ".join([os.environ["CODE"], *query("SELECT code || '@' || run FROM migrations")])
+        if action == "unfound":
+            return 200, rows_without_files(query)
         if action == "sign-up":
             query(f"WITH new AS ({NEXT_ID[os.environ['IDS']]}) INSERT INTO users SELECT id, '{login}', '{item}@example.org' FROM new")
         user = "".join(query(f"SELECT id FROM users WHERE login = '{login}' FOR KEY SHARE"))
         if not user:
             return 404, ""
-        if action not in ("export", "restrict"):
+        if action in ("export", "restrict"):
+            return 0, user
+        if action != "move":
             return 200, " ".join([user, *act(query, action, user, item)])
+        old = move_scans(query, user)
+    for path in old:
+        path.unlink(missing_ok=True)
+    return 200, user
+
+
+def call_for(action, user):
     return call_vault("GET", f"/v1/subjects/{user}/export") if action == "export" else call_vault("PUT", f"/v1/subjects/{user}/restriction")
 
 
@@ -126,7 +182,7 @@ class Handler(socketserver.StreamRequestHandler):
 
 
 if __name__ == "__main__":
-    DATABASE = Database()
+    DATABASE, SECOND, MOVING = Database(5432), Database(5433), threading.Lock()
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer(("", 8000), Handler).serve_forever()

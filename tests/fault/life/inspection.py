@@ -20,6 +20,8 @@ class Inspection:
 
     def run(self):
         self.until("the site", self.serves)
+        self.until("the rows", self.people.read_rows)
+        self.until("the second database", self.read_numbers)
         self.until("the mirror", self.is_mirror_current)
         for person in self.people.all:
             self.until(f"the erasure of {person.name}", lambda: self.people.read_receipt(person))
@@ -33,11 +35,17 @@ class Inspection:
         answer = self.site.visit("version")
         assert answer.status == 200, answer.body
         code, *rows = answer.body.decode().split()
-        applied = [(int(row.split("@")[0]), float(row.split("@")[1])) for row in rows]
+        applied = [(int(row.split("@")[0]), row.split("@")[1]) for row in rows]
         self.model.check_migrations(applied)
         if int(code) not in dict(applied):
             raise Violation(3, f"code {code} serves without its migration")
         assert int(code) == self.operations.code_in_force(), f"code {code} still serves"
+        return True
+
+    def read_numbers(self):
+        sent, answer = time.time(), self.site.visit("numbers")
+        assert answer.status == 200, answer.body
+        self.model.check_numbers(answer.body.decode().split(), sent)
         return True
 
     def is_mirror_current(self):
@@ -78,6 +86,7 @@ class Inspection:
             assert parts["volume/mirror"].startswith(b"SQLite format 3")
             assert tarfile.open(fileobj=io.BytesIO(parts["volume/uploads"])).getnames()
             assert (b"global/pg_control" if self.site.setup.database == "files" else b"dump complete") in parts["volume/database"]
+            assert b"dump complete" in parts["volume/numbers"] and set(snapshot["gaps"]) <= {"instant"}, snapshot
             self.read[number] = store
         return True
 

@@ -110,6 +110,8 @@ class Installation(contextlib.ExitStack):
         super().__init__()
         self.folder, self.images, self.setup, self.clock, self.on_gateway_line = folder, images, setup, clock, on_gateway_line
         self.logs, self.services, self.numbers, self.amendments = folder / "logs", {}, itertools.count(1), set()
+        if setup.has_tests:
+            self.amendments.add("tests")
         self.clients = {}  # Each thread keeps its connections, because handshakes are most of a request's cost.
 
     def install(self):
@@ -196,6 +198,11 @@ class Installation(contextlib.ExitStack):
     def snapshots(self):
         """The good ones, newest first."""
         return [each for each in self.get("/v1/workloads/site/snapshots")["snapshots"] if not each["marked"]]
+
+    def query(self, sql):
+        """As the trustee would, in the first database."""
+        words = ["workload", "exec", "site", "db", "--state", self.state, "--dir", self.trustee.dir, "--as", self.trustee.name]
+        return run(*words, "--", "psql", "-XqAt", "-h", "127.0.0.1", "-U", "postgres", "-c", sql).stdout
 
     def signed_entries(self):
         answer = self.call("GET", "/log/checkpoint")

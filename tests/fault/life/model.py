@@ -51,7 +51,6 @@ class Model:
         self.writes, self.numbers = [], itertools.count()
         self.app_losses, self.vault_losses = [], []
         self.checked = {}  # for each person, when their receipt was requested and received
-        self.releases, self.migrations_ended = [], []
         self.snapshots = {}  # for each saved one, when it began
         self.gaps = []
         self.in_vault = set()  # whom the flow has served since the last loss of the vault
@@ -78,7 +77,7 @@ class Model:
             raise Violation(1, f"{where} for {person or 'one id'} has data of {sorted(found)}")
         for each in found:
             if self.is_checked(each, sent):
-                raise Violation(2, f"{where} has {sorted(items_in(text))}, although the receipt said 'checked'")
+                raise Violation(2, f"{where} has {sorted(re.findall(each + '[a-z]+[0-9]+', text))}, although the receipt said 'checked'")
 
     def check_flow(self, text, sent):
         self.check_response("the flow", text, sent)
@@ -113,12 +112,25 @@ class Model:
         """The receipt of a lost erasure stays void, even if the mirror erases the person again."""
         return any(loss.may_lose(erasure) for loss in self.vault_losses)
 
-    def check_migrations(self, applied):
-        """`applied` has (code, time). A task may run again if it was interrupted, or if other code was released in between."""
-        for (code, first), (again, second) in itertools.pairwise(sorted(applied)):
-            was_replaced = any(other != code and began < second and first < ended for other, began, ended in self.releases)
-            if code == again and not was_replaced and any(first < each < second for each in self.migrations_ended):
-                raise Violation(3, f"migration {code} was applied again after it had finished")
+    @staticmethod
+    def check_migrations(applied):
+        """`applied` has (code, run). One run may apply its migration twice, if the database dies before it answers."""
+        for (code, _), (again, _) in itertools.pairwise(sorted(set(applied))):
+            if code == again:
+                raise Violation(3, f"migration {code} has run twice on this data")
+
+    def check_numbers(self, found, sent):
+        """`found` has the numbers in the second database."""
+        for write in self.writes:
+            is_lasting = write.acknowledged < sent and not any(loss.may_lose(write) for loss in self.app_losses)
+            if write.kind == "write" and is_lasting and write.item.partition("item")[2] not in found:
+                raise Violation(3, f"the second database has lost the number of {write.item}")
+
+    @staticmethod
+    def check_rows(unfound):
+        """This app deletes a file only after its row."""
+        if unfound:
+            raise Violation(7, f"rows name files that are missing or damaged: {unfound}")
 
     def check_snapshots(self, listed, kept_since):
         for number, began in list(self.snapshots.items()):

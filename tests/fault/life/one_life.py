@@ -1,5 +1,6 @@
 """Plays one life: each event on a thread of its own, while a crowd of people keeps using the site."""
 import collections
+import itertools
 import queue
 import random
 import re
@@ -15,8 +16,8 @@ from operations import LANES, Operations
 from people import People
 from schedule import Setup
 
-CROWD = {("sign-up",): 4, ("write",): 8, ("upload",): 6, ("rename",): 3, ("export", "app"): 1, ("export", "my-data"): 1,
-         ("erase", "app"): 0.5, ("erase", "my-data"): 1}
+CROWD = {("sign-up",): 4, ("write",): 8, ("upload",): 6, ("scan",): 4, ("move",): 4, ("rename",): 3, ("export", "app"): 1,
+         ("export", "my-data"): 1, ("erase", "app"): 0.5, ("erase", "my-data"): 1}
 
 
 class Life:
@@ -31,8 +32,8 @@ class Life:
         self.outcomes, self.counts, self.running, self.crowd, self.is_calm = queue.Queue(), collections.Counter(), [], [], threading.Event()
 
     def note_gateway_line(self, line):
-        if line.startswith("container 'migrate' has finished"):
-            self.model.migrations_ended.append(time.time())
+        if "[workload.snapshot.differs]" in line:
+            self.outcomes.put(str(Violation(4, line)))
         if saved := re.match(r"saved snapshot (\d+)", line):
             # It may have begun before the clock's last step.
             offset = next(offset for since, offset in reversed(self.site.clock.steps) if since < time.time() - 60)
@@ -69,7 +70,7 @@ class Life:
         self.site.start_first_gateway()
         until("the site", self.inspection.serves)
         for _ in range(4):
-            assert self.people.sign_up() and all(self.people.in_app(self.people.all[-1], action) for action in ("write", "upload"))
+            assert self.people.sign_up() and all(self.people.in_app(self.people.all[-1], action) for action in ("write", "upload", "scan", "move", "scan"))
         until("the mirror", self.inspection.is_mirror_current)
         self.operations.snapshot()
 
@@ -96,7 +97,9 @@ class Life:
         log(f"{event.kind} begins")
         self.last_event = time.time()
         variant = [event.variant] if event.variant else []
-        if operation := getattr(self.operations, event.name.replace("-", "_"), None):
+        if event.name == "snapshot" and variant:
+            self.take_busy_snapshot(event.variant)
+        elif operation := getattr(self.operations, event.name.replace("-", "_"), None):
             operation(*variant)
         elif event.name == "sign-up" and not self.has_crowd:
             # A confirmation would erase the earlier owner of the id, so a scripted sign-up must not race with it.
@@ -109,6 +112,24 @@ class Life:
         self.last_event = time.time()
         self.administrator.last_fault = max(self.administrator.last_fault, time.time())
         self.counts[event.kind] += 1
+
+    def take_busy_snapshot(self, action):
+        """Everybody scans, or moves their scans, until the snapshot is saved."""
+        def keep_acting():
+            for person in itertools.cycle(self.people.all):
+                if done.wait(0.02 if time.time() < began + 30 else 1):
+                    return
+                with person.lock:
+                    if person.is_active:
+                        self.people.in_app(person, action)
+
+        done, began = threading.Event(), time.time()
+        thread = self.spawn(keep_acting)
+        try:
+            self.operations.snapshot()
+        finally:
+            done.set()
+            thread.join()
 
     def rest(self, chance):
         """The crowd is busiest just after an event, so that a long wait on a slow machine costs little. True once it is to stop."""

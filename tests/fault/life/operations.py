@@ -1,6 +1,5 @@
 """The events of the operator, the parties and the machines. Each method is named after its event, and follows the manual."""
 import contextlib
-import math
 import os
 import pathlib
 import re
@@ -33,6 +32,8 @@ class Operations:
         self.codes, self.good_codes, self.suspended = {}, [], None  # `codes` has the code of each submitted version.
         self.room = {name: threading.Lock() for name in ("server", "machine")}  # It is held while the disk is full, or must not be.
         self.releasing = threading.Lock()
+        self.decided = {}  # for each gateway, how many of its lines the trustee has acted on
+        administrator.duties.append(self.decide_on_migration)
         self.surviving = 0  # entries in the last backup or copy of the log, at least
 
     def last(self, shortest, longest):
@@ -57,11 +58,7 @@ class Operations:
                 run("workload", "sign", statement, "--key", site.folder / "treasury.key")
                 return site.cli("workload", "release", statement, profile="bytedance")
 
-        period = [code, time.time(), math.inf]
-        self.model.releases.append(period)
         self.until(f"the release of code {code}", attempt)
-        for earlier in self.model.releases[:self.model.releases.index(period)]:
-            earlier[2] = min(earlier[2], time.time())
 
     def release(self):
         self.good_codes.append(next(self.site.numbers))
@@ -90,6 +87,23 @@ class Operations:
             shutil.rmtree(site.state / "workloads/site/volumes")
         self.restore(chosen, "--restore", chosen["snapshot"])
 
+    def decide_on_migration(self):
+        """The trustee looks at the data, as the gateway's message says."""
+        site, gateway = self.site, self.site.services.get("gateway")
+        seen = len(gateway.lines) if gateway else 0
+        if not gateway or "--outcome succeeded" not in "".join(gateway.lines[self.decided.get(gateway, 0):seen]):
+            return
+        code = self.codes[int(gateway.said(r"starting site version (\d+)")[-1])]
+        outcome = "succeeded" if site.query(f"SELECT 1 FROM migrations WHERE code = {code}") else "failed"
+        if code != self.code_in_force():
+            return
+        try:
+            self.administrator.apply("workload exec", "site", "migrate", "--outcome", outcome, "--state", site.state)
+        except AssertionError as error:
+            if "waits for a decision here" not in str(error):
+                raise
+        self.decided[gateway] = seen
+
     # ---- the parties
     def amend(self, term):
         trustee, version = self.site.trustee, self.site.trustee.version + 1
@@ -114,21 +128,44 @@ class Operations:
     def snapshot(self):
         self.until("a snapshot", lambda: self.site.cli("workload", "snapshot", "site"))
 
+    def await_scheduled_test(self, snapshot):
+        """A fault can cut a test short. The gateway would repeat it only after 15 minutes, or for the next snapshot."""
+        def is_proven():
+            if "tests" not in self.site.amendments:
+                return True
+            last = self.site.get("/v1/status")["snapshots"][0]
+            if last.get("proven", {}).get("snapshot", 0) >= snapshot:
+                return True
+            tests = [each.get("test", {}) for each in self.site.get("/v1/workloads/site/snapshots")["machines"]]
+            if time.time() > began + 20 and any(each.get("result") != "pending" for each in tests):
+                self.administrator.apply("workload snapshot", "site")
+                self.administrator.apply("workload snapshot", "site", "--test")
+
+        began = time.time()
+        self.until("the scheduled test to prove a snapshot", is_proven, 4)
+
     def test_snapshot(self):
-        self.until("a snapshot to pass its test", lambda: self.site.cli("workload", "snapshot", "site", "--test"), 4)
+        def is_passed():
+            done = self.site.cli("workload", "snapshot", "site", "--test", check=False)
+            if "[workload.snapshot.test]" in done.stderr:  # It may have a migration whose outcome was unknown.
+                self.administrator.apply("workload snapshot", "site")
+            assert done.returncode == 0, done.stderr
+            return True
+
+        self.until("a snapshot to pass its test", is_passed, 4)
 
     def pass_minutes(self, minutes):
         """A snapshot is then due, and those of over two hours expire."""
         def is_saved():
-            if any(self.site.clock.to_real(each["at"]) > began for each in self.site.snapshots()):
-                return True
+            if newer := [each["snapshot"] for each in self.site.snapshots() if self.site.clock.to_real(each["at"]) > began]:
+                return newer[-1]
             # The gateway would repeat a failed one only after 15 minutes.
             if time.time() > began + 3 and any(each["last"] == "failed" for each in self.site.get("/v1/workloads/site/snapshots")["machines"]):
                 self.administrator.apply("workload snapshot", "site")
 
         began = time.time()
         self.site.clock.advance(int(minutes))
-        self.until("the scheduled snapshot", is_saved, 4)
+        self.await_scheduled_test(self.until("the scheduled snapshot", is_saved, 4))
 
     def end_certificate(self, whose):
         folder = self.site.trustee.dir
@@ -220,7 +257,6 @@ class Operations:
         """The restored log may lack the end of a suspension, or the correction of a release."""
         self.until("the recovered server", self.resume)
         self.site.start_watcher()
-        self.model.releases.append([None, self.model.vault_losses[-1].since, time.time()])
         self.put_in_force(self.good_codes[-1])
 
     def lose_store(self, survivor):

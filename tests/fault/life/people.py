@@ -1,6 +1,7 @@
 """People who use the app and My data. They tell the model all that they send and receive. An action returns true if it was acknowledged."""
 import dataclasses
 import itertools
+import math
 import threading
 import time
 
@@ -119,7 +120,9 @@ class People:
         return answer.body.decode()
 
     def read_files(self, person):
-        names = ",".join(each.item for each in self.model.writes_of(person.name, "upload"))
+        """Only its row names a scan, so nothing can erase the file of one that was never committed."""
+        names = ",".join(each.item.replace("item", "scan") if each.kind == "scan" else each.item
+                         for each in self.model.writes_of(person.name, "upload", "scan") if each.kind == "upload" or each.acknowledged < math.inf)
         sent, answer = time.time(), self.site.visit("files", person.id, names)
         if answer.status == 200:
             self.model.check_response("the app's folder of uploads", answer.body.decode(), sent, person.name)
@@ -134,8 +137,15 @@ class People:
             person.seen_in_vault = 0
         return answer
 
+    def read_rows(self):
+        answer = self.site.visit("unfound")
+        if answer.status == 200:
+            self.model.check_rows(answer.body.decode())
+        return answer.status == 200
+
     def look_at(self, person):
         self.read_receipt(person)
         self.read_flow(person)
         self.read_page(person)
         self.read_files(person)
+        self.read_rows()

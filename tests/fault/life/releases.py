@@ -22,8 +22,9 @@ SCHEMA = """
 CREATE TABLE users (id serial PRIMARY KEY, login text UNIQUE, email text, verified bool DEFAULT true)
 CREATE TABLE posts (id serial PRIMARY KEY, author int REFERENCES users ON DELETE CASCADE, body text)
 CREATE TABLE uploads (id serial PRIMARY KEY, owner int REFERENCES users ON DELETE CASCADE, name text)
+CREATE TABLE scans (id serial PRIMARY KEY, owner int REFERENCES users ON DELETE CASCADE, name text, place text)
 CREATE TABLE counter AS SELECT 0 AS id
-CREATE TABLE migrations (code int, at timestamptz DEFAULT clock_timestamp())
+CREATE TABLE migrations (code int, run text)
 ALTER DATABASE template1 IS_TEMPLATE false
 DROP DATABASE template1
 """
@@ -63,7 +64,10 @@ def copy_programs(root):
 
 
 def create_clusters(root):
-    """A new volume starts as /clusters/METHOD. Only the restore of a dump needs template0."""
+    """A new volume starts as /clusters/METHOD. Only the restore of a dump needs template0.
+
+    The second server is a copy of the first, so the two have the same system identifier and tables.
+    """
     def as_postgres(program, *words, **options):
         subprocess.run([INSTALLED[-1].with_name(program), *words], user="postgres", cwd="/", check=True, stdout=subprocess.DEVNULL, text=True,
                        **options)
@@ -80,7 +84,8 @@ def create_clusters(root):
     as_postgres(*single, copied, "postgres", input=WITHOUT_TEMPLATE)
     for cluster in dumped, copied:
         as_postgres("pg_resetwal", cluster)
-    subprocess.run(["chown", "-R", f"{USER}:{USER}", dumped, copied], check=True)
+    subprocess.run(["cp", "-a", dumped, root / "clusters/second"], check=True)
+    subprocess.run(["chown", "-R", f"{USER}:{USER}", dumped, copied, root / "clusters/second"], check=True)
 
 
 def build_images(folder):
@@ -97,18 +102,25 @@ def build_images(folder):
 
 
 def migration(code):
-    """It adds a row each time that it runs. The text is PostgreSQL's protocol: a start, a query and the end."""
-    sql = f"ALTER TABLE posts ADD IF NOT EXISTS extra_{code} int; INSERT INTO migrations VALUES ({code})"
+    """Each run adds rows with a name of its own. The text is PostgreSQL's protocol: a start, a query and the end.
+
+    It ignores a stop, so that it never reports a failure after its commit.
+    """
+    sql = f"ALTER TABLE posts ADD IF NOT EXISTS extra_{code} int; INSERT INTO migrations VALUES ({code}, '{'#' * 36}')"
     messages = (b"", b"\0\3\0\0user\0postgres\0\0"), (b"Q", sql.encode() + b"\0"), (b"X", b"")
     sent = "".join(f"\\{byte:03o}" for kind, body in messages for byte in kind + struct.pack(">I", len(body) + 4) + body)
-    return f"trap 'exit 1' TERM; until printf '{sent}' | nc 127.0.0.1 5432 2>&1 | grep -q 'INSERT 0 1'; do sleep 0.5; done"
+    sent = sent.replace("\\043" * 36, "%s")
+    return (f"read run </proc/sys/kernel/random/uuid; "
+            f"until printf '{sent}' $run | nc 127.0.0.1 5432 2>&1 | grep -q 'INSERT 0 1'; do sleep 0.5; done")
 
 
 def mapping(setup):
-    return {"mirror": 1, "source": "postgres://db/postgres", "stores": {"disk": {"folder": "/uploads"}}, "collections": {
+    stores = {"disk": {"folder": "/uploads"}, "inbox": {"folder": "/inbox"}}
+    return {"mirror": 1, "source": "postgres://db/postgres", "stores": stores, "collections": {
         "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook]},
                   "files": {"folder": {"store": "disk", "prefix": "t.id::text"}}},
         "posts": {"table": "posts", "subject": "t.author", "key": "t.id"},
+        "scans": {"table": "scans", "subject": "t.owner", "key": "t.id", "files": {name: {"store": name, "path": "t.name"} for name in stores}},
         "uploads": {"table": "uploads", "subject": "t.owner", "key": "t.id",
                     "files": {"file": {"store": "disk", "path": "t.owner || '/' || t.name", "copy-to": "content"}}}}}
 
@@ -119,12 +131,15 @@ def write_workload(folder, images, setup, version, code, flaw=None):
     containers = {
         "db": {**stub, "command": ["postgres", "-D", data], "volumes": {data: "database"}, "stop-signal": "SIGINT",
                "environment": {"POSTGRES_PASSWORD": {"secret": "database"}}},
+        "second": {**stub, "command": ["postgres", "-D", "/clusters/second", "-p", "5433"], "volumes": {"/clusters/second": "numbers"},
+                   "stop-signal": "SIGINT"},
         "migrate": {"image": str(images / "migrate.tar"), "once": True,
                     "command": ["sh", "-c", "exit 1" if flaw == "migration" else migration(code)]},
-        "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"], "volumes": {"/uploads": "uploads"},
-                "environment": {"CODE": str(code), "IDS": setup.ids}, "depends-on": {"migrate": "completed"}}}
+        "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"],
+                "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "environment": {"CODE": str(code), "IDS": setup.ids}, "depends-on": {"migrate": "completed"}}}
     shutil.copytree(images / "holdfast-images", folder / "holdfast-images", dirs_exist_ok=True)
     (folder / "mirror.yaml").write_text(json.dumps(mapping(setup)) + "\n")
+    volumes = {"database": setup.database, "numbers": "postgresql", "uploads": "files", "inbox": "files"}
     (folder / "workload.yaml").write_text(json.dumps({"workload": "site", "version": version, "mirror": "mirror.yaml", "containers": containers,
-                                                      "volumes": {"database": setup.database, "uploads": "files"}}) + "\n")
+                                                      "volumes": volumes}) + "\n")
     return folder / "workload.yaml"

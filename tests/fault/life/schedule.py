@@ -5,10 +5,11 @@ import random
 #: For each event, its weight and its variants.
 EVENTS = {
     "sign-up": (4, [""]), "write": (3, [""]), "upload": (3, [""]), "rename": (3, [""]), "sign-in": (3, [""]),
+    "scan": (2, [""]), "move": (2, [""]),
     "export": (3, ["app", "my-data"]), "restrict": (3, ["app", "my-data"]), "erase": (7, ["app", "my-data", "my-data"]),
-    "release": (3, [""]), "fail-release": (1.5, ["migration", "command"]), "go-back": (1.5, ["code", "data"]),
-    "amend": (2.5, ["field", "flow", "port"]), "suspend": (2.5, ["site-us", "site-us", "app-us", "mailer"]),
-    "snapshot": (4, [""]), "test-snapshot": (0.6, [""]), "pass-minutes": (1.5, ["70", "130"]),
+    "release": (3, [""]), "fail-release": (1.5, ["migration", "command"]), "go-back": (2.5, ["code", "data"]),
+    "amend": (2.5, ["field", "flow", "port", "tests"]), "suspend": (2.5, ["site-us", "site-us", "app-us", "mailer"]),
+    "snapshot": (4, ["", "scan", "move"]), "test-snapshot": (0.6, [""]), "pass-minutes": (1.5, ["70", "130"]),
     "end-certificate": (2.5, ["server", "gateway", "watcher"]),
     "kill": (8, ["server", "server", "gateway", "gateway", "mirror", "mirror", "db", "web", "watcher"]), "fill-disk": (3, ["server", "machine"]),
     "lose-machine": (1.5, ["newest", "newest", "oldest"]), "lose-store": (0.8, ["log", "gap"]),
@@ -22,13 +23,14 @@ class Setup:
     database: str  # how its volume is saved
     ids: str
     hook: str
+    has_tests: bool  # The first agreement has `test-every`.
 
     @classmethod
     def of(cls, seed):
-        """Any 16 seeds in a row have every combination."""
+        """Any 32 seeds in a row have every combination."""
         is_btrfs = seed % 2 == 1
         return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else "postgresql",
-                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql")
+                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16))
 
 
 @dataclasses.dataclass

@@ -71,13 +71,20 @@ def test_rights_in_the_vault_outlast_a_restore_of_the_app(model):
     assert model.must_be_gone("person1", 30)
 
 
-def test_a_migration_repeats_only_if_it_was_interrupted_or_replaced(model):
-    twice = [(7, 10), (7, 20)]
-    assert broken(model.check_migrations, twice) is None
-    model.migrations_ended, model.releases = [11], [(6, 0, 9), (7, 8, math.inf)]
-    assert broken(model.check_migrations, twice) == 3
-    model.releases.append((8, 14, 18))
-    assert broken(model.check_migrations, twice) is None
+def test_a_migration_runs_once_whatever_was_released_in_between(model):
+    assert broken(model.check_migrations, [(7, "a"), (8, "b"), (7, "a")]) is None
+    assert broken(model.check_migrations, [(7, "a"), (8, "b"), (7, "c")]) == 3
+
+
+def test_the_second_database_loses_a_number_only_in_a_restore(model):
+    write(model, "write", 10)
+    assert [broken(model.check_numbers, found, 20) for found in (["1"], ["11"])] == [None, 3]
+    model.app_losses.append(Loss(5, 15))
+    assert broken(model.check_numbers, [], 20) is None
+
+
+def test_each_row_finds_its_file(model):
+    assert [broken(model.check_rows, text) for text in ("", "/inbox/person1scan4")] == [None, 7]
 
 
 def test_a_snapshot_stays_until_it_expires(model):
