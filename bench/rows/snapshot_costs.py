@@ -57,11 +57,12 @@ def serves(gateway: Any) -> bool:
 
 
 @contextlib.contextmanager
-def running(folder: pathlib.Path, is_btrfs: bool = False) -> Iterator[tuple[Any, Any]]:
+def running(folder: pathlib.Path, file_system: str = "") -> Iterator[tuple[Any, Any]]:
     """Yields a trustee and its gateway, whose volume is empty."""
     folder.mkdir()
     size = f"{1024 + FILES // 4}M"
-    with disk_image.mounted(folder / "state-one", "btrfs", size) if is_btrfs else contextlib.nullcontext(), rig.SnapshotTrustee(folder) as old:
+    disk = disk_image.mounted(folder / "state-one", file_system, size) if file_system else contextlib.nullcontext()
+    with disk, rig.SnapshotTrustee(folder) as old:
         image = containers.Image().save(folder / "web.tar")
         old.release(containers={"web": {"image": "web.tar", "volumes": {"/data": "data"}}}, volumes={"data": "files"})
         gateway = rig.Machine(old, "one", ("--image", image)).says("web: up")
@@ -159,8 +160,24 @@ def measure_memory(folder: pathlib.Path, count: int) -> dict[str, float]:
         return peaks | {"server": machine.memory_mb(old.process.pid)[1]}
 
 
-def measure_pauses(folder: pathlib.Path, count: int, size: int) -> list[float]:
-    with running(folder, is_btrfs=True) as (old, gateway):
+def restore_seconds(folder: pathlib.Path, count: int) -> float:
+    """The CPU time for so many files, and as many links to them from another folder."""
+    with running(folder) as (old, gateway):
+        write_files(gateway, range(count), SMALL_FILE_BYTES)
+        for number in range(count):
+            (gateway.volumes / f"data/{number // 100}/link-{number}").symlink_to(f"../0/upload-{number % 100:08}.jpg")
+        save(old, gateway)
+        gateway.stop()
+        before = cpu_seconds(old.process.pid)
+        second = rig.Machine(old, "two", ())
+        await_gateway(second, lambda: "restored snapshot" in second.printed())
+        seconds = cpu_seconds(old.process.pid, second.process.pid) - before
+        subprocess.run(["diff", "-rq", "--no-dereference", gateway.volumes / "data", second.volumes / "data"], check=True)
+        return seconds
+
+
+def measure_pauses(folder: pathlib.Path, file_system: str, count: int, size: int) -> list[float]:
+    with running(folder, file_system) as (old, gateway):
         for each in range(PAUSES):
             write_files(gateway, range(0, count, 100 if each else 1), size)
             save(old, gateway)
@@ -174,13 +191,18 @@ def measure(bench: Any) -> None:
         bench.say("skipped, because confined workloads need root")
         return
     folder, row, earlier = bench.folder / "snapshot-costs", bench.table.row, os.environ.get("SNAPSHOT_AGAINST")
-    parts = os.environ.get("SNAPSHOT_PARTS", "cpu,handover,pause,memory")
+    parts = os.environ.get("SNAPSHOT_PARTS", "cpu,links,handover,pause,memory")
     if "cpu" in parts:
         rounds = [measure_cpu(folder) for _ in bench.rounds("two snapshots, a restore, and restic", 3)]
         cpu = {name: [each[name] for each in rounds] for name in rounds[0]}
+        row("snapshots_first", f"a first snapshot of {FILES:,} files", "CPU s", cpu["first"], less=True)
         row("snapshots_unchanged", f"an unchanged snapshot of {FILES:,} files", "CPU s", cpu["unchanged"], "the first", cpu["first"],
             reach=0.1, less=True)
         row("snapshots_restore", f"a restore of {FILES:,} files", "CPU s", cpu["restore"], "restic", cpu["restic"], reach=1.5, less=True)
+    if "links" in parts:
+        pairs = [(restore_seconds(folder, 10 * FILES), restore_seconds(folder, FILES)) for _ in bench.rounds("restores of links", 3)]
+        row("snapshots_restore_links", f"a restore of {10 * FILES:,} small files and as many links with '..'", "CPU s",
+            [many for many, _ in pairs], "a tenth of them", [few for _, few in pairs], reach=12, less=True)
     if "handover" in parts:
         ours, theirs = [], []
         for _ in bench.rounds("a handover", 3):
@@ -190,10 +212,14 @@ def measure(bench: Any) -> None:
         row("snapshots_handover", f"the app's closed time in a handover, after 1 % of {FILES:,} files changed", "s", ours, earlier, theirs,
             reach=0.25 if earlier else None, less=True)
     if "pause" in parts:
-        for name, count, size in (("snapshots_pause", FILES, FILE_BYTES), ("snapshots_pause_small", 10 * FILES, SMALL_FILE_BYTES)):
-            bench.say(f"{PAUSES} snapshots of {count:,} files on Btrfs")
-            pauses = measure_pauses(folder, count, size)
-            row(name, f"the median pause on Btrfs, with {count:,} files of {size:,} bytes", "s", [statistics.median(pauses)],
+        for name, file_system, count, size in (("snapshots_pause", "Btrfs", FILES, FILE_BYTES),
+                                               ("snapshots_pause_small", "Btrfs", 10 * FILES, SMALL_FILE_BYTES),
+                                               ("snapshots_pause_ext4", "ext4", 10 * FILES, SMALL_FILE_BYTES)):
+            if file_system == "ext4" and os.environ.get(against.EARLIER_VARIABLE):
+                continue  # 0.6.0 does not pause there.
+            bench.say(f"{PAUSES} snapshots of {count:,} files on {file_system}")
+            pauses = measure_pauses(folder, file_system.lower(), count, size)
+            row(name, f"the median pause on {file_system}, with {count:,} files of {size:,} bytes", "s", [statistics.median(pauses)],
                 reach=1, of="value", less=True, pauses=pauses)
     if "memory" in parts:
         bench.say(f"memory with {FILES:,} and {10 * FILES:,} files")

@@ -69,8 +69,8 @@ class Machine(Instance):
 
 
 class SnapshotTrustee(Incumbent):
-    def __init__(self, folder, terms=""):
-        super().__init__(folder, edit=lambda text: with_workload(text, f"{SECTION}{terms}    snapshots: {{every: 1d, keep: 7d}}\n"))
+    def __init__(self, folder, terms="", snapshots="every: 1d, keep: 7d"):
+        super().__init__(folder, edit=lambda text: with_workload(text, f"{SECTION}{terms}    snapshots: {{{snapshots}}}\n"))
         config = self.dir / "holdfast.yaml"
         config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{free_port()}", 1))
         self.releases = 0
@@ -92,6 +92,9 @@ class SnapshotTrustee(Incumbent):
         done = self.cli("workload", "snapshot", "site", "--json", profile="oracle", check=False)
         assert done.returncode == 0 or "workload.snapshot.failed" in done.stdout + done.stderr, done.stdout + done.stderr
         return json.loads(done.stdout)["snapshots"][0]["snapshot"] if done.returncode == 0 else None
+
+    def test(self):
+        return self.cli("workload", "snapshot", "site", "--test", profile="oracle", check=False)
 
     def snapshots(self):
         return self.client("oracle").call("GET", "/v1/workloads/site/snapshots").json()["snapshots"]

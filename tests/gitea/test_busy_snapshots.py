@@ -89,8 +89,8 @@ def snapshot_command(service, *words, **options):
     return service.trustee.cli("workload", "snapshot", "gitea", *words, profile="oracle", **options)
 
 
-def take_snapshots(service, author, count):
-    """Returns what Gitea had confirmed before each snapshot that is not marked, by the snapshot's number."""
+def take_snapshots(service, author, count, proves=False):
+    """Returns what Gitea had confirmed before each snapshot that is good, and with `proves` also proven, by the snapshot's number."""
     good, done = {}, threading.Event()
     with concurrent.futures.ThreadPoolExecutor(1) as thread, contextlib.ExitStack() as cleanup:
         cleanup.callback(done.set)
@@ -100,7 +100,9 @@ def take_snapshots(service, author, count):
             taken = snapshot_command(service, "--json", check=False)
             if "workload.snapshot.marked" not in taken.stdout + taken.stderr:
                 assert taken.returncode == 0, taken.stdout + taken.stderr
-                good[json.loads(taken.stdout)["snapshots"][0]["snapshot"]] = confirmed
+                tested = snapshot_command(service, "--test") if proves else None
+                if not tested or "and is proven" in tested.stdout:
+                    good[json.loads(taken.stdout)["snapshots"][0]["snapshot"]] = confirmed
             service.site.wait(lambda: author.commit != confirmed[0] or working.done(), "another push")
     working.result()
     return good
@@ -141,7 +143,8 @@ def test_btrfs():
 def test_ext4():
     with service_on("ext4") as service:
         author = Author(service.site, service.people[1])
-        snapshots = take_snapshots(service, author, SNAPSHOTS)
-        print(f"{SNAPSHOTS - len(snapshots)} of {SNAPSHOTS} snapshots are marked")
-        assert len(snapshots) >= SNAPSHOTS * 0.8
+        snapshots = take_snapshots(service, author, SNAPSHOTS, proves=True)
+        print(f"{len(snapshots)} of {SNAPSHOTS} snapshots are good and proven")
+        print("pauses in ms:", *re.findall(r"paused the containers for (\d+) ms", service.site.messages()))
+        assert len(snapshots) >= SNAPSHOTS * 0.9
         restore_each(service.site, author, snapshots)

@@ -1,7 +1,7 @@
 """The parties learn when a workload has no snapshot, or is about to lose all of them."""
 import shutil
 
-from custody.people import export_log
+from custody.people import audit, export_log
 from custody.rig import Incumbent, error_code
 from custody.snapshot_routes import with_snapshots
 from holdfast import run
@@ -45,7 +45,10 @@ def test_a_snapshot_that_only_a_newer_log_has_is_shown_as_lost(tmp_path):
             last = gateway.save(name.encode())
             server.cli("backup", tmp_path / name, "--keys", tmp_path / f"{name}-keys", profile="oracle")
         gateway.client.close()
-        assert "lost" not in restore_with_log("newer")
+        assert not restore_with_log("newer").keys() & {"lost", "in-doubt"} and "snapshot.lost" not in str(server.status()["attention"])
         assert restore_with_log("older").items() >= {"snapshot": last, "lost": True}.items()
+        [lost] = [each for each in server.status()["attention"] if each["kind"] == "snapshot.lost"]
+        assert (lost["severity"], lost["values"]["snapshot"]) == ("critical", str(last))
+        assert f"snapshot {last} was saved" in (said := audit(server, source=server.url + "/log").stdout) and "but may be lost" in said
         [line] = [each for each in run("doctor", "--dir", server.dir, check=False).stdout.splitlines() if "is LOST" in each]
         assert line.split()[0].lower() == "warn"

@@ -111,6 +111,8 @@ CREATE DATABASE "shop-prod" OWNER "Former Owner"; ALTER DATABASE "shop-prod" SET
 \c shop-prod
 CREATE EXTENSION citext; CREATE PUBLICATION everything FOR ALL TABLES; SET ROLE "Former Owner";
 CREATE SCHEMA audit; CREATE TYPE mood AS ENUM ('fine'); CREATE TABLE users (id serial PRIMARY KEY, name citext, photo oid);
+CREATE FUNCTION audit.tidy(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(t)'; SET search_path = public, audit;
+CREATE FUNCTION slug(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT tidy(t)'; CREATE INDEX ON users (slug(name));
 CREATE VIEW names AS SELECT id, name FROM users GROUP BY id; GRANT SELECT ON users TO reader; CREATE POLICY own ON users TO reader USING (true);
 INSERT INTO users (name, photo) VALUES (E'Zoë;\r\nDROP TABLE users;', lo_from_bytea(0, 'jpg'));"""
 QUERY = """SELECT 'found', to_json(name), lo_get(photo), nextval('users_id_seq'), current_setting('is_superuser'), current_setting('work_mem')

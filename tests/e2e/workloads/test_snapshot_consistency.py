@@ -152,10 +152,12 @@ def test_a_folder_that_is_renamed_after_the_dump_has_the_same_name_in_both(old):
 def test_on_btrfs_all_volumes_are_of_one_moment_and_no_copy_outlives_a_kill(old):
     with mounted(old.folder / "state-one", "btrfs", "300M"):
         count = "exec 3<>/db/app.db; n=0; while :; do n=$((n + 1)); touch /www/$n.jpg; echo $n >&3; usleep 2000; done"
-        one = start(old, f"[ -e /db/app.db ] || ({count}) & true", database="files")
+        web = service(f"[ -e /db/app.db ] || ({count}) & true", volumes={"/www": "uploads", "/db": "database", "/cache": "cache", "/state": "state"})
+        # A volume with `ready` is saved while the copy exists.
+        old.release(containers={"web": web}, volumes={"database": "files", "uploads": "files", "cache": "none", "state": DUMP | {"ready": ["true"]}})
+        one = Machine(old, "one", ("--image", old.folder / "web.tar")).says("web: up")
         assert old.snapshot() and one.says("paused the containers") and not copies(one), one.printed()
-        with open(one.volumes / "uploads/video", "wb") as video:
-            video.truncate(1 << 36)
+        put(one.volumes, {"cache/script": "while :; do sleep 1; done"})
         old.client("oracle").call("POST", "/v1/workloads/site/snapshots")
         wait_until(lambda: one.printed().count("paused the containers") == 2 and copies(one), one.printed)
         one.kill()
