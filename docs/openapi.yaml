@@ -2754,6 +2754,7 @@ paths:
                 serving: {type: string, description: 'The hash of the saved release, if it is not that of the instance'}
                 test: {enum: [passed, failed, skipped], description: Only with `tested`. A skipped test is not logged}
                 untested: {type: array, items: {type: string}, description: Only with `tested`}
+                proven: {enum: [1], description: Only with a test that has passed and compared everything}
                 batches: {type: integer, description: The number of accepted batches. Not with `restored` or `tested`}
                 snapshot: {type: integer, description: Only with `restored` and `tested`}
       responses:
@@ -2795,7 +2796,7 @@ paths:
                         stored_bytes: {type: integer, description: The new data of the snapshot in progress}
                         test:
                           type: object
-                          properties: {result: {enum: [pending, passed, failed, skipped]}, snapshot: {type: integer}, untested: {type: array, items: {type: string}}}
+                          properties: {result: {enum: [pending, passed, failed, skipped]}, snapshot: {type: integer}, untested: {type: array, items: {type: string}}, proven: {enum: [true]}}
                   snapshots:
                     type: array
                     items:
@@ -2810,6 +2811,7 @@ paths:
                         marked: {type: boolean, description: It may be inconsistent}
                         handed_over: {type: boolean, description: It is a final snapshot of the previous trustee}
                         restored: {type: boolean}
+                        gaps: {type: array, items: {type: string}, description: 'What it lacks, such as `instant` or `unlisted/VOLUME`'}
                         parts: {type: array, items: {type: string}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -2886,7 +2888,8 @@ paths:
             of each declared index, which is `ready` once it can be queried. `trustee`, `trustee-since`, `rollback-check`, `escrow-threshold`,
             `keyholders`, `handover`, `holders`, `successions`, `rehearsal`, `snapshots` and `gaps` describe who holds the data and the shares.
             An item of `snapshots` has `test` once the workload's snapshot was tested: `at`, `snapshot`, `result` (`passed` or `failed`)
-            and `untested` (a list out of `vault`, `destinations`, `mirror` and `ports`).
+            and `untested` (a list out of `vault`, `destinations`, `mirror` and `ports`). It has the `gaps` of the last good snapshot, or `lost`.
+            Under `test-every`, it has `test-overdue`, and `proven` with `snapshot`, `at`, `expired`, and usually `saved` and `age-seconds`.
           content:
             application/json:
               schema:

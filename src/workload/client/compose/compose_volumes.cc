@@ -45,13 +45,8 @@ VolumeAdvice advise_postgres(const workload::Database& database, const sealed::C
     return {database.volume, " files",
             fmt::format("PostgreSQL {} is too old for Holdfast's commands, and erasure does not reach it. {}", major,
                         kNeedsBtrfs)};
-  const bool has_own_port =
-      mentions(fmt::format("{}", fmt::join(container.command, " ")), {" -p ", " port=", "--port="});
-  const std::string port_advice = has_own_port && variables["PGPORT"].empty()
-                                      ? ". Set PGPORT to the port in its command, or it cannot be saved or loaded"
-                                      : "";
   return {database.volume, fmt::format(" {{save: postgresql, container: {}}}", drafted_scalar(container.name)),
-          "erasure does not reach this PostgreSQL until the workload file has a 'mirror'" + port_advice};
+          "erasure does not reach this PostgreSQL until the workload file has a 'mirror'"};
 }
 
 VolumeAdvice advise_mysql(const workload::Database& database) {
