@@ -110,7 +110,7 @@ Result<void> Session::apply(const Changes& changes) {
     if (changes.truncated.contains(read.front()->oid))
       state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing' AND collection = ?", {table.source().tag()});
     if (std::ranges::any_of(read, [&](const Table* each) { return changes.unreadable.contains(each->oid); })) {
-      state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {table.source().tag()});
+      state_.require_copy(table.source().tag());
       needs_copy_ = needs_copy_ || !table.is_copy_due();  // A running copy starts again by itself.
       copied_people_.clear();
     }

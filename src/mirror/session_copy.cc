@@ -68,9 +68,8 @@ Result<void> Session::begin_repair() {
       state_.set(listed_setting(tag), or_null(is_known ? "yes" : ""));
       if (!is_known) state_.run("UPDATE rows SET hash = ? WHERE hash <> 0 AND collection = ?", {kStale, tag});
     }
-    state_.run("UPDATE people SET pseudonym = NULL");
-    state_.run("UPDATE copies SET basis = NULL");
-    state_.people_changed();
+    People(state_).forget_pseudonyms();
+    state_.require_all_copies();
     state_.set("repair", "listing");
   }
   if (state_.setting("repair").is_null) return {};
@@ -131,12 +130,11 @@ Result<void> Session::plan_copies() {
         "IN "
         "(SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?1)",
         {source.tag()});
-    state_.run("UPDATE people SET hold = 'missing' WHERE stage = 'deleted' AND hold IS NULL AND collection = ?",
-               {source.tag()});
+    People(state_).hold_all_as_missing(source.tag());
     if (state_.run("UPDATE copies SET identity = ?1 WHERE collection = ?2 AND identity <> ?1",
                    {source.identity(), source.tag()}) > 0)
       table.forget_rows();
-    state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {source.tag()});
+    state_.require_copy(source.tag());
   }
   return state_.commit();
 }

@@ -154,7 +154,7 @@ Result<void> Session::open_tables(bool is_strict) {
     if (source.error().code == Code::unavailable) return tl::unexpected<Error>(source.error());
     health.problems.push_back(source.error().text());
     broken_.push_back(&mapped);
-    state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {std::int64_t{agreement::tag_of(mapped.name)}});
+    state_.require_copy(agreement::tag_of(mapped.name));
   }
   for (const auto& [why, names] : polled) {
     health.warnings.push_back(to_plain(fmt::format("{}: read in full every {} s, because {}", fmt::join(names, ", "),
@@ -179,14 +179,13 @@ void Session::forget_unmapped() {
     for (const char* const statement :
          {"DELETE FROM rows WHERE collection = ?", "DELETE FROM links WHERE collection = ?",
           "DELETE FROM retries WHERE collection = ?", "DELETE FROM removals WHERE collection = ?",
-          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?",
-          "UPDATE people SET collection = 0 WHERE collection = ?"}) {
+          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?"}) {
       state_.run(statement, {row[0].number});
     }
+    People(state_).leave_collection(row[0].number);
   }
   // A corrected hook gets another chance at those whose rows the old one left.
-  if (state_.setting("hooks").number != state_.hash(hooks))
-    state_.run("UPDATE people SET retry_at = 0 WHERE stage = 'requested'");
+  if (state_.setting("hooks").number != state_.hash(hooks)) People(state_).retry_hooks();
   state_.set("hooks", state_.hash(hooks));
 }
 
@@ -210,7 +209,7 @@ Result<void> Session::check_continuity(Connection& replication) {
     const std::string setting = fmt::format("table {}", tag);
     const State::Value known = state_.setting(setting);
     // The state of an earlier release has no fingerprints.
-    if (known.is_null) state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {tag});
+    if (known.is_null) state_.require_copy(tag);
     if (known.is_null) upgraded.insert(people.name);
     // A dump that is loaded into the same database creates the table again.
     is_broken = is_broken || (!known.is_null && known.number != oid && !catalogue_.at(people.table).is_view);
@@ -259,21 +258,20 @@ Result<void> Session::open_slot(Connection replication) {
     has_new_member = has_new_member || has_joined(&table);
   }
   for (const TableSync& table : tables_) {
-    if (std::ranges::any_of(table.source().tables(), has_joined))
-      state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {table.source().tag()});
+    if (std::ranges::any_of(table.source().tables(), has_joined)) state_.require_copy(table.source().tag());
   }
   const bool is_republished =
       slot_.publication != state_.setting("publication").text || (has_new_member && Restoration(state_).is_running());
   const bool is_other = is_other_database(), is_lost = is_slot_lost();
   // A crash also sets a slot back, but a copy of the server's disk looks the same.
   const bool may_be_restored = slot_.confirmed < position && slot_.started != state_.setting("started").text;
-  if (is_other || is_lost || is_republished || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
+  if (is_other || is_lost || is_republished || may_be_restored) state_.require_all_copies();
   if (is_other) {
     state_.run("UPDATE tombstones SET may_return = 0");
     state_.run("UPDATE checks SET started = NULL");
     // Another database may have given these ids to other people.
-    state_.run("UPDATE people SET hold = iif(?, hold, 'requests'), retry_at = 0 WHERE stage = 'requested'",
-               {std::int64_t{Restoration(state_).is_from_snapshot()}});
+    if (!Restoration(state_).is_from_snapshot()) People(state_).pause_requests();
+    People(state_).retry_hooks();
   }
   if (is_other || is_lost || is_republished) {
     const std::string_view why = is_other  ? "the database was restored or replaced"

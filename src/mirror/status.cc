@@ -14,6 +14,7 @@
 #include "base/plain.h"
 #include "mirror/erasure/erasure_status.h"
 #include "mirror/source/row_source.h"
+#include "mirror/state/people.h"
 #include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
@@ -25,73 +26,75 @@ namespace json = boost::json;
 struct Pause {
   std::string_view name, text;
   const char* count;
-  std::array<const char*, 2> confirm;
+  void (*confirm)(State&);
 };
 
 constexpr std::array<Pause, 12> kPauses{{
-    {"deletions",
-     "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
+    {"deletions", "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
-     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'deletions'"}},
+     [](State& state) { People(state).approve(Leaving::deleted, "deletions"); }},
     {"bystanders",
      "people were deleted while the app erased somebody else, perhaps by a cascade. If they did not ask for it, put "
      "their rows back. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'bystanders'",
-     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'bystanders'"}},
+     [](State& state) { People(state).approve(Leaving::deleted, "bystanders"); }},
     {"missing-people",
      "people are gone without a DELETE: from a polled table or view, after a TRUNCATE or a lost slot, or by the "
      "mapping's 'where'. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing' AND subject NOT IN (SELECT subject FROM "
      "doubts WHERE row IS NOT NULL)",
-     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing' AND subject NOT IN (SELECT "
-      "subject FROM doubts WHERE row IS NOT NULL)"}},
+     [](State& state) { People(state).approve_missing(); }},
     {"same-people",
      "rows do not resemble the people whom the vault has under their ids, as after a restore. If they are the same "
      "people, confirming mirrors them, and runs their pending erasures in the app",
      "SELECT count(*) FROM contested_people",
-     {"UPDATE doubts SET is_same = 1 WHERE subject IN contested_people"}},
+     [](State& state) { state.run("UPDATE doubts SET is_same = 1 WHERE subject IN contested_people"); }},
     {"other-people",
      "if those rows are other people's, confirming erases the former people in the vault, and gives the new ones "
      "subjects of their own",
-     "SELECT count(*) FROM contested_people",
-     {"UPDATE people SET stage = 'deleted', hold = 'approved' WHERE subject IN contested_people"}},
+     "SELECT count(*) FROM contested_people", [](State& state) { People(state).approve_contested(); }},
     {"unfinished",
      "the restored app stays closed, because erasures have not finished in it. Confirming lets it open while they stay "
      "pending",
      "SELECT count(*) FROM awaited_checks WHERE is_stuck AND (SELECT value FROM settings WHERE name = 'restoration') = "
      "'snapshot'",
-     {"REPLACE INTO excused SELECT subject FROM awaited_checks WHERE is_stuck"}},
-    {"missing-rows",
-     "rows are gone from the database without a DELETE. Confirming removes their records",
+     [](State& state) { state.run("REPLACE INTO excused SELECT subject FROM awaited_checks WHERE is_stuck"); }},
+    {"missing-rows", "rows are gone from the database without a DELETE. Confirming removes their records",
      "SELECT count(*) FROM removals LEFT JOIN people USING (subject) WHERE removals.hold = 'missing' AND stage IS NULL",
-     {"UPDATE removals SET hold = NULL WHERE hold = 'missing' AND subject NOT IN (SELECT subject FROM people WHERE "
-      "stage = 'deleted')"}},
+     [](State& state) {
+       state.run(
+           "UPDATE removals SET hold = NULL WHERE hold = 'missing' AND subject NOT IN (SELECT subject FROM people "
+           "WHERE "
+           "stage = 'deleted')");
+     }},
     {"requests",
      "more people were erased in the vault than 'erasures-per-hour' allows, or the database was replaced since. "
      "Confirming erases them in the app",
      "SELECT count(*) FROM people WHERE stage = 'requested' AND hold = 'requests'",
-     {"UPDATE people SET hold = 'approved' WHERE stage = 'requested' AND hold = 'requests'"}},
+     [](State& state) { People(state).approve(Leaving::requested, "requests"); }},
     {"strangers",
      "the vault erased people whom this mirror has never stored. Make sure that the app does not have them. Confirming "
      "acknowledges their notices",
      "SELECT count(*) FROM notices WHERE hold = 'strangers'",
-     {"UPDATE notices SET hold = NULL WHERE hold = 'strangers'"}},
+     [](State& state) { state.run("UPDATE notices SET hold = NULL WHERE hold = 'strangers'"); }},
     {"unchecked",
      "the mirror cannot decide about rows or files of erased people, for the reasons above. Confirming leaves them, "
      "and acknowledges the erasures as not checked",
      "SELECT count(*) FROM checks WHERE doubt IS NOT NULL AND NOT is_waived",
-     {"UPDATE checks SET is_waived = 1 WHERE doubt IS NOT NULL"}},
+     [](State& state) { state.run("UPDATE checks SET is_waived = 1 WHERE doubt IS NOT NULL"); }},
     {"returned",
      "the database has erased people again. Delete their rows, unless they have signed up again. Confirming mirrors "
      "them",
      "SELECT count(*) FROM retries WHERE code = 'mirror.subject.erased'",
-     {"UPDATE tombstones SET may_return = 1 WHERE hash IN returned_people",
-      "UPDATE retries SET due = 0, code = NULL WHERE code = 'mirror.subject.erased'"}},
+     [](State& state) {
+       state.run("UPDATE tombstones SET may_return = 1 WHERE hash IN returned_people");
+       state.run("UPDATE retries SET due = 0, code = NULL WHERE code = 'mirror.subject.erased'");
+     }},
     {"first-copy",
      "the vault has erased people before, and this state is new. Make sure that the database does not have them. "
      "Confirming starts the copy",
      "SELECT count(*) FROM settings WHERE name = 'first copy' AND value = 'paused'",
-     {"UPDATE settings SET value = 'approved' WHERE name = 'first copy'"}},
+     [](State& state) { state.run("UPDATE settings SET value = 'approved' WHERE name = 'first copy'"); }},
 }};
 
 constexpr std::chrono::milliseconds kStatusPoll{20};
@@ -311,9 +314,7 @@ Result<bool> take_requests(const std::string& folder, State& state) {
   for (const Pause& pause : kPauses) {
     const auto most = take_request(folder, pause.name);
     if (!most || state.value(pause.count).number > *most) continue;
-    for (const char* const statement : pause.confirm) {
-      if (statement) state.run(statement);
-    }
+    pause.confirm(state);
     state.people_changed();
   }
   HF_CHECK(state.commit());

@@ -9,23 +9,23 @@
 namespace holdfast::mirror {
 
 /// The new erasures of a stage proceed or wait together, so that no part of a burst slips through.
-void Erasures::approve(std::string_view stage, std::string_view pause) {
+void Erasures::approve(Leaving leaving, std::string_view pause) {
   constexpr UnixMillis kHour = 3'600'000;
+  const std::string_view stage = to_string(leaving);
   const std::int64_t count =
       state_.value("SELECT count(*) FROM people WHERE stage = ? AND hold IS NULL", {stage}).number;
   if (count == 0) return;
   state_.run("DELETE FROM approvals WHERE at < ?", {now() - kHour});
   const bool is_burst = count + state_.value("SELECT sum(count) FROM approvals WHERE stage = ?", {stage}).number >
                         mapping_.erasures_per_hour;
-  state_.run("UPDATE people SET hold = ? WHERE stage = ? AND hold IS NULL", {is_burst ? pause : "approved", stage});
+  People(state_).hold_new(leaving, is_burst ? pause : "approved");
   if (!is_burst) state_.run("INSERT INTO approvals VALUES (?, ?, ?)", {stage, now(), count});
 }
 
 /// The erasures since a snapshot arrive together, which is no sign of an accident.
 void Erasures::approve_requests() {
-  if (Restoration(state_).is_from_snapshot())
-    state_.run("UPDATE people SET hold = 'approved' WHERE stage = 'requested' AND hold IS NULL");
-  approve("requested", "requests");
+  if (Restoration(state_).is_from_snapshot()) People(state_).hold_new(Leaving::requested, "approved");
+  approve(Leaving::requested, "requests");
 }
 
 bool Erasures::has_deleted_people() {
@@ -74,14 +74,11 @@ Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, UnixMillis c
   for (auto ids = state_.texts(kPage, {{}, ""}); !ids.empty(); ids = state_.texts(kPage, {{}, ids.back()}))
     HF_CHECK(look_for(ids));
   HF_CHECK(check());
-  if (is_app_erasing(current_at))
-    state_.run("UPDATE people SET hold = 'bystanders' WHERE stage = 'deleted' AND hold IS NULL");
-  approve("deleted", "deletions");
+  if (is_app_erasing(current_at)) People(state_).hold_new(Leaving::deleted, "bystanders");
+  approve(Leaving::deleted, "deletions");
   const auto approved = state_.texts(kPage, {"approved", ""});
   HF_CHECK(look_for(approved));
-  for (const std::string& id : approved)
-    state_.run("UPDATE people SET stage = 'erasing' WHERE subject = ? AND stage = 'deleted' AND hold = 'approved'",
-               {id});
+  for (const std::string& id : approved) People(state_).begin_erasing(id);
   return finish_erasing();
 }
 
@@ -152,9 +149,7 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
       if (is_shared && !was_erased) return {};
       const bool erases = was_erased && !is_shared && !is_vault_newer;
       if (!erases) Identities(state_).doubt(source, record);
-      state_.run("INSERT INTO people (subject, collection, stage, hold) VALUES (?, ?, ?, 'missing')",
-                 {id, source.tag(), erases ? "erasing" : "deleted"});
-      state_.person_changed(id);
+      erases ? People(state_).add_erasing(id, source.tag()) : People(state_).add_missing(id, source.tag());
       state_.wake(id);
     }
     if (is_shared) return {};
@@ -178,11 +173,7 @@ void Erasures::note_request(const std::string& id, UnixMillis erased, UnixMillis
   state_.run("UPDATE checks SET deadline = ? WHERE subject = ?", {due, id});
   if (state_.person(id).stage == Person::Stage::unknown) return;  // The mirror has erased them itself.
   state_.run("DELETE FROM file_copies WHERE subject = ?", {id});
-  state_.run(
-      "UPDATE people SET stage = 'requested', hold = NULL, since = ?, deadline = ?, retry_at = 0 "
-      "WHERE subject = ? AND stage IS NOT 'requested'",
-      {now(), due, id});
-  state_.person_changed(id);
+  People(state_).note_request(id, due);
   state_.run("REPLACE INTO tombstones VALUES (?, 0)", {state_.hash(id)});
   state_.run("DELETE FROM removals WHERE subject = ?", {id});
   state_.run("UPDATE rows SET key = NULL, hash = 0 WHERE subject = ?", {id});
@@ -221,7 +212,7 @@ Result<void> Erasures::find_past_requests(std::chrono::milliseconds erase_within
       if (!Restoration(state_).is_from_snapshot()) continue;
       // The notice is acknowledged, so whatever held this erasure up has been decided.
       state_.run("DELETE FROM excused WHERE who = ?", {id});
-      state_.run("UPDATE people SET hold = NULL WHERE subject = ?", {id});
+      People(state_).release_hold(id);
     }
   }
   approve_requests();
@@ -233,12 +224,8 @@ Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
     if (hook_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
     const std::vector<Result<void>> results = hook_.get();
     hook_ended_at_ = now();
-    // A hook that has succeeded is not repeated, because the id could belong to a new account by then.
     for (std::size_t i = 0; i < results.size(); ++i) {
-      state_.run(
-          "UPDATE people SET problem = ?1, retry_at = iif(?1 IS NULL, NULL, ?2 + min(600000, 1000 + ?2 - since)), "
-          "since = iif(?1 IS NULL, ?2, since) WHERE subject = ?3",
-          {results[i] ? State::Argument() : results[i].error().what, now(), in_hook_[i]});
+      People(state_).note_hook_result(in_hook_[i], results[i]);
       state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {in_hook_[i]});
     }
     in_hook_.clear();

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "mirror/state/people.h"
 #include "mirror/sync/table_sync.h"
 
 namespace holdfast::mirror {
@@ -35,7 +36,7 @@ class Erasures {
   bool has_request_since(UnixMillis time);
 
  private:
-  void approve(std::string_view stage, std::string_view pause);
+  void approve(Leaving leaving, std::string_view pause);
   void approve_requests();
   bool is_app_erasing(UnixMillis current_at);
   void begin_check(const std::string& id, UnixMillis erased);

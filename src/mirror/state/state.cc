@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "base/hash.h"
+#include "mirror/state/people.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -209,8 +210,7 @@ void State::forget(const std::string& id) {
   }
   run("UPDATE fingerprints SET until = ? WHERE person = ?", {now() + kFingerprintsKept, hash(id)});
   run("DELETE FROM doubts WHERE subject = ?", {id});
-  run("DELETE FROM people WHERE subject = ?", {id});
-  person_changed(id);
+  People(*this).forget(id);
   wake(id);
 }
 

@@ -73,11 +73,17 @@ class State : public Database {
   Value setting(std::string_view name) { return value("SELECT value FROM settings WHERE name = ?", {name}); }
   void set(std::string_view name, Argument to) { run("REPLACE INTO settings VALUES (?, ?)", {name, to}); }
 
-  /// It is cached, and valid until the next call. Call people_changed() after an update of the table.
+  /// It is cached, and valid until the next call. people.h writes the table. Call people_changed() after an
+  /// update of `doubts`.
   const Person& person(const std::string& id);
   void people_changed() { people_ = {}; }
   void person_changed(const std::string& id) { people_.erase(id); }
 
+  /// Has the collection's table compared with the vault again.
+  void require_copy(std::int64_t collection) {
+    run("UPDATE copies SET basis = NULL WHERE collection = ?", {collection});
+  }
+  void require_all_copies() { run("UPDATE copies SET basis = NULL"); }
   /// Has the rows read again that depend on `target`: a person's id, or a joined row.
   void wake(std::string_view target);
   /// Removes the id of somebody whom the vault no longer has, except from their open check.

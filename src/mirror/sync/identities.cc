@@ -7,6 +7,7 @@
 #include "base/plain.h"
 #include "importer/ingest/rows.h"
 #include "mirror/residue/residue.h"
+#include "mirror/state/people.h"
 #include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
@@ -99,10 +100,8 @@ void Identities::claim(const std::string& id) {
   const State::Value collection = state_.value("SELECT collection FROM unclaimed WHERE person = ?", {state_.hash(id)});
   if (collection.is_null) return;
   state_.run("DELETE FROM unclaimed WHERE person = ?", {state_.hash(id)});
-  state_.run("INSERT INTO people (subject, collection, stage, hold) VALUES (?, ?, 'deleted', 'missing')",
-             {id, collection.number});
   state_.run("REPLACE INTO doubts (subject) VALUES (?)", {id});
-  state_.person_changed(id);
+  People(state_).add_missing(id, collection.number);
 }
 
 void Identities::doubt(const RowSource& people, const ListedRecord& record) {

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "mirror/state/people.h"
 #include "mirror/sync/file_copies.h"
 
 namespace holdfast::mirror {
@@ -61,9 +62,8 @@ Result<void> register_people(State& state, VaultClient& vault, const std::string
   for (const auto& [id, given] : people) {
     const std::string pseudonym = given.value_or("");
     if (pseudonym.empty()) continue;
-    state.run("UPDATE people SET pseudonym = ? WHERE subject = ?", {pseudonym, id});
+    People(state).set_pseudonym(id, pseudonym);
     state.run("REPLACE INTO pseudonyms VALUES (?, ?)", {pseudonym, id});
-    state.person_changed(id);
   }
   return {};
 }
@@ -181,8 +181,7 @@ Result<void> Outbox::settle() {
                    {state_.hash(row.record.subject), row.record.subject}) > 0) {
       state_.forget(row.record.subject);
     }
-    state_.run("UPDATE people SET pseudonym = NULL WHERE subject = ?", {row.record.subject});
-    state_.person_changed(row.record.subject);
+    People(state_).set_pseudonym(row.record.subject, "");
   }
   state_.set("sent rows", {});
   sent_.clear();

@@ -1,6 +1,7 @@
 #include "mirror/sync/restoration.h"
 
 #include "base/plain.h"
+#include "mirror/state/people.h"
 #include "mirror/sync/identities.h"
 
 namespace holdfast::mirror {
@@ -26,7 +27,7 @@ void Restoration::begin() {
   Identities(state_).doubt_everybody();
   // A physical backup also brings back those whom the app has deleted.
   state_.run("UPDATE tombstones SET may_return = 0");
-  state_.run("UPDATE copies SET basis = NULL");
+  state_.require_all_copies();
   if (state_.setting("repair").is_null) state_.set("repair", "listing");
   if (!is_running()) state_.set("restoration", "database");
   if (!is_saved) return;
@@ -37,7 +38,7 @@ void Restoration::begin() {
   state_.run("DELETE FROM notices");
   for (const auto& check : state_.rows("SELECT subject, collection FROM checks"))
     state_.run("REPLACE INTO recently_erased VALUES (?, ?, 0)", {state_.hash(check[0].text), check[1].number});
-  state_.run("UPDATE people SET problem = NULL WHERE stage = 'requested'");
+  People(state_).forget_hook_failures();
 }
 
 void Restoration::erase_again(RowSource& source, SourceRow& row) {
@@ -53,11 +54,7 @@ void Restoration::erase_again(RowSource& source, SourceRow& row) {
              {row.subject, collection.number, now()});
   if (!is_account) return;
   state_.run("DELETE FROM excused WHERE who = ?", {row.subject});
-  state_.run(
-      "INSERT INTO people (subject, collection, stage, hold, since, retry_at) VALUES (?, ?, 'requested', 'approved', "
-      "?, 0)",
-      {row.subject, source.tag(), now()});
-  state_.person_changed(row.subject);
+  People(state_).add_approved_request(row.subject, source.tag());
 }
 
 std::vector<std::string> Restoration::obstacles() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "mirror/state/people.h"
 #include "mirror/state/traces.h"
 #include "mirror/sync/file_copies.h"
 #include "mirror/sync/identities.h"
@@ -88,19 +89,10 @@ void TableSync::release(const std::string& id, const Stored& stored, Loss loss) 
     state_.run("INSERT OR IGNORE INTO joined_rows VALUES (?, ?, ?)", {subject, source_.tag(), id});
   if (!is_people) return;
   if (loss == Loss::missing || cause_ == Cause::change) {
-    state_.run("UPDATE people SET since = ? WHERE subject = ? AND stage = 'requested'", {now(), subject});
+    People(state_).note_progress(subject);
     state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {subject});
   }
-  state_.run(
-      "UPDATE people SET stage = 'deleted', hold = ?1 WHERE subject = ?2 AND collection = ?3 AND stage IS NULL AND NOT "
-      "EXISTS "
-      "(SELECT 1 FROM rows WHERE subject = ?2 AND collection = ?3 AND key = '' AND row <> ?4)",
-      {hold, subject, source_.tag(), id});
-  state_.person_changed(subject);
-}
-
-void TableSync::hold_erasure(const std::string& subject) {
-  state_.run("UPDATE people SET hold = 'missing' WHERE subject = ? AND stage = 'deleted' AND hold IS NULL", {subject});
+  People(state_).note_deleted(subject, source_.tag(), id, is_held);
 }
 
 /// A copy runs ahead of the stream, so it also finds ordinary deletions. They need no confirmation once they arrive.
@@ -110,8 +102,7 @@ void TableSync::vouch_for(const std::string& id) {
            "SELECT subject FROM removals WHERE hold = 'missing' AND collection = ? AND row = ?", {source_.tag(), id})) {
     state_.run("UPDATE removals SET hold = NULL WHERE hold = 'missing' AND collection = ? AND row = ?",
                {source_.tag(), id});
-    state_.run("UPDATE people SET hold = NULL WHERE subject = ? AND collection = ? AND hold = 'missing'",
-               {subject, source_.tag()});
+    People(state_).vouch_for_deletion(subject, source_.tag());
   }
 }
 
@@ -140,10 +131,8 @@ std::optional<Rejection> TableSync::take_person(SourceRow& row) {
 /// Only a live row in a table of people creates a person.
 std::optional<Rejection> TableSync::admit_person(const std::string& id) {
   const Person person = state_.person(id);
-  if (person.stage != Person::Stage::unknown && person.collection == 0) {
-    state_.run("UPDATE people SET collection = ? WHERE subject = ?", {source_.tag(), id});
-    state_.person_changed(id);
-  }
+  if (person.stage != Person::Stage::unknown && person.collection == 0)
+    People(state_).set_collection(id, source_.tag());
   if (person.stage == Person::Stage::erased) return std::nullopt;
   if (person.stage == Person::Stage::live && person.collection != 0)
     return person.collection == source_.tag() ? std::nullopt : std::optional(duplicate());
@@ -160,14 +149,13 @@ std::optional<Rejection> TableSync::admit_person(const std::string& id) {
       state_.run("DELETE FROM fingerprints WHERE person = ?", {state_.hash(id)});
       state_.run("DELETE FROM former_rows WHERE subject = ?", {id});
     }
-    state_.run("INSERT INTO people (subject, collection) VALUES (?, ?)", {id, source_.tag()});
+    People(state_).admit(id, source_.tag());
     state_.wake(id);
   } else {
-    state_.run("UPDATE people SET stage = NULL, hold = NULL, collection = ? WHERE subject = ?", {source_.tag(), id});
+    People(state_).revive(id, source_.tag());
     state_.run("UPDATE removals SET hold = NULL WHERE subject = ? AND +hold = 'person'", {id});
     wake_former_rows(state_, id);
   }
-  state_.person_changed(id);
   return std::nullopt;
 }
 
@@ -240,7 +228,7 @@ Result<void> TableSync::take(SourceRow& row) {
   if (is_people && before.exists && !before.has_record && (!row.is_live || before.record.subject != row.subject))
     release(row.id, before, Loss::excluded);
   // Only a deletion erases without confirmation. Each deleted person is looked up before that, and so comes here.
-  if (is_people && row.is_filtered) hold_erasure(row.subject);
+  if (is_people && row.is_filtered) People(state_).hold_as_missing(row.subject);
   if (reads_snapshot_) Restoration(state_).erase_again(source_, row);
   if (is_people && !row.subject.empty()) rejection = take_person(row);
   const bool may_store = !is_withheld(row, before) && !rejection && row.is_live;
@@ -387,7 +375,7 @@ Result<void> TableSync::look_for(std::span<const std::string> subjects) {
     return look_for(subjects.subspan(subjects.size() / 2));
   }
   // Either the id cannot occur in this table, or its row cannot be read. Somebody must decide which.
-  hold_erasure(subjects.front());
+  People(state_).hold_as_missing(subjects.front());
   return {};
 }
 

@@ -91,7 +91,6 @@ class TableSync {
   Stored find(const std::string& id);
   bool save(const std::string& id, const Stored& before, Stored& after);
   void release(const std::string& id, const Stored& stored, Loss loss);
-  void hold_erasure(const std::string& subject);
   void drop(const std::string& id);
   void drop_unseen();
   void vouch_for(const std::string& id);
