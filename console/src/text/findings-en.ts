@@ -211,8 +211,14 @@ export const findings = {
       "A release went ahead without a snapshot",
       "No good snapshot of “{workload}” was taken just before version {version}. Going back to an older one loses the changes since.",
     ],
-    "snapshot.untested": ["A test restore is overdue", "A test of the snapshots of “{workload}” was due on {due}. It is unknown whether they restore."],
-    "snapshot.lost": ["A workload’s snapshot is lost", "The store no longer has snapshot {snapshot} of “{workload}”. The trustee must take a new one."],
+    "snapshot.untested": [
+      "A test restore is overdue",
+      "A test of the snapshots of “{workload}” was due on {due}. It is unknown whether they restore.",
+    ],
+    "snapshot.lost": [
+      "A workload’s snapshot is lost",
+      "The store no longer has snapshot {snapshot} of “{workload}”. The trustee must take a new one.",
+    ],
     "snapshot.unrestorable": [
       "A test restore failed",
       "Snapshot {snapshot} of “{workload}” failed its test on {last}, so it may not recover the workload.",

@@ -242,7 +242,10 @@ export const findings: typeof english = {
       "Un test de restauration est en retard",
       "Un test des instantanés de « {workload} » était attendu le {due}. On ignore s’ils peuvent être restaurés.",
     ],
-    "snapshot.lost": ["Un instantané est perdu", "Le stockage n’a plus l’instantané {snapshot} de « {workload} ». Un nouvel instantané est nécessaire."],
+    "snapshot.lost": [
+      "Un instantané est perdu",
+      "Le stockage n’a plus l’instantané {snapshot} de « {workload} ». Un nouvel instantané est nécessaire.",
+    ],
     "snapshot.unrestorable": [
       "Un test de restauration a échoué",
       "L’instantané {snapshot} de « {workload} » a échoué au test le {last}. Il pourrait ne pas rétablir le service.",

@@ -114,7 +114,8 @@ def test_tests_run_by_themselves_and_restored_ports_wait_for_health(tmp_path):
         wait_until(lambda: proven() == first, one.printed)
         assert f"the last proven one, snapshot {first}, is under 2 minutes old" in status_line(trustee)
         assert trustee.snapshot() and proven() == first
-        trustee.release(containers={"web": service(f"echo second; {SERVE}", healthcheck=check, **BOTH)}, volumes={"uploads": "files", "inbox": "none"})
+        trustee.release(containers={"web": service(f"echo second; {SERVE}", healthcheck=check, **BOTH)},
+                        volumes={"uploads": "files", "inbox": "none"})
         one.says("web: second")
         second = trustee.snapshot()
         wait_until(lambda: proven() == second, one.printed)
@@ -165,7 +166,8 @@ def test_two_postgresql_servers_are_saved_compared_and_restored(trustee):
     oci_image.write_layout(trustee.folder / "image", [layer], {"User": "app", "StopSignal": "SIGINT", "Env": ["PGDATA=/db/data"]})
     path, ports = "PATH=$(echo /usr/lib/postgresql/*/bin):$PATH; ", {"db": 5432, "billing": 5433}
     servers = {name: {"image": "image", "volumes": {"/db": name}, "command": sh(f"{path}{START} {port}")} for name, port in ports.items()}
-    one = start(trustee, {"web": service(SERVE, volumes={"/www": "uploads"}), **servers}, {"db": "postgresql", "billing": "postgresql", "uploads": "files"},
+    one = start(trustee, {"web": service(SERVE, volumes={"/www": "uploads"}), **servers},
+                {"db": "postgresql", "billing": "postgresql", "uploads": "files"},
                 "--image", trustee.folder / "image")
     sql(one, "db", SCHEMA)
     sql(one, "billing", "CREATE TABLE invoices AS SELECT 500 AS cents")

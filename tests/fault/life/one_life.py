@@ -70,7 +70,8 @@ class Life:
         self.site.start_first_gateway()
         until("the site", self.inspection.serves)
         for _ in range(4):
-            assert self.people.sign_up() and all(self.people.in_app(self.people.all[-1], action) for action in ("write", "upload", "scan", "move", "scan"))
+            assert self.people.sign_up()
+            assert all(self.people.in_app(self.people.all[-1], action) for action in ("write", "upload", "scan", "move", "scan"))
         until("the mirror", self.inspection.is_mirror_current)
         self.operations.snapshot()
 

@@ -136,7 +136,8 @@ def write_workload(folder, images, setup, version, code, flaw=None):
         "migrate": {"image": str(images / "migrate.tar"), "once": True,
                     "command": ["sh", "-c", "exit 1" if flaw == "migration" else migration(code)]},
         "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"],
-                "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "environment": {"CODE": str(code), "IDS": setup.ids}, "depends-on": {"migrate": "completed"}}}
+                "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "environment": {"CODE": str(code), "IDS": setup.ids},
+                "depends-on": {"migrate": "completed"}}}
     shutil.copytree(images / "holdfast-images", folder / "holdfast-images", dirs_exist_ok=True)
     (folder / "mirror.yaml").write_text(json.dumps(mapping(setup)) + "\n")
     volumes = {"database": setup.database, "numbers": "postgresql", "uploads": "files", "inbox": "files"}

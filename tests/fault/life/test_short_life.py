@@ -12,4 +12,5 @@ from workload_rig import needs_root  # noqa: E402
 def test_a_short_life_keeps_the_rules():
     done = subprocess.run([sys.executable, "-B", HERE / "lives.py", "--seed=134446", "--events=6"], stdout=subprocess.PIPE, text=True)
     assert done.returncode == 0, done.stdout
-    assert all(f"1 {event}" in done.stdout for event in ("release", "erase:my-data", "snapshot:move", "lose-machine", "kill:server")), "choose a seed with these"
+    events = "release", "erase:my-data", "snapshot:move", "lose-machine", "kill:server"
+    assert all(f"1 {event}" in done.stdout for event in events), "choose a seed with these"

@@ -97,7 +97,9 @@ export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode {
               <tr key={row.workload}>
                 <th scope="row">{plain(row.workload)}</th>
                 <td>
-                  {(row.overdue || row.expired || row.lost) && <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>}
+                  {(row.overdue || row.expired || row.lost) && (
+                    <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>
+                  )}
                   {when(row.saved)}
                   <Gaps gaps={row.gaps ?? []} />
                 </td>
