@@ -191,3 +191,30 @@ class Schema:
         """These rows, and all that the declared cascades delete with them."""
         more = self.referring(rows, "CASCADE") - rows
         return self.cascade(rows | more) if more else rows
+
+
+class SchemaWithoutKeys(Schema):
+    """An older app's tables: no foreign keys, a prefix before each column, and links whose names say little."""
+
+    def __init__(self, seed: int) -> None:
+        super().__init__(seed)
+        self.names: dict[Table, dict[str, str]] = {}
+        for table, letter in zip(self.tables, "abcdefghijklmnopqrstuvwxyz"):
+            stems = {name: name for name in table.rows[0].values}
+            for link in table.links:
+                link.on_delete = None
+                others = ["ref", *["author"] * (link.target in (self.people, self.actors))] if link.meaning == "owner" else []
+                stems[link.column] = self.random.choice([link.column, link.column.removesuffix("_id"), *others])
+            self.names[table] = {name: f"z{letter}_{stem}" for name, stem in stems.items()}
+
+    def link_author(self, table: Table) -> None:
+        self.link(table, self.random.choice([self.people, self.actors]), "owner")
+
+    def sql(self) -> str:
+        return super().sql() + "".join(f"ALTER TABLE {table.name} RENAME {old} TO {new};\n"
+                                       for table, names in self.names.items() for old, new in names.items())
+
+    def owner_options(self) -> list[str]:
+        """What somebody who knows the app would give to --owner."""
+        return [f"{table.name}.{self.names[table][link.column]}" for table in self.tables for link in table.links
+                if link.meaning == "owner" and self.chance(0.8)]

@@ -15,6 +15,7 @@
 #include "disclosure/value.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/postgres/source.h"
 
@@ -42,7 +43,8 @@ constexpr const char* kColumnsQuery = R"(
     SELECT d.oid, b.base, d.typnotnull OR b.required FROM pg_type d JOIN bases b ON d.typbasetype = b.type)
   SELECT a.attrelid, a.attname, a.attnotnull OR b.required, format_type(a.atttypid, a.atttypmod), t.typname,
          t.typcategory, e.typcategory, a.attndims > 1,
-         t.typname IN ('citext', 'numeric') OR NOT o.collisdeterministic
+         t.typname IN ('citext', 'numeric') OR NOT o.collisdeterministic,
+         EXISTS (SELECT FROM pg_index i WHERE i.indrelid = a.attrelid AND i.indkey[0] = a.attnum)
   FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN bases b ON b.type = a.atttypid
        JOIN pg_type t ON t.oid = b.base LEFT JOIN pg_type e ON e.oid = t.typelem
        LEFT JOIN pg_collation o ON o.oid = a.attcollation
@@ -146,6 +148,7 @@ class Catalogue {
     SourceColumn column{.name = text_at(row, 1), .type_reason = text_at(row, 3), .required = is_true_at(row, 2)};
     set_type(column, text_at(row, 4), text_at(row, 5), text_at(row, 6), is_true_at(row, 7));
     column.is_inexact = is_true_at(row, 8);
+    column.is_indexed = is_true_at(row, 9);
     if (!is_plain_line(column.name)) column.unusable = "its name has control characters";
     source_.tables[table->second].columns.push_back(std::move(column));
   }
@@ -288,7 +291,7 @@ Result<void> sample_table(postgres::Connection& connection, SourceTable& table) 
       HF_CHECK(sample_large_objects(connection, table, column));
       continue;
     }
-    if (!column.unusable.empty() || column.type == FieldType::bytes || column.type == FieldType::json) continue;
+    if (!column.unusable.empty() || column.type == FieldType::bytes) continue;
     sampled.push_back(&column);
     values.push_back(fmt::format("left({}::text, {})", postgres::quote_identifier(column.name), kCharactersSampled));
   }
@@ -321,12 +324,27 @@ Result<void> read_person_ids(postgres::Connection& connection, SourceTable& tabl
   return {};
 }
 
+/// A sample has a table's first rows, which usually refer to the lowest ids.
+Result<void> read_lowest_ids(postgres::Connection& connection, SourceTable& table, std::size_t count) {
+  if (table.sample_is_whole || table.primary_key.size() != 1) return {};
+  SourceColumn& column = table.columns[table.primary_key.front()];
+  if (column.sql_type != "integer" || !column.unusable.empty()) return {};
+  HF_TRY(const std::vector<Row> rows,
+         connection.query(fmt::format("SELECT {0} FROM {1} WHERE {0} IS NOT NULL ORDER BY 1 LIMIT {2}",
+                                      postgres::quote_identifier(column.name), sql_name(table), count)));
+  for (const Row& row : rows) column.sorted_numbers.push_back(std::strtoll(text_at(row, 0).c_str(), nullptr, 10));
+  column.has_all_numbers = rows.size() < count;
+  return {};
+}
+
 /// Every kind of find-by rejects a value of only spaces or invisible characters, so all rows are checked.
 Result<void> mark_lookup_columns(postgres::Connection& connection, SourceTable& table) {
   constexpr std::size_t kSuspectsMax = 100000;
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     SourceColumn& column = table.columns[at];
-    const bool is_login = is_listed(joined(split_words(column.name)), "email mail emailaddress username login") ||
+    constexpr std::string_view kLogins = "email mail emailaddress username login";
+    const bool is_login = is_listed(joined(split_words(column.name)), kLogins) ||
+                          is_listed(joined(bare_words(table, at)), kLogins) ||
                           (table.is_unique({at}) && category_by_name(column.name, column.type, true));
     if (!is_login || column.sql_type != "text" || !column.unusable.empty()) continue;
     // A value with a visible ASCII character is never blank.
@@ -364,10 +382,15 @@ Result<Source> read_catalogue(postgres::Connection& connection, const std::strin
   return source;
 }
 
-Result<void> sample_tables(postgres::Connection& connection, Source& source) {
+Result<void> sample_tables(postgres::Connection& connection, Source& source,
+                           const std::function<void(std::uint64_t done, std::uint64_t total)>& progress) {
+  constexpr std::size_t kNumbersMax = 10'000'000;
+  std::uint64_t done = 0;
   for (SourceTable& table : source.tables) {
+    progress(done++, source.tables.size());
     if (!table.unusable.empty()) continue;
     HF_CHECK(sample_table(connection, table));
+    HF_CHECK(read_lowest_ids(connection, table, std::min(kSortedIdsMax, kNumbersMax / source.tables.size())));
     if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none) continue;
     HF_CHECK(read_person_ids(connection, table));
     HF_CHECK(mark_lookup_columns(connection, table));

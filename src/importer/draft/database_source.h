@@ -1,6 +1,7 @@
 // Reads the tables of a PostgreSQL database from its catalogue.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@ Result<Source> read_catalogue(postgres::Connection& connection, const std::strin
                               const std::vector<std::string>& schemas);
 
 /// Adds the first rows of each usable table, and corrects the types that those rows do not fit.
-Result<void> sample_tables(postgres::Connection& connection, Source& source);
+Result<void> sample_tables(postgres::Connection& connection, Source& source,
+                           const std::function<void(std::uint64_t done, std::uint64_t total)>& progress);
 
 }  // namespace holdfast::importer::draft

@@ -210,7 +210,8 @@ class ErasurePlanner {
 
   bool is_confirmed(const Rows& rows) const {
     const std::optional<std::size_t>& given = source_.tables[rows.table].owner_column;
-    return rows.path.front().declared || (given && rows.path.front().columns == Columns{*given});
+    return rows.path.front().declared || (given && rows.path.front().columns == Columns{*given} &&
+                                          source_.tables[rows.table].columns[*given].candidates.empty());
   }
 
   bool names_person(const Rows& rows) const {

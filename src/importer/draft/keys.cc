@@ -4,12 +4,11 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <optional>
-#include <unordered_set>
 
 #include "disclosure/unicode.h"
 #include "importer/draft/categories.h"
+#include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/ownership.h"
 #include "importer/draft/people.h"
@@ -57,11 +56,6 @@ bool is_person_id(const SourceTable& table, std::size_t at) {
 bool is_email(const SourceTable& table, std::size_t at) {
   const auto category = category_by_name(table.columns[at].name, table.columns[at].type, false);
   return category && category->name == "user.contact.email";
-}
-
-bool is_linked(const SourceTable& table, std::size_t at) {
-  return std::ranges::any_of(table.foreign_keys,
-                             [at](const ForeignKey& key) { return std::ranges::count(key.columns, at) > 0; });
 }
 
 bool is_plain_id(std::string_view column) { return is_listed(joined(split_words(column)), "id uuid guid pk"); }
@@ -122,39 +116,6 @@ void infer_primary_key(SourceTable& table) {
   }
 }
 
-/// How many sampled values are ids of the target. None is missing unless all its ids are known.
-struct IdMatches {
-  std::size_t found = 0, missing = 0;
-  std::size_t placeholders = 0;  ///< of the missing: 0 and -1, which many applications store instead of NULL
-};
-
-/// Counts distinct values, and no numbers, because those match by chance. None is missing unless all ids are known.
-IdMatches match_text_ids(const SourceColumn& column, const SourceColumn& id) {
-  IdMatches out;
-  if (id.sorted_ids.empty()) return out;
-  const std::unordered_set<std::string_view> values(column.sample.begin(), column.sample.end());
-  for (const std::string_view value : values) {
-    if (value.find_first_not_of("0123456789") == std::string_view::npos) continue;
-    ++(std::binary_search(id.sorted_ids.begin(), id.sorted_ids.end(), value) ? out.found : out.missing);
-  }
-  if (id.sorted_ids.size() == kSortedIdsMax) out.missing = 0;
-  return out;
-}
-
-IdMatches match_ids(const SourceColumn& column, const SourceTable& target, std::size_t id) {
-  IdMatches out;
-  if (!target.sample_is_whole) return match_text_ids(column, target.columns[id]);
-  if (target.columns[id].sample.empty()) return out;
-  std::unordered_set<std::string_view> ids;
-  for (const std::string& value : target.columns[id].sample) ids.insert(disclosure::trimmed(value));
-  for (const std::string& each : column.sample) {
-    const std::string_view value = disclosure::trimmed(each);
-    if (!value.empty()) ++(ids.contains(value) ? out.found : out.missing);
-    if ((value == "0" || value == "-1") && !ids.contains(value)) ++out.placeholders;
-  }
-  return out;
-}
-
 /// The target's own column of this name. A foreign key of the target is not its own.
 std::optional<std::size_t> namesake_in(const SourceTable& target, const std::string& name) {
   return first_column(target, [&](std::size_t at) {
@@ -193,46 +154,6 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   table.foreign_keys.push_back({.columns = {at}, .target = to, .target_columns = {id}, .declared = false});
   return true;
 }
-
-/// Finds tables by the names that columns give them.
-class TableIndex {
- public:
-  explicit TableIndex(const Source& source) : source_(source) {
-    for (std::size_t at = 0; at < source.tables.size(); ++at) {
-      const Words words = table_words(source.tables[at].name);
-      for (std::size_t first = 0; first < words.size() && !source.tables[at].primary_key.empty(); ++first) {
-        const std::string name = joined(std::span(words).subspan(first));
-        if (name.find('?') == std::string::npos) entries_[std::string(noun_stem(name))].push_back({at, first == 0});
-      }
-    }
-  }
-
-  /// The one table that `entity` names. If several do, the one that --people names, or else
-  /// the one in `schema` whose whole name it is: "users" rather than "user_exports".
-  std::optional<std::size_t> find(const Words& entity, const std::string& schema) const {
-    const auto found = entries_.find(noun_stem(joined(entity)));
-    if (found == entries_.end()) return std::nullopt;
-    std::vector<Entry> entries = found->second;
-    const auto prefer = [&](const auto& test) {
-      const auto fails = [&](const Entry& each) { return !test(source_.tables[each.table], each.is_whole_name); };
-      if (!std::ranges::all_of(entries, fails)) std::erase_if(entries, fails);
-    };
-    prefer([](const SourceTable& table, bool) { return table.is_of_people; });
-    prefer([&](const SourceTable& table, bool is_whole_name) { return is_whole_name && table.schema == schema; });
-    prefer([&](const SourceTable& table, bool) {
-      return table.schema == schema && is_same_noun(joined(split_words(table.name)), joined(entity));
-    });
-    return entries.size() == 1 ? std::optional(entries.front().table) : std::nullopt;
-  }
-
- private:
-  struct Entry {
-    std::size_t table;
-    bool is_whole_name;
-  };
-  const Source& source_;
-  std::map<std::string, std::vector<Entry>, std::less<>> entries_;
-};
 
 /// A "customer_number" among users is their own number, even if there is a table of customers.
 bool is_own_number(const SourceTable& table, std::size_t at) {
@@ -277,7 +198,10 @@ ForeignKey owner_target(const Source& source, std::size_t from, std::size_t at,
   if (is_plain_id(name)) return link_to(main, source.tables[main].primary_key);
   for (const PersonTable& each : people) {
     const auto found = namesake_in(source.tables[each.table], name);
-    if (found && each.table != from) return link_to(each.table, {*found});
+    // People can have a "creator" too, which is no id of theirs.
+    const bool is_role = source.is_database() && found && !source.tables[each.table].is_unique({*found}) &&
+                         may_link_to_person(name) && relation_of(name) != Relation::unknown;
+    if (found && each.table != from && !is_role) return link_to(each.table, {*found});
   }
   for (std::size_t other = 0; other < source.tables.size() && source.is_database(); ++other) {
     const auto found = namesake_in(source.tables[other], name);
@@ -513,6 +437,13 @@ bool is_polymorphic(const SourceTable& table, std::size_t column) {
   // A "user_type" next to a "user_id" is the kind of user.
   if (!entity || entity->empty() || person_noun(entity->back()) != PersonNoun::none) return false;
   if (category_by_name(table.columns[column].name, table.columns[column].type, false)) return false;
+  // In "ac_id" and "ac_type", the first word only abbreviates the table.
+  const auto has_prefix = [&](const SourceColumn& other) {
+    return joined(split_words(other.name)).starts_with(joined(*entity));
+  };
+  if (table.primary_key == Columns{column} ||
+      (table.columns.size() > 2 && std::ranges::all_of(table.columns, has_prefix)))
+    return false;
   const std::string type = *entity == Words{"object"} ? "contenttypeid" : joined(*entity) + "type";
   return std::ranges::any_of(table.columns,
                              [&](const SourceColumn& other) { return joined(split_words(other.name)) == type; });
@@ -523,6 +454,7 @@ void infer_keys(Source& source) {
   for (SourceTable& table : source.tables) infer_primary_key(table);
   const TableIndex index(source);
   for (std::size_t at = 0; at < source.tables.size(); ++at) link_by_table_names(source, at, index);
+  if (!of_files) link_by_bare_names(source, index);
   if (of_files) std::ranges::for_each(source.tables, infer_person_id);
   if (of_files && find_person_tables(source).empty()) imply_people(source);
   const std::vector<PersonTable> people = find_person_tables(source);
@@ -534,7 +466,10 @@ void infer_keys(Source& source) {
       link_remaining(source, at, people);
     }
   }
-  if (!of_files) replace_guesses_against_owner(source, people);
+  if (of_files) return;
+  replace_guesses_against_owner(source, people);
+  weigh_links_to_people(source, people);
+  find_peoples_values(source, people);
 }
 
 }  // namespace holdfast::importer::draft

@@ -96,6 +96,10 @@ PersonNoun person_noun(std::string_view word) {
   return is_listed_noun(word, kPossiblePeople) ? PersonNoun::possible : PersonNoun::none;
 }
 
+bool is_identity_noun(std::string_view word) {
+  return is_listed_noun(word, "account profile actor identity handle persona author");
+}
+
 Relation relation_of(std::string_view column) {
   const Words words = identified_by(column).value_or(split_words(column));
   if (any_listed(words, "created creator added")) return Relation::creator;
@@ -131,6 +135,25 @@ bool may_name_person(std::string_view column) {
 bool hints_at_person(std::string_view column) {
   return may_name_person(column) || names_person_by_role(std::string(column) + "_id") ||
          is_listed(joined(split_words(column)), "user username login uid");
+}
+
+Words linked_words(std::string_view column) {
+  const std::optional<Words> identified = identified_by(column);
+  Words words = identified.value_or(split_words(column));
+  if (words.size() > 1 && words.back().front() <= '9') words.pop_back();  // as in "user2_id"
+  // A column "max_users" holds their number.
+  const bool is_plural = !words.empty() && words.back().ends_with('s') && !words.back().ends_with("ss");
+  const bool is_count = is_counter(split_words(column)) || any_listed(split_words(column), "num number per is has") ||
+                        (!identified && is_plural);
+  return is_count || any_listed(words, "original external remote legacy") ? Words() : words;
+}
+
+bool may_link_to_person(std::string_view column) {
+  const Words words = linked_words(column);
+  if (words.empty()) return joined(split_words(column)) == "uid";
+  const std::string& last = words.back();
+  return hints_at_person(column) || hints_at_person(last) || last.ends_with("edby") ||
+         is_listed_noun(last, "member customer person account profile actor persona");
 }
 
 Topic topic_of(std::string_view table) {

@@ -23,6 +23,8 @@ enum class PersonNoun : std::uint8_t {
   person,
 };
 PersonNoun person_noun(std::string_view word);
+/// True for a thing that a person acts through, such as an account or a persona.
+bool is_identity_noun(std::string_view word);
 
 /// How the person in a column relates to the row.
 enum class Relation : std::uint8_t {
@@ -39,6 +41,11 @@ bool names_person_by_role(std::string_view column);
 bool may_name_person(std::string_view column);
 /// True for those, and for "sender" and "user_name". Only values can show whether these hold ids.
 bool hints_at_person(std::string_view column);
+/// The words with which a column may name a row of a table: "as", "user" for "as_user" and for "as_user_id". Empty for
+/// a count, and for another system's id.
+Words linked_words(std::string_view column);
+/// True if hints_at_person is, and for such a name after a prefix, as in "post_author" and "lastupdatedby".
+bool may_link_to_person(std::string_view column);
 
 /// What a table's rows are about.
 struct Topic {

@@ -12,6 +12,7 @@
 #include "disclosure/unicode.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/keys.h"
+#include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 
 namespace holdfast::importer::draft {
@@ -31,9 +32,7 @@ bool is_named_like(const std::string& column, const SourceTable& target) {
 }
 
 /// True for a table whose rows people act through.
-bool is_named_like_identity(const SourceTable& table) {
-  return is_listed_noun(table_noun(table.name), "account profile actor identity handle persona author");
-}
+bool is_named_like_identity(const SourceTable& table) { return is_identity_noun(table_noun(table.name)); }
 
 /// True for comments, likes and reports, which one person attaches to another person's row.
 bool holds_contributions(const SourceTable& table) {
@@ -83,7 +82,7 @@ std::vector<std::string> revealing_columns(const SourceTable& table) {
     const bool reveals = is_secret(category) || is_sensitive(category) || agreement::covers("user.contact", category) ||
                          agreement::covers("user.device", category) || category == "user.content.private" ||
                          category == "user.financial.bank_account" || hints_at_person(column.name) ||
-                         column.name == "address";
+                         column.name == "address" || column.names_people;
     if (reveals && column.unusable.empty()) out.push_back(column.name);
   }
   return out;
@@ -182,7 +181,8 @@ bool Ownership::stands_for_person(std::size_t at) const {
   const SourceTable& parent = source_.tables[key.target];
   if (is_named_like_identity(table) && !owner->may_be_shared &&
       (person_table(key.target) || is_named_like_identity(parent)) &&
-      (table.is_unique(key.columns) || is_named_like(table.columns[key.columns.back()].name, parent)))
+      (table.is_unique(key.columns) || key.names_target ||
+       is_named_like(table.columns[key.columns.back()].name, parent)))
     return true;
   return person_noun(noun) != PersonNoun::none &&
          ((owner->path.size() == 1 && is_listed_noun(noun, "member participant")) ||
@@ -235,7 +235,7 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
   if (!leads_to_staff(out.path)) out.score += kNotStaff;
   if (table.owner_column && std::ranges::count(key.columns, *table.owner_column) > 0)
     return Candidate{std::move(out.path), kChosen};
-  const bool named = is_named_like(column, source_.tables[key.target]);
+  const bool named = key.names_target || is_named_like(column, source_.tables[key.target]);
   if (names_what_was_visited(source_, table, key)) return Candidate{std::move(out.path), kAddresseeRole};
   // A channel with both an account and an actor has an actor of its own, to which no account points.
   const auto names_holder = [&](const ForeignKey& other) {
@@ -304,8 +304,9 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   const bool required = table.all_required(key.columns) || key.cascades();
   const std::string& column = table.columns[key.columns.back()].name;
   // An optional "cover_image_id" does not make a row the property of whoever uploaded the image.
-  const Relation relation = is_named_like(column, parent) ? Relation::unknown : relation_of(column);
-  if (!required && !is_close && !is_named_like(column, parent) && relation != Relation::owner) return std::nullopt;
+  const bool named = key.names_target || is_named_like(column, parent);
+  const Relation relation = named ? Relation::unknown : relation_of(column);
+  if (!required && !is_close && !named && relation != Relation::owner) return std::nullopt;
   if (relation == Relation::owner && holds_contributions(table)) out.score = kOwnerRole;
   if (relation == Relation::addressee) out.score = kAddresseeRole;
   if (!leads_to_staff(out.path)) out.score += kNotStaff;
@@ -372,7 +373,11 @@ void Ownership::note_rival(const SourceTable& table, Candidate& best, const Cand
   // People are often not meant to know whose lists they are on.
   const bool may_be_listed = is_listed_noun(table_noun(source_.tables[other.target].name), "list circle") &&
                              person_noun(table_noun(table.name)) != PersonNoun::none;
-  if (!may_be_writer && !may_be_listed && (rival.score < best.score || !best.doubt.empty())) return;
+  // A ticket's owner is often the agent, and its creator the customer.
+  const bool may_be_creator = !own.declared && table.columns[own.columns.back()].name == "owner" &&
+                              relation_of(table.columns[other.columns.back()].name) == Relation::creator;
+  best.may_be_shared = best.may_be_shared || may_be_creator;
+  if (!may_be_writer && !may_be_listed && !may_be_creator && (rival.score < best.score || !best.doubt.empty())) return;
   best.doubt = fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
                            table.columns[own.columns.back()].name, table.columns[other.columns.back()].name);
 }
@@ -482,7 +487,14 @@ std::string Ownership::why_left_out(std::size_t at) const {
           "{} can point into any table, so its rows may belong to people. Add a collection and a query yourself",
           table.columns[column].name);
     }
-    if (!may_name_person(table.columns[column].name) || table.primary_key == Columns{column}) continue;
+    const SourceColumn& own = table.columns[column];
+    if (!own.candidates.empty()) {
+      return fmt::format("{} may hold ids of {}. Say which with --owner {}=TABLE.COLUMN", own.name,
+                         describe_candidates(own), shell_word(table.label_of(column)));
+    }
+    const bool may_link =
+        is_listed(own.sql_type, "integer uuid") && !is_linked(table, column) && may_link_to_person(own.name);
+    if (!(may_link || may_name_person(own.name)) || table.primary_key == Columns{column}) continue;
     return fmt::format("{} may name a person, but matches no table of people. If it holds their ids, use --owner {}",
                        table.columns[column].name, shell_word(table.label_of(column)));
   }

@@ -15,7 +15,7 @@ namespace holdfast::importer::draft {
 using Path = std::vector<ForeignKey>;
 
 /// The usual reason for leaving a table out.
-inline constexpr std::string_view kNoLinkToPerson = "no column links it to a person";
+inline constexpr std::string_view kNoLinkToPerson = "the draft found no link to a person, and no sign of personal data";
 
 struct Owned {
   std::size_t table = 0;

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "agreement/taxonomy.h"
+#include "base/plain.h"
+#include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/uploads.h"
 
@@ -294,6 +296,13 @@ class CollectionBuilder {
       proposal_.doubts.push_back({table_.label,
                                   "the database keeps these rows and their contents when their person is deleted",
                                   Harm::wrong_erasure});
+    } else if (const SourceColumn& column = table_.columns[key.columns.back()]; !column.candidates.empty()) {
+      proposal_.doubts.push_back(
+          {table_.label_of(key.columns.back()),
+           fmt::format("it may hold ids of {}. The draft assumes the first, and deletes no row until you say which "
+                       "with --owner {}=TABLE.COLUMN",
+                       describe_candidates(column), shell_word(table_.label_of(key.columns.back()))),
+           Harm::wrong_owner});
     } else if (!key.declared && !table_.owner_column) {
       proposal_.doubts.push_back({table_.label,
                                   "the link is guessed, so the mapping deletes no row until you confirm it there",
@@ -448,6 +457,11 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
       return rows.table == at && !rows.path.empty() && std::ranges::count(rows.path.front().columns, column) > 0;
     };
     if (std::ranges::any_of(ownership.owned(), follows)) continue;
+    if (!table.columns[column].candidates.empty()) {
+      return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
+                  fmt::format("this column may hold ids of {}; say which with --owner {}=TABLE.COLUMN",
+                              describe_candidates(table.columns[column]), table.label_of(column)));
+    }
     const auto link = std::ranges::find(table.foreign_keys, Columns{column}, &ForeignKey::columns);
     if (link != table.foreign_keys.end() && std::ranges::count(ownership.owned(), link->target, &Owned::table) == 0) {
       return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
@@ -495,6 +509,26 @@ void note_patients(const Source& source, const Ownership& ownership, Proposal& p
   }
 }
 
+Coverage coverage_of(const Source& source, const Proposal& proposal) {
+  std::set<std::size_t> mapped;
+  for (const ProposedCollection& each : proposal.collections) mapped.insert(each.rows.table);
+  std::set<std::string_view> unrelated;
+  for (const Remark& each : proposal.left_out) {
+    if (each.what == kNoLinkToPerson) unrelated.insert(each.where);
+  }
+  Coverage out;
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const SourceTable& table = source.tables[at];
+    if (table.is_implied) continue;
+    (mapped.contains(at)               ? out.mapped
+     : !table.unusable.empty()         ? out.not_examined
+     : unrelated.contains(table.label) ? out.unrelated
+                                       : out.possibly_personal)
+        .push_back(table.label);
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<Proposal> propose(const Source& source) {
@@ -521,6 +555,7 @@ Result<Proposal> propose(const Source& source) {
     note_files_of_nobody(source.tables[at], out);
     out.left_out.push_back({source.tables[at].label, ownership.why_left_out(at)});
   }
+  out.coverage = coverage_of(source, out);
   std::ranges::stable_sort(out.doubts, {}, &Remark::harm);
   if (!out.collections.empty()) return out;
   const auto telling =

@@ -41,6 +41,13 @@ struct ProposedCollection {
   bool hides_from_referenced = true;
 };
 
+/// The labels of all tables.
+struct Coverage {
+  std::vector<std::string> mapped, possibly_personal;
+  std::vector<std::string> unrelated;     ///< as far as names and sampled values show
+  std::vector<std::string> not_examined;  ///< such as views, and tables that --exclude names
+};
+
 struct Proposal {
   std::vector<PersonTable> people;
   Category id_category;
@@ -49,6 +56,7 @@ struct Proposal {
   std::vector<Remark> doubts;                   ///< other guesses, the most harmful first
   std::vector<Remark> left_out;                 ///< tables and columns
   std::vector<Owned> owned{};                   ///< including tables for which the agreement has no room
+  Coverage coverage{};
 };
 
 /// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person,

@@ -16,6 +16,13 @@ using Columns = std::vector<std::size_t>;
 
 inline constexpr std::size_t kSortedIdsMax = 100000;
 
+/// A table whose ids a column may hold.
+struct LinkCandidate {
+  std::size_t table = 0;
+  std::string label;                   ///< of its id
+  std::size_t found = 0, missing = 0;  ///< among the column's sampled values
+};
+
 struct SourceColumn {
   std::string name;
   FieldType type = FieldType::text;
@@ -34,6 +41,13 @@ struct SourceColumn {
   /// Up to kSortedIdsMax values of a unique text or UUID column of people. Two samples of large tables rarely overlap.
   /// These must reach no output either.
   std::vector<std::string> sorted_ids{};
+  /// The lowest values of an integer primary key, in ascending order.
+  std::vector<std::int64_t> sorted_numbers{};
+  bool has_all_numbers = false;
+  bool is_indexed = false;    ///< an index begins with it
+  bool names_people = false;  ///< a sampled value contains a person's user name or e-mail address
+  /// If there are any, its link is in doubt, and no drafted statement deletes by it.
+  std::vector<LinkCandidate> candidates{};
   bool suits_lookup = false;  ///< people probably log in with it, and find-by accepts its values in all rows
 };
 
@@ -49,11 +63,12 @@ struct ForeignKey {
   std::size_t target = 0;  ///< position in Source::tables
   Columns target_columns;
   OnDelete on_delete = OnDelete::refuse;
-  bool declared = true;      ///< false if it was guessed
-  bool validated = false;    ///< the database guarantees that the target row exists
-  bool by_values = false;    ///< it was guessed because sampled values occur in the target
-  bool is_reversed = false;  ///< the target holds the foreign key
-  bool is_given = false;     ///< --owner names its target
+  bool declared = true;       ///< false if it was guessed
+  bool validated = false;     ///< the database guarantees that the target row exists
+  bool by_values = false;     ///< it was guessed because sampled values occur in the target
+  bool is_reversed = false;   ///< the target holds the foreign key
+  bool is_given = false;      ///< --owner names its target
+  bool names_target = false;  ///< without its table's prefix, the column is named like the target
 
   bool cascades() const { return on_delete == OnDelete::cascade; }
   /// The same link from its target to `holder`, the table that has this key.

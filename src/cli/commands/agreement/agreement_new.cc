@@ -17,6 +17,7 @@
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
 #include "cli/commands/agreement/draft_target.h"
+#include "cli/frame/progress.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/database_source.h"
 #include "importer/draft/document.h"
@@ -101,7 +102,8 @@ Result<importer::draft::Source> read_database_source(const NewOptions& options) 
   HF_TRY(const std::string url, url_for_commands(options.sources.front()));
   HF_TRY(importer::draft::Source source, importer::draft::read_catalogue(connection, url, options.schemas));
   HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
-  if (!options.no_sample) HF_CHECK(importer::draft::sample_tables(connection, source));
+  if (!options.no_sample)
+    HF_CHECK(importer::draft::sample_tables(connection, source, show_progress("sampling", "tables")));
   return source;
 }
 
@@ -129,6 +131,19 @@ Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
   for (const std::string& path : options.sources) HF_CHECK(require_input(path));
   HF_TRY(importer::draft::Source source, importer::draft::read_files(options.sources, files));
   HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
+  return source;
+}
+
+Result<importer::draft::Source> read_linked_source(const NewOptions& options) {
+  HF_TRY(importer::draft::Source source, read_draft_source(options));
+  if (source.is_database() && may_ask(options.answers)) {
+    importer::draft::Source guessed = source;
+    importer::draft::infer_keys(guessed);
+    importer::draft::Corrections chosen;
+    HF_TRY(chosen.owners, ask_for_links(guessed));
+    HF_CHECK(importer::draft::apply_corrections(source, chosen));
+  }
+  importer::draft::infer_keys(source);
   return source;
 }
 
@@ -230,6 +245,14 @@ boost::json::array remarks_as_json(const std::vector<importer::draft::Remark>& r
   return out;
 }
 
+boost::json::object coverage_as_json(const importer::draft::Coverage& coverage) {
+  using boost::json::value_from;
+  return {{"mapped", value_from(coverage.mapped)},
+          {"possibly_personal", value_from(coverage.possibly_personal)},
+          {"unrelated", value_from(coverage.unrelated)},
+          {"not_examined", value_from(coverage.not_examined)}};
+}
+
 void print_draft_as_json(const Drafted& drafted, const std::string& path) {
   boost::json::array collections;
   for (const importer::draft::ProposedCollection& each : drafted.proposal.collections) {
@@ -252,6 +275,7 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
       {"unsure", remarks_as_json(drafted.proposal.unsure)},
       {"to_check", remarks_as_json(drafted.proposal.doubts)},
       {"left_out", remarks_as_json(drafted.proposal.left_out)},
+      {"coverage", coverage_as_json(drafted.proposal.coverage)},
       {"keys_needed", boost::json::value_from(drafted.keyed.missing)},
       {"imports", boost::json::value_from(drafted.imports)},
       {"mapping", drafted.mapping.empty() ? boost::json::value() : boost::json::value(drafted.mapping)},
@@ -308,6 +332,12 @@ void print_proposal(const importer::draft::Proposal& proposal, const std::string
       "TABLE.COLUMN=CATEGORY:",
       proposal.unsure);
   print_remarks("Left out:", proposal.left_out);
+  const auto& [mapped, possible, unrelated, skipped] = proposal.coverage;
+  print_line(fmt::format(
+      "\nCoverage of {}: {} mapped, {} possibly personal, {} apparently unrelated{}.",
+      counted(mapped.size() + possible.size() + unrelated.size() + skipped.size(), "table", "tables"), mapped.size(),
+      possible.size(), unrelated.size(), skipped.empty() ? "" : fmt::format(", {} not examined", skipped.size())));
+  if (!possible.empty()) print_line("Exports and erasures miss the possibly personal tables until you map them.");
   print_line("");
 }
 
@@ -385,8 +415,7 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
     return fail(Code::invalid, "cli.draft.exists", drafted.mapping,
                 "this file exists, and nothing was written; move it away, or replace it with --force");
   }
-  HF_TRY(drafted.source, read_draft_source(options));
-  importer::draft::infer_keys(drafted.source);
+  HF_TRY(drafted.source, read_linked_source(options));
   HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
   HF_TRY(const DraftTarget target, DraftTarget::read({options.into, options.rules, options.answers.app,
                                                       options.container, options.answers.keep, options.allow_abroad}));
@@ -410,8 +439,7 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   AnswerDefaults defaults{.name = "", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
   HF_TRY(defaults.keyed_parties, parties_with_keys(options.keys));
   Drafted drafted;
-  HF_TRY(drafted.source, read_draft_source(options));
-  importer::draft::infer_keys(drafted.source);
+  HF_TRY(drafted.source, read_linked_source(options));
   HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
   defaults.name = importer::draft::Names().take(drafted.source.name, "data");
   HF_TRY(importer::draft::Answers answers, collect_answers(options.answers, defaults));

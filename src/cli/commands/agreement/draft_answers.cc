@@ -7,11 +7,13 @@
 #include <cctype>
 #include <functional>
 #include <iostream>
+#include <map>
 #include <optional>
 
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
 #include "disclosure/unicode.h"
+#include "importer/draft/nouns.h"
 #include "importer/table/column_names.h"
 
 namespace holdfast::cli {
@@ -45,12 +47,28 @@ struct Question {
   AnswerCheck check;
 };
 
+Result<std::string> ask(const Question& question) {
+  const std::string shown = !question.fallback           ? ""
+                            : question.fallback->empty() ? " (optional)"
+                                                         : fmt::format(" [{}]", *question.fallback);
+  for (std::string line;;) {
+    fmt::print(stderr, "{}{}: ", question.prompt, shown);
+    if (!std::getline(std::cin, line))
+      return fail(Code::invalid, "cli.draft.answer", question.option, "the input ended, and nothing was written");
+    std::string text(disclosure::trimmed(line));
+    if (text.empty()) text = question.fallback.value_or("");
+    const std::string expected = question.check(text);
+    if (expected.empty()) return text;
+    fmt::print(stderr, "Expected {}.\n", expected);
+  }
+}
+
 class Interview {
  public:
   Interview(const AnswerFlags& flags, const AnswerDefaults& defaults) : flags_(flags), defaults_(defaults) {
     const bool is_complete =
         !flags.country.empty() && !flags.operator_name.empty() && !flags.trustee.empty() && !flags.overseer.empty();
-    asks_ = !flags.no_input && !is_complete && ::isatty(STDIN_FILENO) == 1;
+    asks_ = may_ask(flags) && !is_complete;
   }
 
   Result<importer::draft::Answers> run() {
@@ -84,22 +102,6 @@ class Interview {
                   fmt::format("expected {}", expected));
     }
     return text;
-  }
-
-  static Result<std::string> ask(const Question& question) {
-    const std::string shown = !question.fallback           ? ""
-                              : question.fallback->empty() ? " (optional)"
-                                                           : fmt::format(" [{}]", *question.fallback);
-    for (std::string line;;) {
-      fmt::print(stderr, "{}{}: ", question.prompt, shown);
-      if (!std::getline(std::cin, line))
-        return fail(Code::invalid, "cli.draft.answer", question.option, "the input ended, and nothing was written");
-      std::string text(disclosure::trimmed(line));
-      if (text.empty()) text = question.fallback.value_or("");
-      const std::string expected = question.check(text);
-      if (expected.empty()) return text;
-      fmt::print(stderr, "Expected {}.\n", expected);
-    }
   }
 
   bool has_party(const std::string& name) const {
@@ -199,6 +201,37 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
 
 Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults) {
   return Interview(flags, defaults).run();
+}
+
+bool may_ask(const AnswerFlags& flags) { return !flags.no_input && ::isatty(STDIN_FILENO) == 1; }
+
+Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source) {
+  namespace draft = importer::draft;
+  std::vector<std::string> out;
+  for (const draft::SourceTable& table : source.tables) {
+    // An answer confirms deletions, so a column such as "approved_by" is not offered.
+    const auto column = std::ranges::find_if(table.columns, [&](const draft::SourceColumn& each) {
+      return !each.candidates.empty() && (table.owner_column ? &each == &table.columns[*table.owner_column]
+                                                             : draft::relation_of(each.name) == draft::Relation::owner);
+    });
+    if (column == table.columns.end()) continue;
+    const std::string name = table.label + "." + column->name;
+    fmt::print(stderr, "{} may hold the ids of:\n", to_plain(name));
+    std::map<std::string, std::string> choices;
+    for (const draft::LinkCandidate& each : column->candidates) {
+      const std::string number = std::to_string(choices.size() + 1);
+      choices[number] = each.label;
+      fmt::print(stderr, "  {}  {}, which has {} of {} sampled values\n", number, to_plain(each.label), each.found,
+                 each.found + each.missing);
+    }
+    const auto check = [&](std::string& text) {
+      return std::string(text.empty() || choices.contains(text) ? "" : "one of the numbers, or nothing");
+    };
+    HF_TRY(const std::string answer,
+           ask({"--owner", "Which one leads to the owner, whose erasure may then delete the rows", "", "", check}));
+    if (!answer.empty()) out.push_back(name + "=" + choices.at(answer));
+  }
+  return out;
 }
 
 }  // namespace holdfast::cli

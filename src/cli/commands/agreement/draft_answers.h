@@ -27,4 +27,8 @@ struct AnswerDefaults {
 /// Asks on a terminal if the country or a signer is not given. invalid "cli.draft.answer".
 Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults);
 
+bool may_ask(const AnswerFlags& flags);
+/// Asks about each table whose link to its owner is in doubt. Returns the answers in the form of --owner.
+Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source);
+
 }  // namespace holdfast::cli
