@@ -3444,7 +3444,8 @@ paths:
       summary: State whom to withhold, and what fails or waits (the party in `mirrored-by` only)
       description: |
         The start and the end of each condition are logged, without ids or counts, and become findings. The trustee's status has the
-        last report as `mirror`, with `reported`, `pauses` and the number of `withheld` people.
+        last report as `mirror`, with `reported`, `age_seconds`, `pauses`, `health` and the number of `withheld` people. It also has `failing`,
+        `can_erase` and `failing_statement`, which are all that the operator's status has.
       requestBody:
         required: true
         content:
@@ -3455,6 +3456,11 @@ paths:
               properties:
                 pauses: {type: object, additionalProperties: {type: integer}, description: How many wait in each pause. Unknown names are ignored}
                 failing: {type: boolean, description: An erasure fails in the app}
+                health:
+                  type: object
+                  description: |
+                    The counts `pending_erasures`, `incomplete_erasures`, `failed_erasures`, `overdue_erasures`, `failed_files`, `rejected_rows`,
+                    `problems` and `attention`. `can_erase` is false if the mapping does not fit the schema, and `failing_statement` then says where.
                 copying: {type: boolean, description: The mirror does not know yet what is missing}
                 withheld:
                   type: object

@@ -2,10 +2,26 @@
 
 #include <boost/json.hpp>
 
+#include "mirror/erasure/erasure_status.h"
+
 namespace holdfast::mirror {
 namespace {
 
 namespace json = boost::json;
+
+/// The trustee can then tell a quiet mirror from a stopped one.
+constexpr UnixMillis kReportInterval = 60'000;
+
+json::object health_counts(State& state, const Health& health) {
+  json::object out = erasure_counts(state);
+  out.erase("pending_files");  // It changes with each upload, and is no fault.
+  out["rejected_rows"] = state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number;
+  out["problems"] = health.problems.size();
+  out["attention"] = health.attention.size();
+  out["can_erase"] = health.erase_fault.empty();
+  out["failing_statement"] = health.failing_statement;
+  return out;
+}
 
 /// The next ids in doubt, as many as fit into a request.
 std::vector<std::string> doubted_after(State& state, const std::string& last) {
@@ -63,6 +79,7 @@ Result<void> report_to_server(const std::string& folder, State& state, VaultClie
   const bool is_copying = !state.setting("copying").is_null;
   json::object report{
       {"pauses", json::value_from(pauses)}, {"failing", !erasure_failures(state).empty()}, {"copying", is_copying}};
+  report["health"] = health_counts(state, health);
   std::string summary = json::serialize(report);
   // Everybody is in doubt until the tables of people have been read, and a new state knows nobody.
   const bool knows_doubts = state.setting("identifying").is_null && !state.setting("position").is_null;
@@ -71,10 +88,12 @@ Result<void> report_to_server(const std::string& folder, State& state, VaultClie
   const std::int64_t doubts = knows_doubts ? hash_of_doubts(state, is_partial) : health.reported.doubts;
   if (doubts != health.reported.doubts) {
     HF_CHECK(send_doubts(folder, state, vault, report, is_partial));
-  } else if (!pauses.empty() || summary != health.reported.summary) {
+  } else if (!pauses.empty() || summary != health.reported.summary || now() - health.reported.at >= kReportInterval) {
     HF_CHECK(send_report(folder, state, vault, report));
+  } else {
+    return {};
   }
-  health.reported = {std::move(summary), doubts};
+  health.reported = {std::move(summary), doubts, now()};
   return {};
 }
 

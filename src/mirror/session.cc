@@ -7,6 +7,7 @@
 #include "base/plain.h"
 #include "mirror/server_report.h"
 #include "mirror/sync/identities.h"
+#include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
 #include "mirror/sync/restoration.h"
 #include "mirror/sync/streamed_files.h"
@@ -77,6 +78,9 @@ Result<void> Session::check_everything() {
   HF_CHECK(check_catalogue());
   HF_TRY(mirror_.health.attention, find_new_tables(control_, state_, mirror_.mapping, catalogue_));
   if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);
+  if (begun >= next_hook_check_) check_hooks();
+  if (!mirror_.health.erase_fault.empty()) mirror_.health.attention.push_back(mirror_.health.erase_fault);
+  std::ranges::move(find_leftovers(state_, mirror_.mapping), std::back_inserter(mirror_.health.attention));
   for (const CollectionMapping* const mapped : broken_) {
     if (open_source(*mapped)) return restart(mapped->name + " can be read again");
   }
@@ -84,9 +88,9 @@ Result<void> Session::check_everything() {
   for (const TableSync& table : tables_) {
     if (table.source().mapping().is_people) Identities(state_).advance(table.source());
   }
+  std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
   HF_CHECK(report_to_server(mirror_.folder, state_, mirror_.vault, mirror_.health));
   HF_CHECK(advance_checks());
-  std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
   HF_CHECK(confirm_position());
   HF_CHECK(mirror_.report());
   if (markers_.size() >= 3600) markers_.pop_back();
@@ -247,7 +251,7 @@ Result<void> Session::follow_once() {
   constexpr int kRoundsMax = 4;
   HF_TRY(const bool is_asked, take_requests(mirror_.folder, state_));
   if (is_asked) {
-    next_poll_ = {};
+    next_poll_ = next_hook_check_ = {};
     mirror_.checks.hurry();
   }
   if (is_asked || Clock::now() >= next_check_) {

@@ -89,6 +89,7 @@ class Session {
   bool wait_for_backlog(bool is_within_transaction);
   Result<bool> settle(bool is_between_transactions);
   Result<void> check_catalogue();
+  void check_hooks();
   Result<void> check_vault();
   Result<void> advance_checks();
   Result<void> check_everything();
@@ -133,7 +134,7 @@ class Session {
   bool knows_people_ = false;                ///< the stream has passed the copy of every table of people
   bool needs_copy_ = false;                  ///< the stream has delivered changes that cannot be read
   bool has_caught_up_ = false;
-  Clock::time_point next_check_, next_poll_, next_report_, next_round_;
+  Clock::time_point next_check_, next_hook_check_, next_poll_, next_report_, next_round_;
 };
 
 }  // namespace holdfast::mirror

@@ -8,6 +8,7 @@
 #include "mirror/mirror.h"
 #include "mirror/session.h"
 #include "mirror/sync/identities.h"
+#include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
 #include "mirror/sync/restoration.h"
 #include "mirror/sync/streamed_files.h"
@@ -114,17 +115,37 @@ void Session::add_warnings(const RowSource& source) {
     warn(fmt::format("the 'token-file' {} could not be read at the start; erasures wait until it can", token));
 }
 
+/// A migration can break a hook without touching a mapped table, and correcting the mapping can take a signed release.
+void Session::check_hooks() {
+  Health& health = mirror_.health;
+  next_hook_check_ = Clock::now() + std::chrono::seconds(10);
+  for (const CollectionMapping& people : mirror_.mapping.people()) {
+    std::int64_t statement = 0;
+    const Result<void> checked = check_hook(control_, catalogue_, people, &statement);
+    if (checked) continue;
+    if (is_interrupted(checked)) return;  // A running migration holds a lock.
+    health.failing_statement = statement;
+    health.erase_fault = to_plain(
+        fmt::format("{}: no erasure can finish until the mapping is corrected, because {} fails: {}", people.name,
+                    statement > 0 ? fmt::format("its statement {}", statement) : "'erase'", checked.error().what));
+    return;
+  }
+  health.failing_statement = 0;
+  health.erase_fault.clear();
+}
+
 /// Once the mirror has run, a collection that a migration breaks must not stop the others.
 Result<void> Session::open_tables(bool is_strict) {
   Health& health = mirror_.health;
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
-    if (is_strict) HF_CHECK(open_source(mapped));
+    if (!is_strict) break;
+    HF_CHECK(open_source(mapped));
     if (auto hook = check_hook(control_, catalogue_, mapped); !hook) {
       hook.error().where = mapped.name + ", erase";
-      if (is_strict) return hook;
-      health.warnings.push_back(hook.error().text());
+      return hook;
     }
   }
+  check_hooks();
   if (auto published = update_publication(control_, mirror_.mapping, catalogue_); !published) {
     HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
     const bool is_same = slot.publication == state_.setting("publication").text;
@@ -321,6 +342,7 @@ Result<void> Session::start() {
   HF_CHECK(remember_tables(control_, state_, mirror_.mapping, is_first_run));
   forget_unmapped();
   recover_sent_rows(state_);
+  wake_earlier_leftovers(state_);
   state_.run("UPDATE retries SET due = 0");
   state_.run("UPDATE file_copies SET due = 0 WHERE problem IS NOT NULL");
   // The database or the agreement may have changed since an inspection.

@@ -20,10 +20,14 @@ struct Health {
   std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
   std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing
   std::vector<std::string> warnings;
+  /// Why the mapping cannot erase in the present schema; empty if it can.
+  std::string erase_fault;
+  std::int64_t failing_statement = 0;  ///< as check_hook counts; 0 if the fault is in no statement
   /// What the server has accepted in this session (server_report.h).
   struct Reported {
     std::string summary;
     std::int64_t doubts = 0;  ///< a hash of the ids
+    UnixMillis at = 0;
   } reported;
 };
 

@@ -13,7 +13,8 @@ export const erasures = {
     kept: ["Kept by design", "The account is gone. The app keeps some rows or files on purpose, or has handed them to another user."],
   },
   claim: "An outcome is the mirroring party’s own claim, which the trustee cannot check.",
-  unsearched: "Not searched: unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
+  unsearched:
+    "Searched: the app’s database, for details such as e-mail addresses, and since Holdfast 0.7 for user names and ids. Not searched: free text, compressed or hashed data, unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
   reported: (party: string, outcome: string, count: string): string =>
     `${party} claimed the outcome “${outcome}” for ${count || "some"} ${count === "1" ? "erasure" : "erasures"}`,
 
@@ -31,7 +32,7 @@ export const erasures = {
     outcomes: {
       checked: "Says that it has deleted your data, and that a search found no more",
       "residue-found": "Says that it has deleted your account, but that some of your details remain. Ask it to remove them",
-      "partly-checked": "Says that it has deleted your account, but could not search everywhere",
+      "partly-checked": "Says that it has deleted your account, but could not make sure that all your data is gone",
       "not-checked": "Has closed your request without checking that your data is gone",
       incomplete: "Not finished yet: some of your records or files remain",
       kept: "Says that it has deleted your account, but keeps some of your content on purpose or has handed it to another user",

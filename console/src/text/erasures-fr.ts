@@ -17,7 +17,7 @@ export const erasures: typeof english = {
   },
   claim: "Un résultat est une déclaration de la partie dont la base est répliquée. Le tiers de confiance ne peut pas la vérifier.",
   unsearched:
-    "La recherche ne couvre pas les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
+    "La recherche porte sur la base de l’application : données telles que les adresses e-mail et, depuis Holdfast 0.7, noms d’utilisateur et identifiants. Elle ne couvre pas le texte libre, les données compressées ou hachées, les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
   reported: (party, outcome, count) =>
     `${party} a déclaré le résultat « ${outcome} » pour ${count || "des"} ${count === "1" ? "effacement" : "effacements"}`,
 
@@ -35,7 +35,7 @@ export const erasures: typeof english = {
     outcomes: {
       checked: "Déclare avoir supprimé vos données, et qu’une recherche n’en a pas trouvé d’autres",
       "residue-found": "Déclare avoir supprimé votre compte, mais certaines de vos données subsistent. Demandez-lui de les retirer",
-      "partly-checked": "Déclare avoir supprimé votre compte, mais n’a pas pu chercher partout",
+      "partly-checked": "Déclare avoir supprimé votre compte, mais n’a pas pu s’assurer que toutes vos données ont disparu",
       "not-checked": "A clos votre demande sans vérifier que vos données ont disparu",
       incomplete: "Pas encore terminé : il reste des fiches ou des fichiers vous concernant",
       kept: "Déclare avoir supprimé votre compte, mais conserve à dessein certains de vos contenus ou les a confiés à autrui",

@@ -23,7 +23,9 @@ std::string OutcomeCounts::text() const {
 }
 
 std::string_view outcome_caveat() {
-  return "An outcome is the mirroring party's own claim, which the trustee cannot check. Not searched: unmapped files "
+  return "An outcome is the mirroring party's own claim, which the trustee cannot check. Searched: the app's database, "
+         "for details such as e-mail addresses, and since Holdfast 0.7 for user names and ids. Not searched: free "
+         "text, compressed or hashed data, unmapped files "
          "(such as git history), the database's own files, caches, logs, CDNs and backups.";
 }
 

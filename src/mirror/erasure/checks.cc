@@ -64,6 +64,7 @@ std::string remains_json(const State& state, const InspectedPerson& person) {
   }
   return boost::json::serialize(boost::json::object{{"rows", boost::json::value_from(person.rows.counts)},
                                                     {"files", files},
+                                                    {"gaps", boost::json::value_from(person.gaps)},
                                                     {"paths", state.encrypt(boost::json::serialize(paths))}});
 }
 
@@ -72,6 +73,17 @@ std::string residue_json(const std::vector<ResidueMatch>& matches) {
   for (const auto& [table, column, rows] : matches)
     out.push_back(boost::json::object{{"table", table}, {"column", column}, {"rows", rows}});
   return boost::json::serialize(out);
+}
+
+/// Counts the reasons for a lower outcome, and returns the final one. Rows can arrive after the inspection.
+std::string settle_gaps(State& state, const std::string& subject, const std::string& outcome) {
+  if (outcome != "checked" && outcome != "partly-checked") return outcome;
+  auto gaps = state.texts("SELECT value FROM checks, json_each(remains, '$.gaps') WHERE subject = ?", {subject});
+  if (has_unfollowed_rows(state, subject))
+    gaps.emplace_back("the app gave another owner new rows at that time, which may have their content");
+  for (const std::string& gap : gaps)
+    state.run("INSERT INTO gaps VALUES (?, 1) ON CONFLICT DO UPDATE SET count = count + 1", {gap});
+  return gaps.empty() ? outcome : "partly-checked";
 }
 
 }  // namespace
@@ -167,10 +179,9 @@ InspectedPerson Checks::prepare_person(const State::Row& check, const agreement:
   person.is_waived = check[3].number != 0;
   person.was_searched = check[4].number != 0;
   person.may_clean_up = check[5].number != 0;
-  // The app has deleted them before the mirror knew all their rows and files.
-  person.has_blind_spot = check[6].number != 0;
+  if (check[6].number != 0) person.gaps.insert("the app deleted them before the mirror knew all their rows and files");
   person.known_files = Traces(state_).files_of(person.subject, mapping_, plan);
-  person.values = Traces(state_).values_of(person.subject);
+  person.identifiers = Traces(state_).identifiers_of(person.subject);
   return person;
 }
 
@@ -251,7 +262,8 @@ void Checks::record(Running running) {
 Result<void> Checks::finish(const agreement::Plan& plan, UnixMillis current_at) {
   const auto finished = state_.rows(kFinishedChecks, {current_at, polled_at_});
   for (const auto& row : finished) {
-    const std::string &subject = row[0].text, &outcome = row[1].text;
+    const std::string& subject = row[0].text;
+    const std::string outcome = settle_gaps(state_, subject, row[1].text);
     state_.run(
         R"(INSERT INTO tallies SELECT value ->> 'table', value ->> 'column', value ->> 'rows' FROM checks, json_each(residue)
                   WHERE subject = ? ON CONFLICT DO UPDATE SET count = count + excluded.count)",

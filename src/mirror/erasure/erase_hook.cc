@@ -134,16 +134,25 @@ Result<void> erase_one(Connection& database, const Mapping& mapping, const Catal
 
 }  // namespace
 
-Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people) {
+Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people,
+                        std::int64_t* statement) {
   const EraseHook& hook = people.erase;
   if (!hook.program.empty()) HF_CHECK(check_program(hook.program.front()));
   if (const std::string columns = columns_sql(hook); !columns.empty()) {
     HF_TRY(const std::string from, from_sql(catalogue, people));
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
-  HF_CHECK(check_statements(source, hook.before));
-  HF_CHECK(check_statements(source, people.clean_up));
-  return check_statements(source, hook.statements);
+  std::int64_t number = 0;
+  for (const auto* const statements : {&hook.before, &hook.statements, &people.clean_up}) {
+    for (const std::string& sql : *statements) {
+      ++number;
+      Result<void> checked = check_statement(source, sql);
+      if (checked) continue;
+      if (statement) *statement = number;
+      return checked;
+    }
+  }
+  return {};
 }
 
 std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,

@@ -6,7 +6,9 @@
 namespace holdfast::mirror {
 
 /// Checks the names and privileges that the hook needs, without running it.
-Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people);
+/// `statement` gets the number of the one that fails, counted from 1 through `before`, `sql` and `clean-up`.
+Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people,
+                        std::int64_t* statement = nullptr);
 
 /// One result for each id, which is the app's own, without a prefix. No error contains an id or a value.
 /// Errors: those of Connection and SqlErasure; "mirror.erase".

@@ -130,15 +130,12 @@ Result<void> SqlErasure::commit() const {
   return done;
 }
 
-Result<void> check_statements(Connection& source, const std::vector<std::string>& statements) {
-  for (const std::string& statement : statements) {
-    if (::strncasecmp(statement.c_str(), "call ", 5) == 0) continue;  // A procedure has no plan.
-    HF_CHECK(as_hook_result(source.query("PREPARE erase AS " + statement)));
-    const Result<void> planned = as_hook_result(source.run_script("EXPLAIN EXECUTE erase(NULL)"));
-    HF_CHECK(source.run_script("DEALLOCATE erase"));
-    HF_CHECK(planned);
-  }
-  return {};
+Result<void> check_statement(Connection& source, const std::string& statement) {
+  if (::strncasecmp(statement.c_str(), "call ", 5) == 0) return {};  // A procedure has no plan.
+  HF_CHECK(as_hook_result(source.query("PREPARE erase AS " + statement)));
+  Result<void> planned = as_hook_result(source.run_script("EXPLAIN EXECUTE erase(NULL)"));
+  HF_CHECK(source.run_script("DEALLOCATE erase"));
+  return planned;
 }
 
 }  // namespace holdfast::mirror

@@ -39,6 +39,6 @@ struct SqlErasure {
 };
 
 /// Has PostgreSQL plan each statement, which checks its names and privileges without running it.
-Result<void> check_statements(Connection& source, const std::vector<std::string>& statements);
+Result<void> check_statement(Connection& source, const std::string& statement);
 
 }  // namespace holdfast::mirror

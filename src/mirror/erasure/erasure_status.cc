@@ -92,7 +92,9 @@ json::object erasure_counts(State& state) {
 }
 
 json::object erasure_details(State& state, const Mapping& mapping) {
-  json::object outcomes;
+  json::object outcomes, gaps;
+  for (const auto& row : state.rows("SELECT reason, count FROM gaps ORDER BY count DESC LIMIT 100"))
+    gaps[row[0].text] = row[1].number;
   json::array residue, files;
   for (const auto& row :
        state.rows("SELECT name, part, count FROM tallies ORDER BY part <> '', count DESC LIMIT 1000")) {
@@ -110,6 +112,7 @@ json::object erasure_details(State& state, const Mapping& mapping) {
                                  {"detail", row[3].text}});
   return {{"erasures", pending_erasures(state, mapping)},
           {"outcomes", outcomes},
+          {"gaps", gaps},
           {"people", mapping.collections.front().name},
           {"residue", residue},
           {"unsearched", parse_or(state.setting("unsearched"), json::array())},

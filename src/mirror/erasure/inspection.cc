@@ -35,21 +35,36 @@ Result<void> require_deleted(const LiveRows& live, const std::string& subject) {
   return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
 }
 
+void note_unsearchable_names(const LiveRows& live, InspectedPerson& person) {
+  const std::vector<std::string>& user_names = person.identifiers.user_names;
+  if (std::ranges::any_of(user_names,
+                          [&](const std::string& name) { return !name.empty() && !is_searchable_name(name); }))
+    person.gaps.insert("a user name was too short or too common to search for");
+  if (user_names.empty() && person.people && live.has_user_names(*person.people))
+    person.gaps.insert("the account was gone before the mirror had read its user name");
+  if (person.identifiers.values.empty() && std::ranges::none_of(user_names, is_searchable_name))
+    person.gaps.insert("the person had no distinctive value or user name to search for");
+  if (!person.people) person.gaps.insert("the person's table has left the mapping");
+}
+
 /// Records what the look cannot vouch for.
 void note_gaps(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
   std::set<std::string> searched;
   for (const KnownFile& file : person.known_files) {
     if (!file.mapped) continue;
     searched.insert(file.location.path);
-    if (!inspection.stores.at(file.store).samples.at(file.mapped).is_proven) person.has_blind_spot = true;
+    if (!inspection.stores.at(file.store).samples.at(file.mapped).is_proven)
+      person.gaps.insert(fmt::format("an expression for files in the store {} has never led to a file", file.store));
   }
   for (const KnownFile& file : person.known_files) {
     if (!inspection.stores.contains(file.store) && !searched.contains(file.location.path))
       person.doubt = fmt::format("they had files in the store {}, which has left the mapping; put it back", file.store);
   }
   for (const CollectionMapping& mapped : live.mapping.collections) {
-    if (!mapped.is_people && live.catalogue.at(mapped.table).is_view) person.has_blind_spot = true;
+    if (!mapped.is_people && live.catalogue.at(mapped.table).is_view)
+      person.gaps.insert(fmt::format("the view {} may hide rows", mapped.table));
   }
+  note_unsearchable_names(live, person);
   if (!person.rows.filtered_table.empty()) {
     person.doubt = fmt::format(
         "{} has rows with their id outside 'where'. Delete them if they are this person's; "
@@ -166,6 +181,9 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
     HF_TRY(person.moved, read_moved_rows(live, person.subject, person.former_rows));
     for (const auto& [mapped, count] : person.moved.counts)
       note_moved(live, *mapped, "rows under another owner", count, person);
+    HF_TRY(const auto parts, find_moved_parts(live, person.subject, person.former_rows));
+    for (const CollectionMapping* const mapped : parts)
+      person.gaps.insert(fmt::format("{} has content in rows that belong to a row which was theirs", mapped->table));
     sweep_stores(live, inspection, person, Sweep::look);
     for (const auto& [store, files] : person.files) {
       if (files.uncertain > 0)
@@ -176,39 +194,56 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
   return {};
 }
 
+/// What the search needs from the look.
+struct SearchPlan {
+  Catalogue catalogue;
+  SearchScope scope;
+};
+
 /// The first search for a stuck erasure helps the administrator. Further ones would only load the database.
-Result<void> search(const Mapping& mapping, Inspection& inspection) {
+Result<void> search(const Mapping& mapping, const SearchPlan& plan, Inspection& inspection) {
   std::vector<InspectedPerson*> people;
-  std::vector<std::vector<std::string>> values;
+  std::vector<SearchedPerson> searched;
   for (InspectedPerson& person : inspection.people) {
-    if (!person.rows.is_deleted() || person.values.empty() || (person.was_searched && person.outcome().empty()))
-      continue;
+    if (!person.rows.is_deleted() || (person.was_searched && person.outcome().empty())) continue;
     people.push_back(&person);
-    values.push_back(person.values);
+    SearchedPerson& added = searched.emplace_back(SearchedPerson{person.identifiers, "", ""});
+    if (person.rows.account != RowsOfPerson::Account::none) added.account = SearchedPerson::Account::anonymised;
+    if (!person.people || !person.subject.starts_with(person.people->id_prefix)) continue;
+    added.table = plan.catalogue.at(person.people->table).name;
+    added.id = person.subject.substr(person.people->id_prefix.size());
   }
   if (people.empty()) return {};
   const UnixMillis begun = now();
-  auto searched = search_residue(mapping, values);
+  auto outcome = search_residue(mapping, plan.scope, searched);
   inspection.search_ms = now() - begun;
-  HF_TRY(Residue found, std::move(searched));
+  HF_TRY(Residue found, std::move(outcome));
   for (std::size_t i = 0; i < people.size(); ++i) {
+    InspectedPerson& person = *people[i];
     // The rows that stay by design explain as many matches in their table.
-    std::erase_if(found.matches[i], [&kept = people[i]->rows.kept](const ResidueMatch& match) {
-      return kept.contains(match.table) && match.rows <= kept.at(match.table);
-    });
-    std::ranges::move(found.matches[i], std::back_inserter(people[i]->residue));
-    people[i]->search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
+    const auto is_unexplained = [&kept = person.rows.kept](const ResidueMatch& match) {
+      return !kept.contains(match.table) || match.rows > kept.at(match.table);
+    };
+    std::ranges::copy_if(found.people[i].matches, std::back_inserter(person.residue), is_unexplained);
+    for (const ResidueMatch& match : found.people[i].possible) {
+      if (is_unexplained(match))
+        person.gaps.insert(fmt::format("{}.{} may have their name or id", match.table, match.column));
+    }
+    person.search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
+    if (!found.unsearched.empty()) person.gaps.insert("the role cannot read some tables or columns");
   }
   inspection.unsearched = std::move(found.unsearched);
   return {};
 }
 
-Result<void> connect_and_look(const Mapping& mapping, const agreement::Plan& plan, Inspection& inspection) {
+Result<SearchPlan> connect_and_look(const Mapping& mapping, const agreement::Plan& plan, Inspection& inspection) {
   HF_TRY(Connection database, connect_to_source(mapping));
   HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
-  const Result<void> looked = look({database, mapping, catalogue, &plan}, inspection);
-  return looked ? looked : tl::unexpected(watchdog->explain(looked.error()));
+  const LiveRows live{database, mapping, catalogue, &plan};
+  if (const Result<void> looked = look(live, inspection); !looked)
+    return tl::unexpected(watchdog->explain(looked.error()));
+  return SearchPlan{catalogue, live.search_scope()};
 }
 
 }  // namespace
@@ -229,15 +264,14 @@ std::string_view InspectedPerson::outcome() const {
   if (!rows.counts.empty() || std::ranges::any_of(files, surely_remain)) return "";
   if (!doubt.empty()) return is_waived ? "not-checked" : "";
   if (is_requested && !may_clean_up && people && !people->clean_up.empty()) return "";
-  return !residue.empty()                                ? "residue-found"
-         : !rows.kept.empty()                            ? "kept"
-         : search == Search::complete && !has_blind_spot ? "checked"
-                                                         : "partly-checked";
+  return !residue.empty()                             ? "residue-found"
+         : !rows.kept.empty()                         ? "kept"
+         : search == Search::complete && gaps.empty() ? "checked"
+                                                      : "partly-checked";
 }
 
 bool InspectedPerson::awaits_search() const {
-  return search == Search::none && rows.is_deleted() && !values.empty() && !outcome().empty() &&
-         outcome() != "not-checked";
+  return search == Search::none && rows.is_deleted() && !outcome().empty() && outcome() != "not-checked";
 }
 
 Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
@@ -264,8 +298,11 @@ Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspe
     if (const Result<void> tried = recognise(address, store); !tried) store.failure = tried.error().what;
   }
   if (inspection.people.empty()) return inspection;
-  Result<void> done = connect_and_look(mapping, *plan, inspection);
-  if (done && inspection.may_search) done = search(mapping, inspection);
+  const auto look_and_search = [&]() -> Result<void> {
+    HF_TRY(const SearchPlan search_plan, connect_and_look(mapping, *plan, inspection));
+    return inspection.may_search ? search(mapping, search_plan, inspection) : Result<void>();
+  };
+  const Result<void> done = look_and_search();
   if (done) return inspection;
   for (InspectedPerson& person : inspection.people) person.failure = done.error().what;
   return inspection;

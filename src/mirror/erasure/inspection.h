@@ -32,12 +32,12 @@ struct InspectedPerson {
   bool may_clean_up = false, is_waived = false, was_searched = false;
   std::vector<KnownFile> known_files;
   std::vector<RowIds> joined_rows, former_rows;
-  std::vector<std::string> values;
+  Identifiers identifiers;
 
   // The result:
   bool was_read = false;
-  /// A view may hide their rows, or an expression for files may be wrong.
-  bool has_blind_spot = false;
+  /// Why something of them may remain although the look found nothing. The sentences name no person or value.
+  std::set<std::string> gaps;
   /// What only their rows name. The state must have these before anything is removed.
   std::vector<KnownFile> new_files;
   RowsOfPerson rows;

@@ -62,6 +62,11 @@ const agreement::Collection* collection_of(const LiveRows& live, const Collectio
   return index ? &live.plan->collections[*index] : nullptr;
 }
 
+FieldExpressions fields_of(const LiveRows& live, const CollectionMapping& mapped) {
+  const agreement::Collection* const collection = collection_of(live, mapped);
+  return collection ? fields_sql(live.mapping, live.catalogue, mapped, *collection) : FieldExpressions();
+}
+
 Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, const std::vector<std::string>& subjects,
                         std::vector<RowsOfPerson>& out) {
   using Account = RowsOfPerson::Account;
@@ -94,9 +99,7 @@ std::string guarded(const CollectionMapping& mapped, const std::string& sql) {
 
 Result<void> count_references(const LiveRows& live, const CollectionMapping& mapped,
                               const std::vector<std::string>& subjects, std::vector<RowsOfPerson>& out) {
-  const agreement::Collection* const collection = collection_of(live, mapped);
-  if (!collection) return {};
-  for (const auto& [field, sql] : fields_sql(live.mapping, live.catalogue, mapped, *collection)) {
+  for (const auto& [field, sql] : fields_of(live, mapped)) {
     if (!field->is_reference() || field->on_erasure == agreement::OnErasure::keep) continue;
     HF_TRY(const auto groups,
            group_by_person(live, mapped, guarded(mapped, sql), "", subjects, {is_attributed_sql(mapped)}));
@@ -122,6 +125,18 @@ Result<std::vector<std::string>> own_texts(const LiveRows& live, const Collectio
     if (const auto& text = group[2]) out.push_back(*text);
   }
   return out;
+}
+
+/// The "p.user_id" of a joined table says nothing about the table's own "user_id".
+std::string without_columns_of(std::string sql, const std::string& alias) {
+  const auto is_in_name = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '"';
+  };
+  for (std::size_t at = sql.find(alias + "."); at != std::string::npos; at = sql.find(alias + ".", at + 1)) {
+    if (at > 0 && is_in_name(sql[at - 1])) continue;
+    for (std::size_t i = at + alias.size() + 1; i < sql.size() && is_in_name(sql[i]); ++i) sql[i] = ' ';
+  }
+  return sql;
 }
 
 /// Another row may spell the same place differently.
@@ -264,17 +279,42 @@ Result<std::vector<KnownFile>> LiveRows::files_of(const std::string& subject) co
   return out;
 }
 
-Result<std::vector<std::string>> LiveRows::values_of(const std::string& subject) const {
-  std::set<std::string> out;
+Result<Identifiers> LiveRows::identifiers_of(const std::string& subject) const {
+  std::set<std::string> values, user_names, names;
   for (const CollectionMapping& mapped : mapping.collections) {
-    const agreement::Collection* const collection = collection_of(*this, mapped);
-    if (!collection) continue;
-    for (const std::string& sql : distinctive_sql(mapped, fields_sql(mapping, catalogue, mapped, *collection))) {
-      HF_TRY(const auto values, own_texts(*this, mapped, subject, sql));
-      std::ranges::copy_if(values, std::inserter(out, out.end()), is_distinctive);
+    if (!collection_of(*this, mapped)) continue;
+    const FieldExpressions fields = fields_of(*this, mapped);
+    for (const std::string& sql : distinctive_sql(mapped, fields)) {
+      HF_TRY(const auto texts, own_texts(*this, mapped, subject, sql));
+      std::ranges::copy_if(texts, std::inserter(values, values.end()), is_distinctive);
+    }
+    for (const auto& [sql, is_user_name] : names_sql(mapped, fields)) {
+      HF_TRY(const auto texts, own_texts(*this, mapped, subject, sql));
+      (is_user_name ? user_names : names).insert(texts.begin(), texts.end());
     }
   }
-  return std::vector(out.begin(), out.end());
+  return Identifiers{
+      {values.begin(), values.end()}, {user_names.begin(), user_names.end()}, {names.begin(), names.end()}};
+}
+
+SearchScope LiveRows::search_scope() const {
+  SearchScope out;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    const Table& table = catalogue.at(mapped.table);
+    if (mapped.is_people) out.people_tables[table.name] = table.is_view;
+    std::string links = mapped.subject;
+    for (const Join& join : mapped.joins) links += " " + join.on;
+    for (const auto& [field, sql] : fields_of(*this, mapped)) links += field->is_reference() ? " " + sql : "";
+    for (const Join& join : mapped.joins) links = without_columns_of(std::move(links), join.alias);
+    for (const Column& column : table.columns) {
+      if (has_word(links, column.name)) out.followed_links.emplace(table.name, column.name);
+    }
+  }
+  return out;
+}
+
+bool LiveRows::has_user_names(const CollectionMapping& people) const {
+  return std::ranges::any_of(names_sql(people, fields_of(*this, people)), &NameSql::is_user_name);
 }
 
 Result<Claims> LiveRows::claims_on(const std::string& store, const std::set<std::string>& paths,

@@ -57,7 +57,10 @@ struct LiveRows {
   Result<std::vector<RowIds>> row_ids_of(const std::string& subject) const;
   Result<void> add_orphans(const RowIds& rows, RowsOfPerson& out) const;
   Result<std::vector<KnownFile>> files_of(const std::string& subject) const;
-  Result<std::vector<std::string>> values_of(const std::string& subject) const;
+  Result<Identifiers> identifiers_of(const std::string& subject) const;
+  SearchScope search_scope() const;
+  /// True if the agreement has a user name for these people.
+  bool has_user_names(const CollectionMapping& people) const;
   /// The claims on these files and their folders, other than by the rows that the erasure of `subject` must remove.
   Result<Claims> claims_on(const std::string& store, const std::set<std::string>& paths,
                            const std::string& subject) const;

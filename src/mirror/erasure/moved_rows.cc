@@ -41,11 +41,10 @@ Selection select_former(const LiveRows& live, const RowIds& rows) {
           {subjects, keys}};
 }
 
-Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, const RowIds& rows, MovedRows& out) {
-  const CollectionMapping& mapped = *rows.mapped;
+Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, const CollectionMapping& mapped,
+                            Selection selection, MovedRows& out) {
   const agreement::Collection collection = collection_or_texts(live, mapped);
   HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
-  Selection selection = select_former(live, rows);
   selection.parameters.push_back(subject);
   std::string head = fmt::format("{} IS TRUE, {}", enclosed(mapped.anonymised_when), key_text_sql(mapped)), fields;
   for (const FileMapping& file : mapped.files) head += fmt::format(", rtrim({}::text, '/')", enclosed(file.sql));
@@ -95,8 +94,27 @@ Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subje
   MovedRows out;
   for (const RowIds& rows : former) {
     if (!rows.ids.empty() && !is_under_hold(live.plan, *rows.mapped))
-      HF_CHECK(add_moved_rows(live, subject, rows, out));
+      HF_CHECK(add_moved_rows(live, subject, *rows.mapped, select_former(live, rows), out));
   }
+  return out;
+}
+
+Result<std::vector<const CollectionMapping*>> find_moved_parts(const LiveRows& live, const std::string& subject,
+                                                               std::span<const RowIds> former) {
+  MovedRows parts;
+  for (const CollectionMapping& mapped : live.mapping.collections) {
+    if (mapped.after_erasure != AfterErasure::removed || is_under_hold(live.plan, mapped)) continue;
+    for (const Join& join : mapped.joins) {
+      const Table& parent = live.catalogue.at(join.table);
+      for (const RowIds& rows : former) {
+        if (!rows.ids.empty() && !rows.is_polled && live.catalogue.at(rows.mapped->table).oid == parent.oid)
+          HF_CHECK(add_moved_rows(live, subject, mapped, select_by_key(parent, join.alias, rows.ids), parts));
+      }
+    }
+  }
+  std::vector<const CollectionMapping*> out;
+  out.reserve(parts.counts.size());
+  for (const auto& [mapped, count] : parts.counts) out.push_back(mapped);
   return out;
 }
 

@@ -18,4 +18,9 @@ struct MovedRows {
 /// Errors: those of LiveRows.
 Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subject, std::span<const RowIds> former);
 
+/// The collections with content in rows that are joined to a former row. The mirror may never have seen those rows as
+/// the person's, so they may also be somebody else's later additions.
+Result<std::vector<const CollectionMapping*>> find_moved_parts(const LiveRows& live, const std::string& subject,
+                                                               std::span<const RowIds> former);
+
 }  // namespace holdfast::mirror

@@ -151,7 +151,9 @@ Result<Preview> make_preview(Connection& database, const Mapping& mapping, const
   HF_CHECK(check_hook(database, catalogue, *people));
   const std::string id = subject.substr(people->id_prefix.size());
   for (const CollectionMapping& mapped : mapping.collections) out.mapped_tables.insert(catalogue.at(mapped.table).name);
-  HF_TRY(out.values, live.values_of(subject));
+  out.person = {{}, catalogue.at(people->table).name, id, SearchedPerson::Account::living};
+  HF_TRY(out.person.identifiers, live.identifiers_of(subject));
+  out.scope = live.search_scope();
   HF_TRY(const auto files, live.files_of(subject));
   for (const StoreAddress& store : mapping.stores) {
     auto swept = sweep_store(live, store, subject, files, Sweep::look);

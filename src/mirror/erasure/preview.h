@@ -27,7 +27,9 @@ struct Preview {
   std::string obstacle;                     ///< why the erasure would fail or be rolled back
   std::map<std::string, SweptFiles> files;  ///< that their rows name now, by store
   std::set<std::string> mapped_tables;
-  std::vector<std::string> values;  ///< for a search for residue
+  // These are for a search for residue.
+  SearchedPerson person;
+  SearchScope scope;
 };
 
 /// Without `plan`, it knows no legal holds, references or distinctive values.

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <set>
+#include <algorithm>
+#include <array>
 
 #include "base/plain.h"
+#include "mirror/residue/links.h"
+#include "mirror/source/catalogue.h"
 #include "mirror/source/watchdog.h"
 
 namespace holdfast::mirror {
@@ -23,7 +26,8 @@ constexpr const char* kResidueTables = R"(
                             OR NOT has_any_column_privilege(root, 'SELECT') THEN oid ELSE root END
   FROM leaves WINDOW tree AS (PARTITION BY root) ORDER BY 1)";
 
-/// For each column with text: what to select from, the table to report, the column, and whether the role can read it.
+/// For each column with text or bytes: what to select from, the table to report, the column, whether the role can read
+/// it, and whether it has bytes.
 constexpr const char* kResidueColumns = R"(
   WITH RECURSIVE types(attnum, attname, type) AS (
     SELECT attnum, attname, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
@@ -33,23 +37,52 @@ constexpr const char* kResidueColumns = R"(
   SELECT DISTINCT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
          coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
          c.relkind <> 'f' AND has_schema_privilege(c.relnamespace, 'USAGE')
-           AND has_column_privilege(c.oid, attnum, 'SELECT') AND NOT row_security_active(c.oid)
+           AND has_column_privilege(c.oid, attnum, 'SELECT') AND NOT row_security_active(c.oid),
+         t.typname = 'bytea'
   FROM types JOIN pg_type t ON t.oid = type, pg_class c
   WHERE c.oid = $1 AND c.relispopulated
-    AND (t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector')))";
+    AND (t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
+
+/// The same for each column that can hold an id, but with whether it is a number, the table that it references, and
+/// whether it is the primary key.
+constexpr const char* kIdColumns = R"(
+  SELECT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
+         coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
+         c.relkind <> 'f' AND has_schema_privilege(c.relnamespace, 'USAGE')
+           AND has_column_privilege(c.oid, attnum, 'SELECT') AND NOT row_security_active(c.oid),
+         t.typname IN ('int2', 'int4', 'int8'),
+         (SELECT min(coalesce(pg_partition_root(confrelid), confrelid::regclass)::text) FROM pg_constraint
+          WHERE contype = 'f' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
+         EXISTS (SELECT FROM pg_constraint WHERE contype = 'p' AND conrelid = c.oid AND conkey = ARRAY[attnum])
+  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+       JOIN pg_type d ON d.oid = atttypid JOIN pg_type t ON t.oid = coalesce(nullif(d.typbasetype, 0), d.oid)
+  WHERE c.oid = $1 AND c.relispopulated
+    AND (t.typcategory = 'S' OR t.typname IN ('int2', 'int4', 'int8', 'numeric', 'uuid')))";
 
 /// The search path makes every table's name qualified. Text in SQL_ASCII is sent unchecked only to a client of that
 /// encoding.
 constexpr const char* kResidueSettings = R"(
   SET default_transaction_read_only = on; SET search_path = pg_catalog; SET max_parallel_workers_per_gather = 0;
+  SET bytea_output = hex;
   SELECT set_config('client_encoding', 'SQL_ASCII', false) WHERE current_setting('server_encoding') = 'SQL_ASCII')";
+
+/// A number with more digits may not fit a bigint.
+bool is_small_integer(std::string_view id) {
+  if (id.starts_with('-')) id.remove_prefix(1);
+  return !id.empty() && id.size() <= 18 && id.find_first_not_of("0123456789") == std::string_view::npos;
+}
 
 class ResiduePass {
  public:
-  ResiduePass(const Mapping& mapping, ResidueMatcher& matcher, const std::function<void(std::uint64_t)>& progress)
-      : mapping_(mapping), matcher_(matcher), progress_(progress) {}
+  ResiduePass(const Mapping& mapping, const SearchScope& scope, const std::vector<SearchedPerson>& people,
+              ResidueMatcher& matcher, const std::function<void(std::uint64_t)>& progress)
+      : mapping_(mapping), scope_(scope), people_(people), matcher_(matcher), progress_(progress) {
+    for (std::uint32_t at = 0; at < people.size(); ++at) {
+      if (!people[at].table.empty()) ids_[people[at].table].emplace(people[at].id, at);
+    }
+  }
 
-  Result<Residue> run(std::size_t people) {
+  Result<Residue> run() {
     std::set<std::string> seen;
     // The second round finds a table into which a migration has moved rows meanwhile.
     for (int round = 0; round < 2; ++round) {
@@ -63,18 +96,50 @@ class ResiduePass {
         if (seen.insert(oid).second) HF_CHECK(search_table(oid));
       }
     }
-    Residue out{std::vector<std::vector<ResidueMatch>>(people), {unsearched_.begin(), unsearched_.end()}};
-    for (const auto& [place, counts] : found_) {
-      for (const auto& [person, rows] : counts) out.matches[person].push_back({place.first, place.second, rows});
-    }
-    return out;
+    return result();
   }
 
  private:
-  using RowsByPerson = std::unordered_map<std::uint32_t, std::int64_t>;
+  using Kind = ResidueMatcher::Kind;
+  struct Counts {
+    std::array<std::int64_t, 4> by_kind{};
+    std::int64_t& operator[](Kind kind) { return by_kind.at(static_cast<std::size_t>(kind)); }
+  };
+  using RowsByPerson = std::unordered_map<std::uint32_t, Counts>;
+  struct TextColumn {
+    std::string name;
+    bool has_bytes = false;
+  };
   static constexpr int kAttemptsIfLocked = 8, kAttemptsIfChanged = 3;
   static constexpr std::chrono::milliseconds kRetryStep{250}, kWorkTime{80}, kRestTime{20};
   static constexpr std::size_t kBytesPerClockRead = 64u << 10;
+
+  Residue result() {
+    // A name in a table of people has gone to another account, unless the person still has theirs.
+    std::set<std::uint32_t> renamed;
+    for (auto& [place, counts] : found_) {
+      const Kind of_word = holds_user_names(place.second) ? Kind::name : Kind::possible;
+      for (auto& [person, rows] : counts) {
+        rows[of_word] += rows[Kind::word];
+        const bool is_gone = people_[person].account == SearchedPerson::Account::gone;
+        if (is_gone && rows[Kind::name] > 0 && scope_.people_tables.contains(place.first)) renamed.insert(person);
+      }
+    }
+    Residue out{std::vector<Residue::OfPerson>(people_.size()), {unsearched_.begin(), unsearched_.end()}};
+    for (auto& [place, counts] : found_) {
+      const auto& [table, column] = place;
+      const bool is_unrelated = mapping_.ignores(table, column);
+      for (auto& [person, rows] : counts) {
+        rows[renamed.contains(person) ? Kind::possible : Kind::value] += rows[Kind::name];
+        if (rows[Kind::value] > 0) {
+          out.people[person].matches.push_back({table, column, rows[Kind::value]});
+        } else if (!is_unrelated) {
+          out.people[person].possible.push_back({table, column, rows[Kind::possible]});
+        }
+      }
+    }
+    return out;
+  }
 
   /// After a failure, it runs `work` again on a new connection.
   Result<void> with_retries(const std::function<Result<void>(Connection&)>& work) {
@@ -99,37 +164,107 @@ class ResiduePass {
   Result<void> search_table(const std::string& oid) {
     std::string name;
     Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
-      HF_TRY(const auto rows, source.query(kResidueColumns, {oid}));
-      if (rows.empty()) return {};  // It has no text, or has been dropped.
-      name = to_plain(rows[0][1].value_or(""));
-      std::vector<std::string> readable, denied;
-      for (const auto& row : rows) {
-        // The privilege is NULL for a table that is being dropped.
-        if (row[3]) (row[3] == "t" ? readable : denied).push_back(row[2].value_or(""));
-      }
-      if (!readable.empty()) HF_CHECK(scan(source, rows[0][0].value_or(""), name, readable));
-      for (const std::string& column : denied)
-        unsearched_.insert(readable.empty() ? name : name + '.' + to_plain(column));
-      return {};
+      return matcher_.is_empty() ? Result<void>() : search_texts(source, oid, name);
     });
+    if (outcome && !ids_.empty())
+      outcome = with_retries([&](Connection& source) { return search_ids(source, oid, name); });
     if (progress_) progress_(rows_);
     if (outcome || name.empty() || outcome.error().code == Code::unavailable) return outcome;
     unsearched_.insert(name);  // One damaged table must not hide the matches in the others.
     return {};
   }
 
+  Result<void> search_texts(Connection& source, const std::string& oid, std::string& name) {
+    HF_TRY(const auto rows, source.query(kResidueColumns, {oid}));
+    if (rows.empty()) return {};  // It has no text, or has been dropped.
+    name = to_plain(rows[0][1].value_or(""));
+    std::vector<TextColumn> readable;
+    std::vector<std::string> denied;
+    for (const auto& row : rows) {
+      if (row[3] == "t") readable.push_back({row[2].value_or(""), row[4] == "t"});
+      // The privilege is NULL for a table that is being dropped.
+      if (row[3] == "f") denied.push_back(row[2].value_or(""));
+    }
+    if (!readable.empty()) HF_CHECK(scan(source, rows[0][0].value_or(""), name, readable));
+    for (const std::string& column : denied)
+      unsearched_.insert(readable.empty() ? name : name + '.' + to_plain(column));
+    return {};
+  }
+
+  /// The counts are kept only if all columns were read.
+  Result<void> search_ids(Connection& source, const std::string& oid, std::string& name) {
+    HF_TRY(const auto rows, source.query(kIdColumns, {oid}));
+    std::map<std::string, RowsByPerson> counts;
+    for (const auto& row : rows) {
+      const LinkColumn column{row[1].value_or(""), row[2].value_or(""), row[5].value_or(""), row[6] == "t"};
+      name = to_plain(column.table);
+      if (scope_.followed_links.contains({column.table, column.name}) || mapping_.ignores(column.table, column.name))
+        continue;
+      for (const auto& [table, ids] : ids_) {
+        const LinkKind kind = link_kind(column, table, scope_.people_tables);
+        if (kind == LinkKind::none) continue;
+        if (row[3] == "f" && !unsearched_.contains(name)) unsearched_.insert(name + '.' + to_plain(column.name));
+        if (row[3] != "t") continue;
+        HF_TRY(const auto groups, count_ids(source, row[0].value_or(""), column.name, row[4] == "t", ids));
+        for (const auto& [person, count] : groups) {
+          // An anonymised account keeps its id by design.
+          const bool is_sure =
+              kind == LinkKind::certain && people_[person].account != SearchedPerson::Account::anonymised;
+          counts[to_plain(column.name)][person][is_sure ? Kind::value : Kind::possible] += count;
+        }
+      }
+    }
+    for (const auto& [column, rows_by_person] : counts) keep(name, column, rows_by_person);
+    return {};
+  }
+
+  static Result<std::map<std::uint32_t, std::int64_t>> count_ids(Connection& source, const std::string& from,
+                                                                 const std::string& column, bool is_integer,
+                                                                 const std::map<std::string, std::uint32_t>& ids) {
+    std::string array = "{}";
+    for (const auto& [id, person] : ids) {
+      if (!is_integer || is_small_integer(id)) append_to_array(array, id);
+    }
+    HF_TRY(const auto groups, source.query(fmt::format("SELECT {0}::text, count(*) FROM {1} WHERE {0}{2} GROUP BY 1",
+                                                       quote_identifier(column), from,
+                                                       is_integer ? " IN (SELECT unnest($1::bigint[]))"
+                                                                  : "::text IN (SELECT unnest($1::text[]))"),
+                                           {array}));
+    std::map<std::uint32_t, std::int64_t> out;
+    for (const auto& group : groups) {
+      if (const auto person = ids.find(group[0].value_or("")); person != ids.end())
+        out[person->second] += to_number(group[1]);
+    }
+    return out;
+  }
+
+  void keep(const std::string& table, const std::string& column, const RowsByPerson& counts) {
+    for (const auto& [person, rows] : counts) {
+      Counts& kept = found_[{table, column}][person];
+      std::ranges::transform(kept.by_kind, rows.by_kind, kept.by_kind.begin(), std::plus());
+    }
+  }
+
+  /// Bytes arrive as a backslash, an x and hexadecimal digits. An array of them stays as it is.
+  std::string_view as_text(std::string_view cell, bool has_bytes) {
+    if (!has_bytes || !cell.starts_with("\\x")) return cell;
+    decoded_ = from_hex(cell.substr(2)).value_or("");
+    return decoded_;
+  }
+
   /// The counts are kept only if the whole table was read.
   Result<void> scan(Connection& source, const std::string& from, const std::string& name,
-                    const std::vector<std::string>& columns) {
+                    const std::vector<TextColumn>& columns) {
     std::string list;
-    for (const std::string& column : columns) list += (list.empty() ? "" : ", ") + quote_identifier(column);
+    for (const TextColumn& column : columns) list += (list.empty() ? "" : ", ") + quote_identifier(column.name);
     std::vector<RowsByPerson> counts(columns.size());
     std::vector<Cell> cells;
     bool is_understood = true;
     HF_CHECK(source.copy(fmt::format("SELECT {} FROM {}", list, from), [&](char* line, std::size_t size) {
       is_understood = importer::postgres::split_copy_line({line, size}, cells) && cells.size() == counts.size();
       for (std::size_t i = 0; is_understood && i < cells.size(); ++i) {
-        for (const std::uint32_t person : matcher_.find(cells[i].text)) ++counts[i][person];
+        for (const auto& [person, kind] : matcher_.find(as_text(cells[i].text, columns[i].has_bytes)))
+          ++counts[i][person][kind];
       }
       ++rows_;
       throttle(size + 1);
@@ -138,9 +273,7 @@ class ResiduePass {
     if (!is_understood)
       return fail(Code::corrupt, "mirror.residue", name,
                   "PostgreSQL sent a malformed row, so this table was not searched");
-    for (std::size_t i = 0; i < columns.size(); ++i) {
-      for (const auto& [person, rows] : counts[i]) found_[{name, to_plain(columns[i])}][person] += rows;
-    }
+    for (std::size_t i = 0; i < columns.size(); ++i) keep(name, to_plain(columns[i].name), counts[i]);
     return {};
   }
 
@@ -156,23 +289,29 @@ class ResiduePass {
   }
 
   const Mapping& mapping_;
+  const SearchScope& scope_;
+  const std::vector<SearchedPerson>& people_;
   ResidueMatcher& matcher_;
   const std::function<void(std::uint64_t)>& progress_;
   std::unique_ptr<Connection> source_;
   std::unique_ptr<Watchdog> watchdog_;
   std::map<std::pair<std::string, std::string>, RowsByPerson> found_;  ///< by table and column
+  std::map<std::string, std::map<std::string, std::uint32_t>> ids_;    ///< the people's indexes, by table and id
   std::set<std::string> unsearched_;
+  std::string decoded_;
   std::uint64_t rows_ = 0, bytes_ = 0;
   std::chrono::steady_clock::time_point rested_at_ = std::chrono::steady_clock::now();
 };
 
 }  // namespace
 
-Result<Residue> search_residue(const Mapping& mapping, const std::vector<std::vector<std::string>>& values_by_person,
+Result<Residue> search_residue(const Mapping& mapping, const SearchScope& scope,
+                               const std::vector<SearchedPerson>& people,
                                const std::function<void(std::uint64_t rows)>& progress) {
-  ResidueMatcher matcher(values_by_person);
-  if (matcher.is_empty()) return Residue{std::vector<std::vector<ResidueMatch>>(values_by_person.size()), {}};
-  return ResiduePass(mapping, matcher, progress).run(values_by_person.size());
+  std::vector<Identifiers> identifiers;
+  std::ranges::transform(people, std::back_inserter(identifiers), &SearchedPerson::identifiers);
+  ResidueMatcher matcher(identifiers);
+  return ResiduePass(mapping, scope, people, matcher, progress).run();
 }
 
 }  // namespace holdfast::mirror

@@ -1,7 +1,9 @@
-// Searches every text column of the app's database for people's distinctive values.
+// Searches the app's database for people's distinctive values and names, and for their ids in unmapped links.
 #pragma once
 
 #include <functional>
+#include <map>
+#include <set>
 
 #include "mirror/residue/residue_matcher.h"
 #include "mirror/source/mapping.h"
@@ -14,15 +16,33 @@ struct ResidueMatch {
   std::int64_t rows = 0;
 };
 
+struct SearchedPerson {
+  Identifiers identifiers;
+  std::string table;  ///< that lists them; empty if it is unknown
+  std::string id;     ///< as that table has it
+  enum class Account : std::uint8_t { gone, anonymised, living } account = Account::gone;
+};
+
+/// What the mapping already explains.
+struct SearchScope {
+  std::map<std::string, bool> people_tables;                     ///< true for a view
+  std::set<std::pair<std::string, std::string>> followed_links;  ///< by table and column
+};
+
 struct Residue {
-  std::vector<std::vector<ResidueMatch>> matches;  ///< by person
+  struct OfPerson {
+    std::vector<ResidueMatch> matches;
+    std::vector<ResidueMatch> possible;  ///< each may be an ordinary word, or somebody else's name or id
+  };
+  std::vector<OfPerson> people;
   std::vector<std::string> unsearched;  ///< "table" or "table.column": what the role cannot read, and foreign tables
 };
 
-/// Makes one throttled, read-only pass on its own connections. The values never reach PostgreSQL, and those that are
-/// not distinctive are ignored. `progress` gets the number of rows read so far.
+/// Makes one throttled, read-only pass on its own connections. Values and names never reach PostgreSQL, and those that
+/// cannot be searched for are ignored. `progress` gets the number of rows read so far.
 /// Errors: those of connect_to_source; unavailable if a table stays locked for about ten seconds.
-Result<Residue> search_residue(const Mapping& mapping, const std::vector<std::vector<std::string>>& values_by_person,
+Result<Residue> search_residue(const Mapping& mapping, const SearchScope& scope,
+                               const std::vector<SearchedPerson>& people,
                                const std::function<void(std::uint64_t rows)>& progress = {});
 
 }  // namespace holdfast::mirror

@@ -13,13 +13,6 @@ constexpr std::size_t kNumberDigitsMin = 7, kNumberDigitsMax = 19, kValueBytesMi
 /// JSON in a JSON string in an array has three levels of escapes.
 constexpr int kEscapeLevelsMax = 3;
 
-constexpr auto kWordBytes = [] {
-  std::array<bool, 256> out{};
-  for (std::size_t c = 0; c < out.size(); ++c) out[c] = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c >= 0x80;
-  return out;
-}();
-
-bool is_word_byte(char c) { return kWordBytes[static_cast<unsigned char>(c)]; }
 bool is_digit_byte(char c) { return c >= '0' && c <= '9'; }
 bool is_joiner(char c) { return c == '-' || c == '.'; }
 bool is_number_punctuation(char c) { return is_joiner(c) || c == ' ' || c == '(' || c == ')' || c == '/'; }
@@ -33,12 +26,6 @@ struct FilterSlot {
 FilterSlot filter_slot(std::uint64_t key, std::size_t size) {
   const std::uint64_t mixed = (key ^ (key >> 32)) * 0x9E3779B97F4A7C15, one = 1;
   return {(mixed >> 32) & (size - 1), (one << (mixed >> 58)) | (one << ((mixed >> 52) & 63))};
-}
-
-std::string_view trim_to_words(std::string_view text) {
-  while (!text.empty() && !is_word_byte(text.front())) text.remove_prefix(1);
-  while (!text.empty() && !is_word_byte(text.back())) text.remove_suffix(1);
-  return text;
 }
 
 /// Leading zeros vanish, and with them the usual national and international prefixes.
@@ -92,6 +79,16 @@ bool is_in_longer_address(const std::string& text, std::size_t begin, std::size_
   return extends_left || (is_joiner(text[end]) && is_word_byte(text[end + 1]));
 }
 
+/// "ida_vossberg" may be the start of another user's name, as in "ida_vossberg_2", or of their address.
+ResidueMatcher::Kind kind_of_name(NameStrength strength, const std::string& text, std::size_t begin, std::size_t end) {
+  using Kind = ResidueMatcher::Kind;
+  if (strength == NameStrength::as_value && trim_to_words(text).size() == end - begin) return Kind::word;
+  const bool extends_right = (text[end] == '_' || text[end] == '@') && is_word_byte(text[end + 1]);
+  return strength == NameStrength::as_words && !extends_right && !is_in_longer_address(text, begin, end)
+             ? Kind::name
+             : Kind::possible;
+}
+
 bool is_distinctive_folded(const std::string& folded) {
   const auto variety = [](std::string_view text) { return std::set<char>(text.begin(), text.end()).size(); };
   if (const std::string digits = digits_of_number(folded); !digits.empty())
@@ -113,20 +110,42 @@ bool is_distinctive(std::string_view value) {
   return is_distinctive_folded(folder.fold(value));
 }
 
-ResidueMatcher::ResidueMatcher(const std::vector<std::vector<std::string>>& values_by_person) {
+/// Such a user name is searched for as a distinctive value.
+static bool is_address_or_number(std::string_view name) {
+  const bool is_address = name.find('@', 1) != std::string_view::npos;
+  return (is_address || !digits_of_number(std::string(name)).empty()) && is_distinctive(name);
+}
+
+bool is_searchable_name(std::string_view name) {
+  return is_address_or_number(name) || name_forms(name, true).strength != NameStrength::unsearchable;
+}
+
+ResidueMatcher::ResidueMatcher(const std::vector<Identifiers>& people) {
+  constexpr std::size_t kKeysPerName = 8;
   std::size_t count = 256;
-  for (const auto& values : values_by_person) count += values.size();
+  for (const Identifiers& each : people)
+    count += each.values.size() + kKeysPerName * (each.user_names.size() + each.names.size());
   filter_.resize(std::bit_ceil(count * 2));
-  for (std::uint32_t person = 0; person < values_by_person.size(); ++person) {
-    for (const std::string& value : values_by_person[person]) {
-      const std::string& folded = folder_.fold(value);
-      if (!is_distinctive_folded(folded)) continue;
-      if (const std::string digits = digits_of_number(folded); !digits.empty()) {
-        add_number(digits, person);
-      } else {
-        add_text(trim_to_words(folded), person);
-      }
-    }
+  for (std::uint32_t person = 0; person < people.size(); ++person) {
+    for (const std::string& value : people[person].values) add_value(value, person);
+    for (const std::string& name : people[person].user_names) add_name(name, true, person);
+    for (const std::string& name : people[person].names) add_name(name, false, person);
+  }
+}
+
+void ResidueMatcher::add_value(std::string_view value, std::uint32_t person) {
+  const std::string& folded = folder_.fold(value);
+  if (!is_distinctive_folded(folded)) return;
+  if (const std::string digits = digits_of_number(folded); !digits.empty()) return add_number(digits, person);
+  add_text({std::string(trim_to_words(folded)), person, std::nullopt});
+}
+
+void ResidueMatcher::add_name(std::string_view name, bool is_user_name, std::uint32_t person) {
+  if (is_user_name && is_address_or_number(name)) return add_value(name, person);
+  const NameForms forms = name_forms(name, is_user_name);
+  for (const std::string& spelling : forms.spellings) {
+    add_text({spelling, person, forms.strength});
+    text_bytes_min_ = std::min(text_bytes_min_, spelling.size());
   }
 }
 
@@ -140,13 +159,14 @@ inline bool ResidueMatcher::passes_filter(std::uint64_t key) const {
   return (filter_[slot.index] & slot.bits) == slot.bits;
 }
 
-void ResidueMatcher::add_text(std::string_view text, std::uint32_t person) {
+void ResidueMatcher::add_text(TextValue value) {
+  const std::string& text = value.text;
   std::uint64_t hash = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     hash = extend_hash(hash, text[i]);
     if (is_word_byte(text[i]) && (i + 1 == text.size() || !is_word_byte(text[i + 1]))) add_to_filter(hash);
   }
-  texts_.emplace(hash, TextValue{std::string(text), person});
+  texts_.emplace(hash, std::move(value));
 }
 
 void ResidueMatcher::add_number(const std::string& number, std::uint32_t person) {
@@ -162,17 +182,18 @@ void ResidueMatcher::add_number(const std::string& number, std::uint32_t person)
   }
 }
 
-std::span<const std::uint32_t> ResidueMatcher::find(std::string_view text) {
+std::span<const ResidueMatcher::Match> ResidueMatcher::find(std::string_view text) {
   found_.clear();
   // Each level is searched, because what looks like an escape may be none, as in CORP\nancy@example.org.
-  for (int level = 0; text.size() >= kValueBytesMin; ++level) {
+  for (int level = 0; text.size() >= text_bytes_min_; ++level) {
     scan(folder_.fold(text));
     if (level == kEscapeLevelsMax || !decode_escapes(text, spare_)) break;
     decoded_.swap(spare_);
     text = decoded_;
   }
   std::ranges::sort(found_);
-  found_.erase(std::unique(found_.begin(), found_.end()), found_.end());
+  const auto is_same_person = [](const Match& one, const Match& other) { return one.person == other.person; };
+  found_.erase(std::unique(found_.begin(), found_.end(), is_same_person), found_.end());
   return found_;
 }
 
@@ -197,9 +218,13 @@ void ResidueMatcher::match_text(const std::string& text, std::size_t begin) {
     if (!passes_filter(hash)) return;
     const std::string_view words(text.data() + begin, end - begin);
     for (auto [entry, last] = texts_.equal_range(hash); entry != last; ++entry) {
-      if (entry->second.text == words &&
-          (words.find('@') == std::string_view::npos || !is_in_longer_address(text, begin, end)))
-        found_.push_back(entry->second.person);
+      const TextValue& value = entry->second;
+      if (value.text != words) continue;
+      if (value.name) {
+        found_.push_back({value.person, kind_of_name(*value.name, text, begin, end)});
+      } else if (words.find('@') == std::string_view::npos || !is_in_longer_address(text, begin, end)) {
+        found_.push_back({value.person, Kind::value});
+      }
     }
   }
 }
@@ -235,7 +260,7 @@ void ResidueMatcher::look_up_number(std::string_view digits, std::uint64_t count
   if (!passes_filter(number)) return;
   for (auto [entry, last] = numbers_.equal_range(number); entry != last; ++entry) {
     const NumberValue& value = entry->second;
-    if (country == 0 || value.country == 0 || value.country == country) found_.push_back(value.person);
+    if (country == 0 || value.country == 0 || value.country == country) found_.push_back({value.person, Kind::value});
   }
 }
 

@@ -8,7 +8,7 @@ namespace {
 using Texts = std::initializer_list<std::string_view>;
 
 void expect_matches(const std::string& value, Texts with, Texts without) {
-  ResidueMatcher matcher({{value}});
+  ResidueMatcher matcher({Identifiers{{value}}});
   EXPECT_EQ(matcher.find(value).size(), 1u) << value;
   for (const std::string_view text : with) EXPECT_EQ(matcher.find(text).size(), 1u) << text;
   for (const std::string_view text : without) EXPECT_TRUE(matcher.find(text).empty()) << text;
@@ -49,19 +49,49 @@ TEST(ResidueMatcher, IgnoresCommonValues) {
   for (const char* value :
        {"", "ann", "N/A", "unknown", "[REDACTED]", "123456", "000-000-0000", "123456789", "xxxxxxxxx", "+", "00"}) {
     EXPECT_FALSE(is_distinctive(value)) << value;
-    EXPECT_TRUE(ResidueMatcher({{value}}).is_empty()) << value;
+    EXPECT_TRUE(ResidueMatcher({Identifiers{{value}}}).is_empty()) << value;
   }
   for (const char* value : {"a@b.co", "QQ123456C", "555-2671"}) EXPECT_TRUE(is_distinctive(value)) << value;
 }
 
 TEST(ResidueMatcher, TellsTenThousandPeopleApart) {
-  std::vector<std::vector<std::string>> values(10'000);
+  std::vector<Identifiers> values(10'000);
   for (std::size_t i = 0; i < values.size(); ++i)
-    values[i] = {"user." + std::to_string(i) + "@x.org", "+1415" + std::to_string(5550000 + i)};
-  values[3].emplace_back("user.9999@x.org");
+    values[i].values = {"user." + std::to_string(i) + "@x.org", "+1415" + std::to_string(5550000 + i)};
+  values[3].values.emplace_back("user.9999@x.org");
   ResidueMatcher matcher(values);
   const auto found = matcher.find("user.9999@x.org user.10000@x.org 415-555-0042 user.42@x.org (415) 555-0777");
-  EXPECT_EQ(std::vector(found.begin(), found.end()), (std::vector<std::uint32_t>{3, 42, 777, 9999}));
+  std::vector<std::uint32_t> people;
+  for (const auto& match : found) people.push_back(match.person);
+  EXPECT_EQ(people, (std::vector<std::uint32_t>{3, 42, 777, 9999}));
+}
+
+/// One letter for each text: a sure match, a possible one, or none.
+std::string matches_of(const Identifiers& person, Texts texts) {
+  ResidueMatcher matcher({person});
+  std::string out;
+  for (const std::string_view text : texts) {
+    const auto found = matcher.find(text);
+    out += found.empty() ? '-' : found.front().kind == ResidueMatcher::Kind::possible ? '?' : '!';
+  }
+  return out;
+}
+
+TEST(ResidueMatcher, FindsAUserNameInItsUsualSpellings) {
+  for (const char* const name : {"Ida Vossberg", "ida_vossberg", "IdaVossberg"}) {
+    EXPECT_EQ(matches_of({{}, {name}}, {"About Ida Vossberg.", "User:IDA_VOSSBERG/notes", "@ida.vossberg",
+                                        "idavossberg", "?u=Ida%20Vossberg", "ida_vossberg_2", "Frida Vossberg", "Ida"}),
+              "!!!!!?--")
+        << name;
+  }
+}
+
+TEST(ResidueMatcher, ANameThatMayBeAWordOrSomebodyElsesIsOnlyPossible) {
+  EXPECT_EQ(matches_of({{}, {"mountain"}}, {"Mountain", "on a mountain", "mountains"}), "!?-");
+  EXPECT_EQ(matches_of({{}, {"mira"}}, {"mira", "thanks, Mira", "admiral"}), "?\?-");
+  EXPECT_EQ(matches_of({{}, {}, {"John Smith"}}, {"John Smith", "John"}), "?-");
+  EXPECT_EQ(matches_of({{}, {"ida@example.org"}}, {"to ida@example.org", "frida@example.org"}), "!-");
+  for (const char* const name : {"Al", "ida", "admin", "1234", ""}) EXPECT_FALSE(is_searchable_name(name)) << name;
 }
 
 }  // namespace

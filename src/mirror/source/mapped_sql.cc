@@ -122,6 +122,11 @@ std::string location_sql(const CollectionMapping& mapped, const FileMapping& fil
                      is_kept_sql(mapped), enclosed(file.sql), file.is_prefix ? "NULL" : "''");
 }
 
+static std::string own_text_sql(const CollectionMapping& mapped, const std::string& sql) {
+  return fmt::format("CASE WHEN {} AND {} THEN {}::text END", is_attributed_sql(mapped), is_kept_sql(mapped),
+                     enclosed(sql));
+}
+
 bool has_distinctive_category(const agreement::Field& field) {
   const auto categories = {"user.contact.email", "user.contact.phone_number", "user.government_id"};
   return is_text(field.type) &&
@@ -134,9 +139,24 @@ std::vector<std::string> distinctive_sql(const CollectionMapping& mapped, const 
     if (has_distinctive_category(*field)) out.push_back(sql);
   }
   out = mapped.distinctive.value_or(out);
-  for (std::string& sql : out)
-    sql = fmt::format("CASE WHEN {} AND {} THEN {}::text END", is_attributed_sql(mapped), is_kept_sql(mapped),
-                      enclosed(sql));
+  for (std::string& sql : out) sql = own_text_sql(mapped, sql);
+  return out;
+}
+
+/// A collection with several rows for a person can have other people's names, as in an address book.
+std::vector<NameSql> names_sql(const CollectionMapping& mapped, const FieldExpressions& fields) {
+  std::vector<NameSql> out;
+  std::string first, last;
+  for (const auto& [field, sql] : fields) {
+    if (!is_text(field->type)) continue;
+    const bool is_user_name = field->category == "user.account.username";
+    if (is_user_name || (field->category == "user.name" && mapped.key.empty()))
+      out.push_back({own_text_sql(mapped, sql), is_user_name && mapped.key.empty()});
+    if (field->category == "user.name.first" && first.empty()) first = sql;
+    if (field->category == "user.name.last" && last.empty()) last = sql;
+  }
+  if (!first.empty() && !last.empty() && mapped.key.empty())
+    out.push_back({own_text_sql(mapped, fmt::format("{}::text || ' ' || {}::text", enclosed(first), enclosed(last)))});
   return out;
 }
 

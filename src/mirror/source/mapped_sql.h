@@ -43,6 +43,12 @@ FieldExpressions fields_sql(const Mapping& mapping, const Catalogue& catalogue, 
 /// These give a text, or NULL if the row has no such thing of its subject.
 std::string location_sql(const CollectionMapping& mapped, const FileMapping& file);
 std::vector<std::string> distinctive_sql(const CollectionMapping& mapped, const FieldExpressions& fields);
+/// The same for the subject's names. A first and a last name give one text.
+struct NameSql {
+  std::string sql;
+  bool is_user_name = false;
+};
+std::vector<NameSql> names_sql(const CollectionMapping& mapped, const FieldExpressions& fields);
 /// True if a value of the field usually belongs to only one person.
 bool has_distinctive_category(const agreement::Field& field);
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 #include "base/file.h"
@@ -207,6 +208,15 @@ std::vector<std::string> CollectionMapping::tables() const {
 
 std::span<const CollectionMapping> Mapping::people() const {
   return {collections.begin(), std::ranges::partition_point(collections, &CollectionMapping::is_people)};
+}
+
+bool Mapping::ignores(std::string table, const std::string& column) const {
+  std::erase(table, '"');
+  return std::ranges::any_of(ignored_tables, [&](std::string name) {
+    std::erase(name, '"');
+    return std::ranges::any_of(std::array{name, "public." + name},
+                               [&](const std::string& each) { return each == table || each == table + "." + column; });
+  });
 }
 
 Result<Mapping> read_mapping(const std::string& path) {

@@ -70,10 +70,12 @@ struct Mapping {
   std::int64_t erasures_per_hour = 100;
   std::chrono::seconds poll{60};
   std::vector<CollectionMapping> collections;  ///< those of people come first
-  std::vector<std::string> ignored_tables;
+  std::vector<std::string> ignored_tables;     ///< "table" or "table.column", with or without the schema "public"
   std::vector<StoreAddress> stores;
 
   std::span<const CollectionMapping> people() const;
+  /// True if the mapping declares the column or its table unrelated to people. `table` has its schema.
+  bool ignores(std::string table, const std::string& column) const;
 };
 
 /// Call it before there are threads, because it loads a time zone. Errors: of read_file; invalid "mirror.mapping".

@@ -103,6 +103,7 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
                 "the mapping needs a 'key' exactly if the agreement's collection has one");
   const FieldExpressions fields = fields_sql(mapping, catalogue, mapped, collection);
   out.distinctive_ = distinctive_sql(mapped, fields);
+  out.names_ = names_sql(mapped, fields);
   std::vector<std::pair<std::string, std::string>> outputs;
   for (const auto& [field, sql] : fields) outputs.emplace_back(field->name, sql);
   const std::string is_kept = is_kept_sql(mapped);
@@ -153,9 +154,10 @@ void RowSource::write_queries(const std::string& flags) {
   for (std::size_t i = 0; i < tables_.size() && !is_polled(); ++i) head += ", " + key_sql(i);
   std::vector<std::string> cells = converter_.expressions();
   const auto select = [&] { return fmt::format("{}, {} FROM {} WHERE ", head, fmt::join(cells, ", "), from_); };
+  for (auto name = names_.rbegin(); name != names_.rend(); ++name) cells.insert(cells.begin(), name->sql);
   cells.insert(cells.begin(), distinctive_.begin(), distinctive_.end());
   select_ = select();
-  const auto subject = std::fill_n(cells.begin(), distinctive_.size(), "NULL");
+  const auto subject = std::fill_n(cells.begin(), distinctive_.size() + names_.size(), "NULL");
   std::fill(subject + 1, cells.end() - (collection_->key ? 1 : 0), "NULL");
   select_without_fields_ = select();
 }
@@ -282,7 +284,8 @@ Result<void> RowSource::read(Connection& source, const Selection& selection,
     for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
       row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
     row.distinctive = cells.first(distinctive_.size());
-    name_row(row, cells.subspan(distinctive_.size()));
+    row.names = cells.subspan(distinctive_.size(), names_.size());
+    name_row(row, cells.subspan(distinctive_.size() + names_.size()));
     return is_polled() && row.subject.empty() ? Result<void>() : take(row);
   });
   return read ? read : tl::unexpected(about_mapping(std::move(read).error()));

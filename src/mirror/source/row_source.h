@@ -25,6 +25,7 @@ struct SourceRow {
   std::span<Cell> cells;
   std::span<Cell> files, file_names;  ///< one for each of the mapping's
   std::span<Cell> distinctive;
+  std::span<Cell> names;  ///< one for each of RowSource::names
 };
 
 /// Why an expression fails on a row, by PostgreSQL's hash of the row's subject and key.
@@ -47,6 +48,7 @@ class RowSource {
   /// True if replication cannot follow it. Its rows are then named by their subject and key.
   bool is_polled() const { return !why_polled_.empty(); }
   const std::string& why_polled() const { return why_polled_; }
+  const std::vector<NameSql>& names() const { return names_; }
   const std::vector<std::string>& fields() const { return fields_; }
   /// Also those that get copies of files.
   std::vector<std::string> stored_fields() const;
@@ -110,6 +112,7 @@ class RowSource {
   const agreement::Collection* collection_ = nullptr;
   std::vector<const Table*> tables_;
   std::vector<std::string> fields_, distinctive_;
+  std::vector<NameSql> names_;
   std::string select_, select_without_fields_, from_, identity_, why_polled_, timezone_;
   importer::postgres::RowConverter converter_;
 };

@@ -54,7 +54,7 @@ constexpr const char* kSchema = R"(
   -- The erasures of the last hour that nobody had to confirm.
   CREATE TABLE IF NOT EXISTS approvals (stage TEXT, at INT, count INT);
 
-  -- Files' locations, and without a store distinctive values (traces.h). `origin` is the hash of the mapping's definition.
+  -- Files' locations, and without a store values and names (traces.h). A file's `origin` is the hash of the mapping's definition.
   CREATE TABLE IF NOT EXISTS traces (position INTEGER PRIMARY KEY AUTOINCREMENT, subject TEXT, hash INT, origin INT, store TEXT,
     sealed TEXT, UNIQUE (subject, hash, origin));
   CREATE INDEX IF NOT EXISTS traces_by_origin ON traces (origin) WHERE store IS NOT NULL;
@@ -77,6 +77,13 @@ constexpr const char* kSchema = R"(
     PRIMARY KEY (collection, row)) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS withheld_records ON withheld (record);
   CREATE INDEX IF NOT EXISTS placeholder_users ON withheld (owner);
+  -- New rows that may have somebody's content (unfollowed_rows.h). `person` is 0 if it may be anybody's. They are hashes.
+  CREATE TABLE IF NOT EXISTS unfollowed (person INT, collection INT, row INT, owner INT, at INT,
+    PRIMARY KEY (person, collection, row)) WITHOUT ROWID;
+  -- Rows under the ids of people whose erasure has ended (leftovers.h).
+  CREATE TABLE IF NOT EXISTS leftovers (collection INT, row TEXT, PRIMARY KEY (collection, row)) WITHOUT ROWID;
+  -- How many ended checks each gap has lowered.
+  CREATE TABLE IF NOT EXISTS gaps (reason TEXT PRIMARY KEY, count INT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS outcomes (pseudonym TEXT PRIMARY KEY, outcome TEXT) WITHOUT ROWID;
   -- The ended checks by outcome, and their residue by table and column.
   CREATE TABLE IF NOT EXISTS tallies (name TEXT, part TEXT, count INT, PRIMARY KEY (name, part)) WITHOUT ROWID;

@@ -14,6 +14,8 @@ namespace {
 constexpr std::int64_t kSampleSize = 64;
 /// The origin of a location that a row spells in another way, such as "a//b". No keyed hash is even.
 constexpr std::int64_t kRespelt = 2;
+/// The origins of traces without a store.
+constexpr std::int64_t kValue = 0, kUserName = 4, kRealName = 6, kPlaceholderMark = 8;
 
 FileLocation as_location(std::string path, bool is_prefix) {
   while (is_prefix && path.ends_with('/')) path.pop_back();
@@ -73,7 +75,21 @@ void Traces::add_file(const std::string& subject, const FileMapping& file, std::
 }
 
 void Traces::add_value(const std::string& subject, std::string_view value) {
-  if (is_distinctive(value)) add(subject, "", 0, std::string(value));
+  if (!is_distinctive(value)) return;
+  add(subject, "", kValue, std::string(value));
+  if (is_placeholder_name(value)) add(subject, "", kPlaceholderMark, "");
+}
+
+void Traces::add_name(const std::string& subject, std::string_view name, bool is_user_name) {
+  add(subject, "", is_user_name ? kUserName : kRealName, std::string(name));
+  if (is_placeholder_name(name)) add(subject, "", kPlaceholderMark, "");
+}
+
+bool Traces::is_placeholder(const std::string& subject) {
+  constexpr const char* kIsPlaceholder = R"(
+    SELECT total(origin = ?2) = 0 OR total(origin = ?3) > 0 OR EXISTS (SELECT 1 FROM withheld WHERE owner = ?4)
+    FROM traces WHERE subject = ?1)";
+  return state_.value(kIsPlaceholder, {subject, kValue, kPlaceholderMark, state_.hash(subject)}).number != 0;
 }
 
 bool ProtectedFiles::contains(const std::string& store, const FileLocation& location) const {
@@ -109,9 +125,14 @@ std::vector<KnownFile> Traces::files_of(const std::string& subject, const Mappin
   return out;
 }
 
-std::vector<std::string> Traces::values_of(const std::string& subject) {
-  auto out = state_.texts("SELECT sealed FROM traces WHERE subject = ? AND store IS NULL", {subject});
-  for (std::string& value : out) value = state_.decrypt(value);
+Identifiers Traces::identifiers_of(const std::string& subject) {
+  Identifiers out;
+  for (const auto& row :
+       state_.rows("SELECT origin, sealed FROM traces WHERE subject = ? AND store IS NULL", {subject})) {
+    if (row[0].number == kValue) out.values.push_back(state_.decrypt(row[1].text));
+    if (row[0].number == kUserName) out.user_names.push_back(state_.decrypt(row[1].text));
+    if (row[0].number == kRealName) out.names.push_back(state_.decrypt(row[1].text));
+  }
   return out;
 }
 

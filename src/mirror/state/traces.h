@@ -1,10 +1,11 @@
 // What the mirror must still know of a person after the app has deleted their rows: where their files were, and their
-// distinctive values. The state keeps both encrypted, until the erasure ends.
+// distinctive values and names. The state keeps these encrypted, until the erasure ends.
 #pragma once
 
 #include <set>
 
 #include "agreement/plan.h"
+#include "mirror/residue/residue_matcher.h"
 #include "mirror/source/mapping.h"
 #include "mirror/state/state.h"
 
@@ -46,9 +47,14 @@ class Traces {
 
   void add_file(const std::string& subject, const FileMapping& file, std::string_view path);
   void add_value(const std::string& subject, std::string_view value);
+  /// An empty name shows that the mirror has looked for one.
+  void add_name(const std::string& subject, std::string_view name, bool is_user_name);
   std::vector<KnownFile> files_of(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
   ProtectedFiles protected_files();
-  std::vector<std::string> values_of(const std::string& subject);
+  Identifiers identifiers_of(const std::string& subject);
+  /// True if the account may stand for deleted people: it has no distinctive value, has a name such as "Ghost", or has
+  /// got an erased person's rows.
+  bool is_placeholder(const std::string& subject);
   /// Files under a legal hold keep their keyed hashes, which protect them from other people's erasures.
   void forget(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
 

@@ -49,6 +49,7 @@ void expire_former_rows(State& state, UnixMillis current_at) {
       AND subject NOT IN (SELECT subject FROM people WHERE stage IS NOT NULL)
       AND (at < ?2 OR EXISTS (SELECT 1 FROM rows r WHERE r.subject = f.subject AND r.collection = f.collection)))",
             {current_at - kWhileRowsRemain, current_at - kAfterLastRow});
+  expire_unfollowed_rows(state, current_at - kAfterLastRow);
 }
 
 const Column* owner_column(const CollectionMapping& mapped, const Table& table) {
@@ -60,7 +61,7 @@ const Column* owner_column(const CollectionMapping& mapped, const Table& table) 
 }
 
 FormerRows::FormerRows(State& state, const RowSource& source)
-    : state_(state), source_(source), has_own_key_(has_own_key(source.mapping())) {
+    : state_(state), source_(source), has_own_key_(has_own_key(source.mapping())), unfollowed_(state, source.tag()) {
   // The header has the fields that have a cell, in their order.
   const std::string names = source.header().substr(0, source.header().find('\n')) + ",";
   for (const agreement::Field& field : source.collection().fields) {
@@ -71,8 +72,11 @@ FormerRows::FormerRows(State& state, const RowSource& source)
 
 void FormerRows::begin(Read read) {
   const std::int64_t tag = source_.tag();
-  needs_arrivals_ =
-      source_.is_polled() && !state_.value("SELECT last_basis FROM copies WHERE collection = ?", {tag}).is_null;
+  was_copied_ = !state_.value("SELECT last_basis FROM copies WHERE collection = ?", {tag}).is_null;
+  needs_arrivals_ = source_.is_polled() && was_copied_;
+  unfollowed_.begin();
+  // Without a key of its own, a polled row that moves and changes looks like a new one.
+  if (source_.is_polled() && !has_own_key_) unfollowed_.note_one_step();
   read_ = read;
   begun_ = now();
   has_former_ = !state_.value("SELECT 1 FROM former_rows WHERE collection = ? LIMIT 1", {tag}).is_null;
@@ -93,6 +97,7 @@ void FormerRows::add(const std::string& subject, const std::string& id, State::A
   if (subject.empty() || is_unsure || (is_live && read_ == Read::new_mapping)) return;
   if (person.stage == Person::Stage::unknown && !has_open_check(state_, subject)) return;
   has_former_ = true;
+  unfollowed_.note_followed(id);
   const bool is_new = state_.run("INSERT OR IGNORE INTO former_rows VALUES (?, ?, ?, ?, NULL, ?, ?)",
                                  {subject, source_.tag(), id, key, owner, begun_}) > 0;
   if (is_new && !is_live) reopen_check(subject);
@@ -101,6 +106,7 @@ void FormerRows::add(const std::string& subject, const std::string& id, State::A
 void FormerRows::note_changes(const Changes& changes) {
   const Table& table = *source_.tables().front();
   const Column* const owner = owner_column(source_.mapping(), table);
+  if (changes.transactions.size() == 1) unfollowed_.note_one_step();
   std::vector<Cell> old_key;
   for (const Renaming& each : changes.renamed) {
     if (each.table != table.oid) continue;
@@ -156,6 +162,7 @@ void FormerRows::note_arrival(const SourceRow& row, std::int64_t hash) {
 void FormerRows::note_dropped(const std::string& id) {
   const std::int64_t tag = source_.tag();
   if (!source_.is_polled()) {
+    unfollowed_.note_dropped(id);
     // The app may give the id to a new row. If the row itself returns, its record's name still finds it.
     if (read_ != Read::continuous && has_withheld_)
       state_.run("UPDATE OR REPLACE withheld SET row = record WHERE collection = ? AND row = ?",
@@ -171,6 +178,7 @@ void FormerRows::note_dropped(const std::string& id) {
     const auto arrivals = state_.rows("SELECT row, owner FROM arrivals WHERE collection = ? AND mark = ?",
                                       {tag, mark_of(old[1].text, old[2].number)});
     for (const auto& arrival : arrivals) add(old[0].text, arrival[0].text, old[1].text, arrival[1].number);
+    if (arrivals.empty()) unfollowed_.note_dropped(id);
     // A poll does not read the rows of nobody, so the check must look for this key.
     if (arrivals.empty() && has_own_key_) add(old[0].text, id, old[1].text, state_.hash(""));
   }
@@ -223,6 +231,16 @@ bool FormerRows::keeps_content(const SourceRow& row) {
   for (std::size_t i = 0; i < values_.size(); ++i)
     values_[i].text = row.cells[i + 1].is_null ? "" : row.cells[i + 1].text;
   return has_content(source_.mapping(), row.key, values_);
+}
+
+void FormerRows::note_new(const SourceRow& row) {
+  const CollectionMapping& mapped = source_.mapping();
+  if (!was_copied_ || read_ == Read::new_mapping || mapped.is_people || mapped.after_erasure != AfterErasure::removed ||
+      !row.is_live || !unfollowed_.watches(row.subject) || !keeps_content(row))
+    return;
+  if (!has_former_ ||
+      state_.value("SELECT 1 FROM former_rows WHERE collection = ? AND row = ?", {source_.tag(), row.id}).is_null)
+    unfollowed_.note_new(row.id, row.subject);
 }
 
 void FormerRows::release(std::int64_t row) {

@@ -6,6 +6,7 @@
 #include "mirror/source/content.h"
 #include "mirror/source/row_source.h"
 #include "mirror/state/state.h"
+#include "mirror/sync/unfollowed_rows.h"
 
 namespace holdfast::mirror {
 
@@ -39,6 +40,8 @@ class FormerRows {
   void end_poll();
   /// Notes the row's present owner. Returns true if the row must stay out of the vault.
   bool withholds(const SourceRow& row, const std::string& last_owner);
+  /// For a row that the state did not have, and that is not withheld.
+  void note_new(const SourceRow& row);
 
  private:
   void add(const std::string& subject, const std::string& id, State::Argument key = {}, State::Argument owner = {});
@@ -52,12 +55,13 @@ class FormerRows {
   State& state_;
   const RowSource& source_;
   const bool has_own_key_;
+  UnfollowedRows unfollowed_;
   std::vector<FieldValue> values_;
   std::unordered_multimap<std::string, std::string> streamed_owners_;  ///< by row
   Read read_ = Read::continuous;
   UnixMillis begun_ = 0;
   // These spare lookups for each row in the usual case:
-  bool has_former_ = false, has_withheld_ = false, needs_arrivals_ = false;
+  bool has_former_ = false, has_withheld_ = false, needs_arrivals_ = false, was_copied_ = false;
 };
 
 /// The column that is the row's subject; null if that is an expression, or needs a join.

@@ -20,7 +20,6 @@ constexpr std::string_view kNewColumns = R"(
   SELECT name, attname, EXISTS (SELECT FROM pg_constraint WHERE conrelid = t.oid AND attnum = ANY (conkey) AND confrelid = ANY ($2::oid[]))
   FROM ({}) t JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
   WHERE name NOT IN (SELECT unnest($1::text[])) AND t.oid <> ALL ($2::oid[])
-    AND NOT EXISTS (SELECT FROM unnest($3::text[]) ignored WHERE name IN (ignored, 'public.' || ignored))
   ORDER BY name, 3 DESC, attnum)";
 
 }  // namespace
@@ -62,16 +61,17 @@ Result<void> remember_tables(Connection& source, State& state, const Mapping& ma
 
 Result<std::vector<std::string>> find_new_tables(Connection& source, State& state, const Mapping& mapping,
                                                  const Catalogue& catalogue) {
-  std::string mapped = "{}", ignored = "{}";
+  std::string mapped = "{}";
   for (const auto& [name, table] : catalogue) append_to_array(mapped, std::to_string(table.oid));
-  for (const std::string& name : mapping.ignored_tables) append_to_array(ignored, name);
   HF_TRY(const auto rows,
-         source.query(fmt::format(kNewColumns, kAppTables), {state.setting("known tables").text, mapped, ignored}));
+         source.query(fmt::format(kNewColumns, kAppTables), {state.setting("known tables").text, mapped}));
   std::vector<std::string> out;
   std::string table;
   for (const auto& row : rows) {
     const std::string column = row[1].value_or("");
-    if (row[0] == table || (row[2] != "t" && !seems_personal(mapping, column))) continue;
+    if (row[0] == table || mapping.ignores(row[0].value_or(""), column) ||
+        (row[2] != "t" && !seems_personal(mapping, column)))
+      continue;
     table = row[0].value_or("");
     out.push_back(
         to_plain(fmt::format("the new table {} seems personal (column {}), and exports and erasures miss it. Add it "

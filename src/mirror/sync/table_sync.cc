@@ -7,6 +7,7 @@
 #include "mirror/state/traces.h"
 #include "mirror/sync/file_copies.h"
 #include "mirror/sync/identities.h"
+#include "mirror/sync/leftovers.h"
 #include "mirror/sync/restoration.h"
 #include "mirror/sync/table_copy.h"
 
@@ -187,6 +188,8 @@ void TableSync::remember_traces(const SourceRow& row) {
     if (!row.files[i].is_null) traces.add_file(row.subject, source_.mapping().files[i], row.files[i].text);
   }
   for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
+  for (std::size_t i = 0; row.is_live && i < row.names.size(); ++i)
+    traces.add_name(row.subject, row.names[i].text, source_.names()[i].is_user_name);
 }
 
 bool TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after, std::string& line) {
@@ -209,7 +212,9 @@ bool TableSync::queue_files(const SourceRow& row, const Stored& before, const St
 bool TableSync::is_withheld(SourceRow& row, const Stored& before) {
   if (std::string line; !before.exists && former_.needs_arrivals())
     former_.note_arrival(row, source_.convert(row, line) ? hash_of(line) : 1);
-  return former_.withholds(row, before.record.subject);
+  if (former_.withholds(row, before.record.subject)) return true;
+  if (!before.exists) former_.note_new(row);
+  return false;
 }
 
 Result<void> TableSync::take(SourceRow& row) {
@@ -233,6 +238,8 @@ Result<void> TableSync::take(SourceRow& row) {
   if (is_people && !row.subject.empty()) rejection = take_person(row);
   const bool may_store = !is_withheld(row, before) && !rejection && row.is_live;
   remember_traces(row);
+  if (!is_people && state_.person(row.subject).stage == Person::Stage::unknown)
+    note_row_without_person(state_, source_, row);
   const Person& person = state_.person(row.subject);
   const Person::Stage stage = person.stage_of_rows();
   out.has_pseudonym = !person.pseudonym.empty();

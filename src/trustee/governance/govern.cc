@@ -166,6 +166,12 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   HF_TRY(const auto who, impl_->party(*active, caller));
   const agreement::Plan& plan = *active->plan;
   const agreement::Role role = plan.parties[who].role;
+  if (role == agreement::Role::operator_) {
+    HF_TRY(const std::string orders, orders_json(*impl_));
+    json::value shown = json::parse(orders);
+    add_mapping_json(shown.as_object(), *impl_);
+    return json::serialize(shown);
+  }
   // What everybody can read in the evidence is told to each party.
   if (role != agreement::Role::trustee && role != agreement::Role::overseer) return orders_json(*impl_);
   json::object out;

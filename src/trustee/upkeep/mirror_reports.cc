@@ -59,6 +59,26 @@ Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, cons
   return {};
 }
 
+/// Only fixed names pass, because a confined mirror must not choose text. The caller holds `reports.mutex`.
+void take_health(MirrorReports& reports, const json::value& report) {
+  constexpr std::uint64_t kStatementsMax = 1000;
+  const json::object& health = json_object(report, "health");
+  reports.is_failing = json_member(report, "failing") == true;
+  reports.can_erase = json_member(health, "can_erase") != false;
+  reports.failing_statement = reports.can_erase ? 0 : std::min(json_count(health, "failing_statement"), kStatementsMax);
+  reports.health.clear();
+  for (const char* const name : {"pending_erasures", "incomplete_erasures", "failed_erasures", "overdue_erasures",
+                                 "failed_files", "rejected_rows", "problems", "attention"}) {
+    if (!health.empty()) reports.health[name] = json_count(health, name);
+  }
+}
+
+json::object mapping_json(const MirrorReports& reports) {
+  return {{"failing", reports.is_failing},
+          {"can_erase", reports.can_erase},
+          {"failing_statement", reports.failing_statement}};
+}
+
 Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& party, const json::value& report) {
   MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard one_at_a_time(reports.reporting);
@@ -80,6 +100,7 @@ Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& 
     if (pauses.contains(pause) && std::chrono::steady_clock::now() < given.expires) confirmed[pause] = given.count;
   }
   reports.pauses = std::move(pauses);
+  take_health(reports, report);
   reports.reported_at = self.clock.now();
   return json::serialize(json::object{{"confirmed", std::move(confirmed)}});
 }
@@ -122,9 +143,20 @@ void add_mirror_json(json::object& status, const Trustee::Impl& self) {
   const MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard lock(reports.mutex);
   if (!reports.reported_at) return;
-  status["mirror"] = json::object{{"reported", to_rfc3339(*reports.reported_at)},
-                                  {"pauses", json::value_from(reports.pauses)},
-                                  {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}};
+  json::object out = mapping_json(reports);
+  out.insert({{"reported", to_rfc3339(*reports.reported_at)},
+              {"age_seconds", std::max<UnixMillis>(self.clock.now() - *reports.reported_at, 0) / 1000},
+              {"pauses", json::value_from(reports.pauses)},
+              {"health", json::value_from(reports.health)},
+              {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}});
+  status["mirror"] = std::move(out);
+}
+
+void add_mapping_json(json::object& status, const Trustee::Impl& self) {
+  if (!self.role.is_leader()) return;
+  const MirrorReports& reports = self.role.leader().mirror;
+  const std::lock_guard lock(reports.mutex);
+  if (!reports.health.empty()) status["mirror"] = mapping_json(reports);
 }
 
 Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds) {

@@ -25,6 +25,9 @@ struct MirrorReports {
   mutable std::mutex mutex;  ///< guards the rest, and is never held during I/O
   std::optional<UnixMillis> reported_at;
   std::map<std::string, std::uint64_t> pauses;
+  std::map<std::string, std::uint64_t> health;  ///< empty for a mirror of an earlier release
+  bool is_failing = false, can_erase = true;
+  std::uint64_t failing_statement = 0;
   std::map<std::string, Confirmation> confirmations;  ///< by pause; the mirror has not fetched them
 };
 
@@ -36,6 +39,8 @@ Result<void> require_not_doubted(const Trustee::Impl& self, const Pseudonym& sub
 
 /// It is for the trustee alone, because a confined mirror chooses the counts.
 void add_mirror_json(boost::json::object& status, const Trustee::Impl& self);
+/// The operator can correct the mapping, so it learns whether that can erase, and nothing that counts people.
+void add_mapping_json(boost::json::object& status, const Trustee::Impl& self);
 
 /// Logs the start or the end of a condition (ledger/governance/conditions.h), unless the log already shows that state.
 Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds);

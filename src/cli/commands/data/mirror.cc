@@ -157,8 +157,8 @@ Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
   std::optional<mirror::Residue> residue;
   if (options.searches) {
     Progress progress("searching", "rows", std::nullopt);
-    HF_TRY(residue,
-           mirror::search_residue(mapping, {preview.values}, [&](std::uint64_t rows) { progress.update(rows, rows); }));
+    HF_TRY(residue, mirror::search_residue(mapping, preview.scope, {preview.person},
+                                           [&](std::uint64_t rows) { progress.update(rows, rows); }));
   }
   print_erasure_preview(preview, residue, options.subject, as_json);
   if (!plan && !mapping.stores.empty() && !as_json)

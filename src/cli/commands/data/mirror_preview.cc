@@ -14,6 +14,12 @@ constexpr std::size_t kPreviewLinesPerTable = 10;
 
 std::string rows_text(std::int64_t count) { return counted(static_cast<std::uint64_t>(count), "row", "rows"); }
 
+std::size_t searched_names(const mirror::Preview& preview) {
+  const mirror::Identifiers& all = preview.person.identifiers;
+  return static_cast<std::size_t>(std::ranges::count_if(all.user_names, mirror::is_searchable_name) +
+                                  std::ranges::count_if(all.names, mirror::is_searchable_name));
+}
+
 boost::json::object preview_json(const mirror::Preview& preview, const std::optional<mirror::Residue>& residue) {
   boost::json::array rows;
   for (const mirror::PreviewedRows& each : preview.rows) {
@@ -41,12 +47,16 @@ boost::json::object preview_json(const mirror::Preview& preview, const std::opti
                           {"kept", value_from(preview.kept)},
                           {"remaining", value_from(preview.remaining)}};
   if (!residue) return out;
-  out["searched_values"] = preview.values.size();
+  out["searched_values"] = preview.person.identifiers.values.size();
+  out["searched_names"] = searched_names(preview);
   out["unsearched"] = value_from(residue->unsearched);
-  boost::json::array& matches = out["residue"].emplace_array();
-  for (const auto& [table, column, count] : residue->matches.front())
-    matches.push_back(boost::json::object{
-        {"table", table}, {"column", column}, {"rows", count}, {"mapped", preview.mapped_tables.contains(table)}});
+  const mirror::Residue::OfPerson& found = residue->people.front();
+  for (const auto& [name, list] : {std::pair{"residue", &found.matches}, {"possible_residue", &found.possible}}) {
+    boost::json::array& matches = out[name].emplace_array();
+    for (const auto& [table, column, count] : *list)
+      matches.push_back(boost::json::object{
+          {"table", table}, {"column", column}, {"rows", count}, {"mapped", preview.mapped_tables.contains(table)}});
+  }
   return out;
 }
 
@@ -68,15 +78,21 @@ void print_previewed_files(const std::string& store, const mirror::SweptFiles& f
 }
 
 void print_previewed_residue(const mirror::Preview& preview, const mirror::Residue& residue) {
-  if (preview.values.empty())
-    return print_line(
-        "\nThe person has no distinctive value to search for; name one under 'distinctive' in the mapping.");
-  print_line(fmt::format("\nThe search for the person's {} found:",
-                         counted(preview.values.size(), "distinctive value", "distinctive values")));
-  for (const auto& [table, column, rows] : residue.matches.front())
-    print_line(to_plain(fmt::format("  {}, {}: {}{}", table, column, rows_text(rows),
-                                    preview.mapped_tables.contains(table) ? ", in a mapped table" : ", NOT MAPPED")));
-  if (residue.matches.front().empty()) print_line("  nothing");
+  const std::size_t values = preview.person.identifiers.values.size(), names = searched_names(preview);
+  if (values + names == 0)
+    print_line("\nThe person has no distinctive value to search for; name one under 'distinctive' in the mapping.");
+  print_line(fmt::format("\nThe search for the person's id, {} and {} found:",
+                         counted(values, "distinctive value", "distinctive values"), counted(names, "name", "names")));
+  const auto print = [&](const std::vector<mirror::ResidueMatch>& matches, std::string_view doubt) {
+    for (const auto& [table, column, rows] : matches)
+      print_line(
+          to_plain(fmt::format("  {}, {}: {}{}{}", table, column, rows_text(rows),
+                               preview.mapped_tables.contains(table) ? ", in a mapped table" : ", NOT MAPPED", doubt)));
+  };
+  const mirror::Residue::OfPerson& found = residue.people.front();
+  print(found.matches, "");
+  print(found.possible, " (possibly another word, person or id)");
+  if (found.matches.empty() && found.possible.empty()) print_line("  nothing");
   if (!residue.unsearched.empty())
     print_line(to_plain(fmt::format("The role cannot read: {}", fmt::join(residue.unsearched, ", "))));
 }

@@ -19,6 +19,33 @@ Result<boost::json::object> fetch_mirror_report(Client& client) {
   return json_object(status, "mirror");
 }
 
+/// A sentence for each fault. The operator's report has only the first two kinds.
+std::vector<std::string> reported_faults(const boost::json::object& report) {
+  constexpr std::uint64_t kSilentSecondsMax = 300;
+  std::vector<std::string> out;
+  if (json_member(report, "can_erase") == false) {
+    const std::uint64_t statement = json_count(report, "failing_statement");
+    out.push_back(fmt::format("the mapping cannot erase anybody, because {} fails; correct it in the next release",
+                              statement > 0 ? fmt::format("its statement {}", statement) : "'erase'"));
+  }
+  if (json_member(report, "failing") == true) out.emplace_back("an erasure fails in the app");
+  const boost::json::object& health = json_object(report, "health");
+  for (const auto& [name, what] : {std::pair{"failed_erasures", "failed erasures"},
+                                   {"overdue_erasures", "overdue erasures"},
+                                   {"incomplete_erasures", "erasures that have left rows or files"},
+                                   {"rejected_rows", "rejected rows"},
+                                   {"failed_files", "files that could not be copied"},
+                                   {"problems", "errors that stop a collection"},
+                                   {"attention", "matters that need an administrator"}}) {
+    if (const std::uint64_t count = json_count(health, name))
+      out.push_back(fmt::format("{}: {}", what, with_commas(count)));
+  }
+  if (!health.empty() && json_count(report, "age_seconds") > kSilentSecondsMax)
+    out.emplace_back(
+        "the mirror has not reported for over 5 minutes, so it is stopped, busy or cannot reach its database");
+  return out;
+}
+
 }  // namespace
 
 std::string client_arguments(const ClientOptions& options) {
@@ -39,16 +66,25 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options));
   HF_TRY(const boost::json::object report, fetch_mirror_report(client));
   if (report.empty()) {
-    return fail(Code::not_found, "mirror.status", "",
-                "no mirror has reported a pause since the server started, or you are not the trustee; name the "
-                "mirror's folder with --state for its full status");
+    return fail(
+        Code::not_found, "mirror.status", "",
+        "no mirror has reported since the server started, or you are neither the trustee nor the operator; name the "
+        "mirror's folder with --state for its full status");
   }
   const boost::json::object& pauses = json_object(report, "pauses");
-  const int code = pauses.empty() ? exit_ok : exit_error;
+  const std::vector<std::string> faults = reported_faults(report);
+  const int code = pauses.empty() && faults.empty() ? exit_ok : exit_error;
   if (as_json) return print_json(report), code;
-  print_line(fmt::format("At {:.19} UTC, the mirror reported {}. The server withholds {}. The lag needs --state.",
-                         json_text(report, "reported"), counted(pauses.size(), "pause", "pauses"),
-                         counted(json_count(report, "withheld"), "person", "people")));
+  if (report.contains("reported")) {
+    print_line(fmt::format("At {:.19} UTC, the mirror reported {}. The server withholds {}. The lag needs --state.",
+                           json_text(report, "reported"), counted(pauses.size(), "pause", "pauses"),
+                           counted(json_count(report, "withheld"), "person", "people")));
+  } else if (faults.empty()) {
+    print_line("At the mirror's last report, its mapping fitted the schema. The trustee sees more.");
+  }
+  if (const std::uint64_t pending = json_count(json_object(report, "health"), "pending_erasures"))
+    print_line(counted(pending, "erasure has", "erasures have") + " yet to finish in the app.");
+  for (const std::string& fault : faults) print_line("ATTENTION: " + fault);
   for (const auto& pause : pauses) {
     print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0}{3}",
                            json_count(pauses, pause.key()), mirror::describe_pause(pause.key()),

@@ -67,6 +67,10 @@ void print_mirror_erasures(const boost::json::object& status) {
                          to_plain(outcome.key()));
   if (!ended.empty()) status_line("ended erasures", ended);
   print_residue(status);
+  const auto& gaps = json_object(status, "gaps");
+  for (const auto& gap : gaps)
+    print_line(fmt::format("    {} partly checked, because {}", with_commas(json_count(gaps, gap.key())),
+                           to_plain(gap.key())));
   if (const auto& unsearched = json_items(status, "unsearched"); !unsearched.empty()) {
     status_line("not searched", fmt::format("{} that the role cannot read, such as {}",
                                             counted(unsearched.size(), "table or column", "tables or columns"),

@@ -1,0 +1,30 @@
+// Decides whether a column that the mapping does not follow may hold a person's id.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace holdfast::mirror {
+
+enum class LinkKind : std::uint8_t {
+  none,
+  possible,  ///< as "author_id", whose small numbers may be those of another table
+  certain,   ///< a foreign key or the name says that it holds ids of the person's table
+};
+
+/// Tables are named with their schema.
+struct LinkColumn {
+  std::string table, name;
+  std::string target;  ///< of its foreign key; empty if it has none
+  bool is_primary_key = false;
+};
+
+/// `people_tables` says of each whether it is a view.
+LinkKind link_kind(const LinkColumn& column, const std::string& person_table,
+                   const std::map<std::string, bool>& people_tables);
+
+/// True for a column such as "username" or "author", in which a single word is probably a name.
+bool holds_user_names(const std::string& column);
+
+}  // namespace holdfast::mirror
