@@ -194,6 +194,20 @@ std::vector<std::string> postgres_restore_command(const PostgresOwner& owner) {
   return postgres_command(owner, kPostgresRestore);
 }
 
+std::vector<std::string> postgres_schema_command(const PostgresOwner& owner, const SchemaCheck& check) {
+  constexpr const char* kPrepareEach = R"sh(
+export PGDATABASE="$1"
+shift
+while [ $# -gt 0 ]; do
+  sql -c "PREPARE checked AS $2" || fail "$1 does not fit the schema"
+  shift 2
+done
+)sh";
+  std::vector<std::string> arguments{check.database};
+  for (const auto& [name, sql] : check.statements) arguments.insert(arguments.end(), {name, sql});
+  return postgres_command(owner, kPrepareEach, arguments);
+}
+
 std::vector<std::string> postgres_inventory_command(const PostgresOwner& owner, bool counts_rows) {
   return postgres_command(owner, kPostgresInventory, {counts_rows ? "true" : "false"});
 }

@@ -40,6 +40,14 @@ struct PostgresInventory {
 /// Nothing if the output is malformed or cut short.
 std::optional<PostgresInventory> parse_postgres_inventory(std::string_view printed);
 
+/// Statements that must fit a database's schema.
+struct SchemaCheck {
+  std::string container, database;
+  std::vector<std::pair<std::string, std::string>> statements;  ///< each after its name for messages
+};
+/// It prepares the statements, and runs none.
+std::vector<std::string> postgres_schema_command(const PostgresOwner& owner, const SchemaCheck& check);
+
 /// The port that PostgreSQL's options set; empty if they set none.
 std::string port_in_postgres_command(const std::vector<std::string>& words);
 

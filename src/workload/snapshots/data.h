@@ -6,6 +6,7 @@
 
 #include "base/stream.h"
 #include "sealed/provenance/workload_spec.h"
+#include "workload/databases/postgres.h"
 #include "workload/host/snapshot_store.h"
 #include "workload/snapshots/local_disk.h"
 #include "workload/snapshots/state.h"
@@ -73,6 +74,8 @@ struct SnapshotSetup {
   VolumeState state{};                             ///< with which the instance starts
   const AheadCopy* ahead = nullptr;
   std::vector<std::shared_ptr<const LoadPlan>> loads{};  ///< take the place of a snapshot
+  /// What a release's mirror needs of the schema. A test checks it on the restored data.
+  std::function<SchemaCheck(const sealed::WorkloadSpec&)> schema_check{};
 };
 
 }  // namespace holdfast::workload

@@ -73,6 +73,18 @@ Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, 
               "the workload's output file");
 }
 
+/// After a restore, the app stays closed until its mirror has repeated the later erasures.
+Result<bool> fits_schema(const SchemaCheck& check, const sealed::WorkloadSpec& spec, VolumeCopier& copier) {
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (each.container != check.container || !has_postgres_commands(each)) continue;
+    HF_TRY(const PostgresOwner owner, copier.await_postgres(each, steady_now() + kTestStartsWithin));
+    const Result<void> checked = copier.repeat(each, "mapping", postgres_schema_command(owner, check), steady_now());
+    if (!checked && checked.error().slug == "workload.command.failed") return false;
+    HF_CHECK(checked);
+  }
+  return true;
+}
+
 /// Returns why the snapshot is not proven.
 Result<std::vector<std::string>> restore_and_start(const Launch& live, const sealed::WorkloadSpec& spec,
                                                    const SnapshotInfo& snapshot,
@@ -139,7 +151,14 @@ Result<std::vector<std::string>> restore_and_start(const Launch& live, const sea
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (containers.contains(each.container)) HF_CHECK(copier.await_ready(each, steady_now() + kTestStartsWithin));
   }
-  return comparison.unknowns();
+  std::vector<std::string> out = comparison.unknowns();
+  if (!live.snapshots->schema_check) return out;
+  HF_TRY(const bool fits, fits_schema(live.snapshots->schema_check(spec), spec, copier));
+  if (!fits)
+    out.emplace_back(
+        "the mirror's mapping does not fit the restored schema; see the lines with [test] in the workload's output "
+        "file");
+  return out;
 }
 
 Result<void> run_test(const Launch& launch, const sealed::WorkloadSpec& spec,

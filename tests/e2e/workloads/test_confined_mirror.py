@@ -123,6 +123,7 @@ def test_a_drafted_mirror_needs_no_sql_and_survives_a_restore_and_its_removal(tr
         wait_until(lambda: avatars(one) == ["1", "2", "3"], one.logged)
         snapshot = trustee.snapshot()
         assert snapshot and one.says("paused the containers"), one.printed() + one.logged()
+        assert "is proven" in trustee.cli("workload", "snapshot", "site", "--test", profile="oracle").stdout
         trustee.client("oracle").call("DELETE", "/v1/subjects/2")
         wait_until(lambda: avatars(one) == ["1", "3"], one.logged)
         assert "mirror: [exited" not in one.logged()
@@ -134,6 +135,22 @@ def test_a_drafted_mirror_needs_no_sql_and_survives_a_restore_and_its_removal(tr
     wait_until(lambda: two.logged().count("ready to accept connections") > starts, two.logged)
     assert sql(two, "SHOW max_slot_wal_keep_size") == ["10GB"]
     Site.assert_good(trustee)
+
+
+@pytest.mark.full
+def test_a_snapshot_is_not_proven_if_the_mapping_cannot_erase_in_it(trustee):
+    edit(draft(trustee), "        sql:\n", "        sql:\n          - DELETE FROM drafts WHERE writer = $1\n")
+    with contextlib.ExitStack() as cleanup:
+        one = start(trustee)
+        cleanup.callback(one.stop)
+        one.says("[mirror.mapping]")
+        sql(one, TABLES + "; CREATE TABLE drafts (writer int)")
+        one.says("following postgres://")
+        sql(one, "DROP TABLE drafts")
+        assert trustee.snapshot()
+        assert "is proven" not in trustee.cli("workload", "snapshot", "site", "--test", profile="oracle").stdout
+        one.says("the mirror's mapping does not fit the restored schema")
+        assert "statement 1 of users does not fit the schema" in one.logged()
 
 
 @pytest.mark.full

@@ -261,6 +261,9 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
         drafts[0].write_text(drafts[0].read_text() + "mirror: mirror.yaml\n")
         dev.line("ready: site version 3")
         execute(command.replace("CONTAINER", "mirror").replace("COMMAND", "holdfast mirror status --wait"))
+        subprocess.run(["psql", "-w", database, "-c", "create table mails as select 'To: ana@example.org' as header"], check=True)
+        assert "public.mails.header" in dev.line("an erasure of account 7 would leave")
+        assert "coverage of db: 1 table mapped, 1 possibly personal (mails)" in dev.log.read_text()
         assert execute(my_data.removesuffix("ID") + "7").startswith("http")
         assert "ana@example.org" in run("export", "7", "--dir", directory, "--as", "custodian").stdout
         shown = run("workload", "show", "site", "--dir", directory, "--as", "auditor").stdout

@@ -517,7 +517,7 @@ class Trial {
   std::set<std::string> told_;  ///< flows and witnesses, as they were shown
 };
 
-/// Sets `is_reading` as DevApp::is_reading.
+/// Sets `is_reading` as DevApp::has_thread.
 Result<int> run_dev(DevOptions options, const std::optional<DevProject>& project, bool as_json, bool& is_reading) {
   HF_TRY(InitOptions places, places_of(options));
   HF_CHECK(choose_files(options, as_json));
@@ -547,7 +547,7 @@ Result<int> run_dev(DevOptions options, const std::optional<DevProject>& project
   if (!runs) return exit_ok;
   trial.tell_ready(false);
   Result<int> ended = trial.watch(std::move(watched));
-  is_reading = app && app->is_reading();
+  is_reading = app && app->has_thread();
   return ended;
 }
 

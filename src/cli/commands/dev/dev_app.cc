@@ -188,6 +188,8 @@ Result<std::optional<int>> DevApp::step() {
     output_.problem(done.error().text());
     status_ = nullptr;  // The next change tries again.
   }
+  if (!is_ready_ || as_json_) return std::nullopt;
+  for (const std::string& line : coverage_.step(layout_.databases, released_.spec, plan_)) output_.say_once(line);
   return std::nullopt;
 }
 

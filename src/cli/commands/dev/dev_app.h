@@ -4,6 +4,7 @@
 #include <future>
 
 #include "cli/commands/dev/dev_addresses.h"
+#include "cli/commands/dev/dev_coverage.h"
 #include "cli/commands/dev/dev_gateway.h"
 #include "cli/commands/dev/dev_output.h"
 #include "cli/commands/dev/dev_project.h"
@@ -32,10 +33,13 @@ class DevApp {
   /// Does what is due. Returns the exit code if the gateway has ended before the app was first ready. Errors: those of
   /// the first release.
   Result<std::optional<int>> step();
-  /// True while a thread reads the project. It cannot be interrupted, so the process must end without waiting for it.
-  bool is_reading() const { return reading_.valid(); }
+  /// True while a thread reads the project or its databases. It cannot be interrupted, so the process must end without
+  /// waiting for it.
+  bool has_thread() const { return is_reading() || coverage_.is_looking(); }
 
  private:
+  bool is_reading() const { return reading_.valid(); }
+
   // ---- dev_app.cc
   void begin_reading();
   Result<void> release(Result<WorkloadFile> read);
@@ -65,6 +69,7 @@ class DevApp {
   WorkloadFile released_, started_;  ///< Their names are empty until there is one.
   std::string released_hash_;
   DevAddresses addresses_;
+  DevCoverage coverage_;
   DevAddresses::Layout layout_;
   std::unique_ptr<DevGateway> gateway_;
   std::vector<std::string> running_words_, wanted_words_;  ///< of `workload run`

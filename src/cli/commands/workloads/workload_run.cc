@@ -23,6 +23,7 @@
 #include "workdir/certificates.h"
 #include "workdir/config/config.h"
 #include "workload/client/release_preparer.h"
+#include "workload/client/released_mapping.h"
 #include "workload/client/server_control.h"
 #include "workload/client/workload_settings.h"
 #include "workload/cluster/deployer.h"
@@ -416,6 +417,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
     HF_TRY(snapshots.state, workload::prepare_load(snapshots, spec, restore, loads));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
+    snapshots.schema_check = schema_check_of;
     launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));
