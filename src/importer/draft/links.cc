@@ -88,7 +88,8 @@ class LinkWeigher {
 
   void link_roles(std::size_t from) {
     SourceTable& table = source_.tables[from];
-    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    table.is_configuration = seems_configuration(table);
+    for (std::size_t at = 0; at < table.columns.size() && !table.is_configuration; ++at) {
       SourceColumn& column = table.columns[at];
       if (!may_hold_ids(table, at) || column.sql_type != "integer" || table.primary_key == Columns{at} ||
           table.owner_column == at || !names_role(table, at))
@@ -110,6 +111,26 @@ class LinkWeigher {
   }
 
  private:
+  /// Some apps record who entered each row, also of their queues and templates. Among many people, only a few do that.
+  bool seems_configuration(const SourceTable& table) const {
+    constexpr std::size_t kAuthorsMax = 2, kPeopleMin = 10;
+    if (people_.empty() || source_.tables[people_.front()].columns.front().sample.size() < kPeopleMin ||
+        !table.sample_is_whole || table.owner_column || !topic_of(table.name).category.empty() ||
+        !identifying_columns(table).empty())
+      return false;
+    std::unordered_set<std::string_view> authors;
+    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+      const SourceColumn& column = table.columns[at];
+      if (column.sql_type != "integer" || !may_link_to_person(column.name)) continue;
+      const bool is_author =
+          relation_of(column.name) == Relation::creator || joined(split_words(column.name)).ends_with("updatedby");
+      if (!is_author || is_linked(table, at)) return false;
+      authors.insert(column.sample.begin(), column.sample.end());
+    }
+    for (const char* const nobody : {"", "0"}) authors.erase(nobody);
+    return !authors.empty() && authors.size() <= kAuthorsMax;
+  }
+
   /// "post_author" does, but "stripe_customer_id" is another system's id.
   static bool names_role(const SourceTable& table, std::size_t at) {
     const std::string& name = table.columns[at].name;
@@ -195,6 +216,14 @@ bool has_known_value(const std::string& text, const std::unordered_set<std::stri
   return false;
 }
 
+/// True for an "object_type" with the value "User", whose row is then about a person.
+bool has_type_of_people(const Source& source, const std::vector<PersonTable>& people, const SourceColumn& column) {
+  if (people.empty() || !is_text(column.type) || !joined(split_words(column.name)).ends_with("type")) return false;
+  const std::string noun = table_noun(source.tables[people.front().table].name);
+  return std::ranges::any_of(column.sample,
+                             [&](const std::string& value) { return is_same_noun(table_noun(value), noun); });
+}
+
 }  // namespace
 
 std::string column_prefix(const SourceTable& table) {
@@ -237,10 +266,11 @@ void find_peoples_values(Source& source, const std::vector<PersonTable>& people)
       const auto category = category_by_name(column.name, column.type, true);
       if (!category || !is_listed(category->name, "user.contact.email user.account.username user.name")) continue;
       for (const std::string& value : column.sorted_ids.empty() ? column.sample : column.sorted_ids) {
-        std::string words = joined(search_words(value));
+        const Words parts = search_words(value);
+        std::string words = joined(parts);
         // Apps have built-in accounts with such names.
         if (words.size() >= kValueBytesMin &&
-            !is_listed(words, "system nobody default unknown anonymous administrator"))
+            !any_listed(parts, "system nobody default unknown anonymous administrator"))
           known.insert(std::move(words));
       }
     }
@@ -250,6 +280,7 @@ void find_peoples_values(Source& source, const std::vector<PersonTable>& people)
       column.names_people =
           (is_text(column.type) || column.type == FieldType::json) &&
           std::ranges::any_of(column.sample, [&](const std::string& text) { return has_known_value(text, known); });
+      column.names_people = column.names_people || has_type_of_people(source, people, column);
     }
   }
 }

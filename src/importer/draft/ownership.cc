@@ -79,11 +79,12 @@ std::vector<std::string> revealing_columns(const SourceTable& table) {
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     const SourceColumn& column = table.columns[at];
     const std::string category = category_of(table, at, false).name;
+    const bool is_author = table.is_configuration && column.sql_type == "integer";
     const bool reveals = is_secret(category) || is_sensitive(category) || agreement::covers("user.contact", category) ||
                          agreement::covers("user.device", category) || category == "user.content.private" ||
                          category == "user.financial.bank_account" || hints_at_person(column.name) ||
                          column.name == "address" || column.names_people;
-    if (reveals && column.unusable.empty()) out.push_back(column.name);
+    if (reveals && !is_author && column.unusable.empty()) out.push_back(column.name);
   }
   return out;
 }
@@ -492,8 +493,8 @@ std::string Ownership::why_left_out(std::size_t at) const {
       return fmt::format("{} may hold ids of {}. Say which with --owner {}=TABLE.COLUMN", own.name,
                          describe_candidates(own), shell_word(table.label_of(column)));
     }
-    const bool may_link =
-        is_listed(own.sql_type, "integer uuid") && !is_linked(table, column) && may_link_to_person(own.name);
+    const bool may_link = !table.is_configuration && is_listed(own.sql_type, "integer uuid") &&
+                          !is_linked(table, column) && may_link_to_person(own.name);
     if (!(may_link || may_name_person(own.name)) || table.primary_key == Columns{column}) continue;
     return fmt::format("{} may name a person, but matches no table of people. If it holds their ids, use --owner {}",
                        table.columns[column].name, shell_word(table.label_of(column)));
@@ -517,7 +518,7 @@ std::string Ownership::why_left_out(std::size_t at) const {
         "personal, use --owner",
         table.columns[key.columns.back()].name, source_.tables[key.target].label);
   }
-  return std::string(kNoLinkToPerson);
+  return std::string(table.is_configuration ? kSeemsConfiguration : kNoLinkToPerson);
 }
 
 }  // namespace holdfast::importer::draft

@@ -16,6 +16,8 @@ using Path = std::vector<ForeignKey>;
 
 /// The usual reason for leaving a table out.
 inline constexpr std::string_view kNoLinkToPerson = "the draft found no link to a person, and no sign of personal data";
+inline constexpr std::string_view kSeemsConfiguration =
+    "it seems to be configuration, and names only the one or two accounts that entered it";
 
 struct Owned {
   std::size_t table = 0;

@@ -514,7 +514,7 @@ Coverage coverage_of(const Source& source, const Proposal& proposal) {
   for (const ProposedCollection& each : proposal.collections) mapped.insert(each.rows.table);
   std::set<std::string_view> unrelated;
   for (const Remark& each : proposal.left_out) {
-    if (each.what == kNoLinkToPerson) unrelated.insert(each.where);
+    if (each.what == kNoLinkToPerson || each.what == kSeemsConfiguration) unrelated.insert(each.where);
   }
   Coverage out;
   for (std::size_t at = 0; at < source.tables.size(); ++at) {

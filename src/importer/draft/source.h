@@ -45,7 +45,7 @@ struct SourceColumn {
   std::vector<std::int64_t> sorted_numbers{};
   bool has_all_numbers = false;
   bool is_indexed = false;    ///< an index begins with it
-  bool names_people = false;  ///< a sampled value contains a person's user name or e-mail address
+  bool names_people = false;  ///< a sampled value has a person's user name or e-mail address, or names their table
   /// If there are any, its link is in doubt, and no drafted statement deletes by it.
   std::vector<LinkCandidate> candidates{};
   bool suits_lookup = false;  ///< people probably log in with it, and find-by accepts its values in all rows
@@ -98,6 +98,7 @@ struct SourceTable {
   bool sample_is_whole = false;
   /// It stands for people who are in none of the files, and whose ids other files hold.
   bool is_implied = false;
+  bool is_configuration = false;  ///< it names only the one or two people who entered all its rows
 
   bool is_of_people = false;                  ///< as the user said
   std::optional<std::size_t> owner_column{};  ///< as the user said

@@ -22,14 +22,14 @@ CREATE TABLE entry (en_id int PRIMARY KEY, en_persona int NOT NULL, en_text text
 CREATE TABLE remark (re_id int PRIMARY KEY, re_author int NOT NULL, re_text text);
 CREATE TABLE page (page_id int PRIMARY KEY, page_title text);
 CREATE TABLE activity (ac_id int PRIMARY KEY, ac_type int, ac_ip text);
-CREATE TABLE statistics (st_id int PRIMARY KEY, st_users int);
+CREATE TABLE statistics (st_id int PRIMARY KEY, st_users int, creator int);
 INSERT INTO "user" SELECT n, 'Member ' || n, CASE WHEN n > 1 THEN 'm' || n || '@example.org' ELSE '' END FROM generate_series(1, 300) n;
 INSERT INTO persona SELECT n + 1, n FROM generate_series(1, 300) n;
 INSERT INTO entry SELECT n, n + 1, 'text' FROM generate_series(1, 300) n;
 INSERT INTO remark SELECT n, n + 1, 'text' FROM generate_series(1, 50) n;
 INSERT INTO page VALUES (1, 'Welcome'), (2, 'User:Member_250/Notes');
 INSERT INTO activity VALUES (1, 1, '198.51.100.1');
-INSERT INTO statistics VALUES (1, 300);
+INSERT INTO statistics VALUES (1, 300, 1);
 """
 
 
