@@ -119,6 +119,7 @@ holdfast_room(importer_draft DIR importer/draft
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
+holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
 holdfast_headers(workload_host DIR workload/host USES base)
 holdfast_room(workload_image DIR workload/image
   USES provenance base
@@ -188,7 +189,6 @@ holdfast_room(workload_cluster DIR workload/cluster
 holdfast_room(workload_https DIR workload/https
   USES workload_sandbox workload_host agreement base
   LIBS OpenSSL::Crypto fmt::fmt)
-holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
 holdfast_room(workload_load DIR workload/load
   USES workload_databases workload_filter workload_host provenance base
   LIBS PkgConfig::archive ZLIB::ZLIB PkgConfig::zstd Boost::json fmt::fmt)

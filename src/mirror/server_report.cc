@@ -26,7 +26,10 @@ json::object health_counts(State& state, const Health& health) {
 /// The next ids in doubt, as many as fit into a request.
 std::vector<std::string> doubted_after(State& state, const std::string& last) {
   constexpr std::size_t kPageBytes = 64u << 10;
-  auto ids = state.texts("SELECT subject FROM doubts WHERE subject > ? ORDER BY subject LIMIT 2048", {last});
+  auto ids = state.texts(
+      "SELECT subject FROM doubts WHERE subject > ?1 UNION SELECT subject FROM successors WHERE subject > ?1 ORDER BY "
+      "1 LIMIT 2048",
+      {last});
   std::size_t count = 0;
   for (std::size_t bytes = 0; count < ids.size() && bytes < kPageBytes; ++count) bytes += ids[count].size();
   ids.resize(count);

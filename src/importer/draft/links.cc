@@ -210,7 +210,8 @@ bool has_known_value(const std::string& text, const std::unordered_set<std::stri
   for (std::size_t first = 0; first < words.size(); ++first) {
     std::string phrase;
     for (std::size_t at = first; at < std::min(words.size(), first + kWordsMax); ++at) {
-      if (known.contains(phrase += words[at])) return true;
+      phrase += words[at];
+      if (known.contains(phrase)) return true;
     }
   }
   return false;

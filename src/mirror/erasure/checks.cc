@@ -7,6 +7,7 @@
 
 #include "base/plain.h"
 #include "mirror/sync/former_rows.h"
+#include "mirror/sync/identities.h"
 #include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
@@ -270,7 +271,7 @@ Result<void> Checks::finish(const agreement::Plan& plan, UnixMillis current_at) 
         {subject});
     state_.end_check(subject, outcome);
     Traces(state_).forget(subject, mapping_, plan);
-    state_.forget(subject);
+    Identities(state_).forget_erased(subject);
   }
   return finished.empty() ? state_.commit() : state_.purge();
 }

@@ -137,6 +137,8 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
     const std::string& id = record.subject;
     const Person::Stage stage = state_.person(id).stage;
     if (stage == Person::Stage::erased && !is_vault_newer) requested.insert(id);
+    if (stage == Person::Stage::erased && is_vault_newer && source.mapping().is_people)
+      Identities(state_).note_successor(source, id);
     if (stage == Person::Stage::erased) return {};
     // The state of an earlier release has no fingerprints, so the vault's record supplies them.
     if (source.mapping().is_people && state_.person(id).doubt != Person::Doubt::none &&

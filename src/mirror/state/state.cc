@@ -103,6 +103,8 @@ constexpr const char* kSchema = R"(
   CREATE INDEX IF NOT EXISTS contests ON doubts (collection, row) WHERE row IS NOT NULL;
   -- Those whom a restored state lacks, but whom another depositor may have created.
   CREATE TABLE IF NOT EXISTS unclaimed (person INTEGER PRIMARY KEY, collection INT);
+  -- The ids of erased people that the vault has given to somebody else since a restored state was saved.
+  CREATE TABLE IF NOT EXISTS successors (subject TEXT PRIMARY KEY, collection INT) WITHOUT ROWID;
   -- What a restoration does not wait for (restoration.h): the subjects of checks, and the hashes of returned people.
   CREATE TABLE IF NOT EXISTS excused (who PRIMARY KEY) WITHOUT ROWID;
 
@@ -217,6 +219,7 @@ void State::forget(const std::string& id) {
   }
   run("UPDATE fingerprints SET until = ? WHERE person = ?", {now() + kFingerprintsKept, hash(id)});
   run("DELETE FROM doubts WHERE subject = ?", {id});
+  run("DELETE FROM successors WHERE subject = ?", {id});
   People(*this).forget(id);
   wake(id);
 }

@@ -95,6 +95,20 @@ void Identities::note_unclaimed(const RowSource& people, const ListedRecord& rec
   state_.run("REPLACE INTO unclaimed VALUES (?, ?)", {state_.hash(record.subject), people.tag()});
 }
 
+void Identities::note_successor(const RowSource& people, const std::string& id) {
+  state_.run("REPLACE INTO successors VALUES (?, ?)", {id, people.tag()});
+}
+
+void Identities::forget_erased(const std::string& id) {
+  const State::Value collection = state_.value("SELECT collection FROM successors WHERE subject = ?", {id});
+  state_.forget(id);
+  if (collection.is_null) return;
+  // A row that resembles the erased person must not pass for the successor.
+  state_.run("DELETE FROM fingerprints WHERE person = ?", {state_.hash(id)});
+  state_.run("REPLACE INTO doubts (subject) VALUES (?)", {id});
+  People(state_).add_missing(id, collection.number);
+}
+
 void Identities::claim(const std::string& id) {
   if (state_.person(id).stage != Person::Stage::unknown) return;
   const State::Value collection = state_.value("SELECT collection FROM unclaimed WHERE person = ?", {state_.hash(id)});

@@ -22,6 +22,10 @@ class Identities {
   void note_unclaimed(const RowSource& people, const ListedRecord& record);
   /// Call it when a row or a record shows that the id is the app's.
   void claim(const std::string& id);
+  /// The vault has a person under the id of somebody whom a restored state must erase again. It withholds them.
+  void note_successor(const RowSource& people, const std::string& id);
+  /// Ends an erasure. A successor then counts as missing, because the restored app has never had them.
+  void forget_erased(const std::string& id);
   /// For those whom a copy has not found, because the table's sequence may have gone back too.
   void doubt_missing(const RowSource& people);
 

@@ -183,6 +183,8 @@ bool TableSync::save(const std::string& id, const Stored& before, Stored& after)
 }
 
 void TableSync::remember_traces(const SourceRow& row) {
+  if (!source_.mapping().is_people && state_.person(row.subject).stage == Person::Stage::unknown)
+    note_row_without_person(state_, source_, row);
   Traces traces(state_);
   for (std::size_t i = 0; i < row.files.size(); ++i) {
     if (!row.files[i].is_null) traces.add_file(row.subject, source_.mapping().files[i], row.files[i].text);
@@ -238,8 +240,6 @@ Result<void> TableSync::take(SourceRow& row) {
   if (is_people && !row.subject.empty()) rejection = take_person(row);
   const bool may_store = !is_withheld(row, before) && !rejection && row.is_live;
   remember_traces(row);
-  if (!is_people && state_.person(row.subject).stage == Person::Stage::unknown)
-    note_row_without_person(state_, source_, row);
   const Person& person = state_.person(row.subject);
   const Person::Stage stage = person.stage_of_rows();
   out.has_pseudonym = !person.pseudonym.empty();

@@ -99,6 +99,25 @@ def test_lost_accounts_are_withheld_until_the_trustee_decides_through_the_server
     assert shop.read(11)["users"]["email"] == "next@example.org" and findings(shop) == {"erasure.unchecked"}
 
 
+def test_somebody_who_got_an_erased_persons_id_after_the_snapshot_is_withheld(shop):
+    shop.sql("INSERT INTO users VALUES (11, 'first@example.org')")
+    shop.start().wait()
+    backup = dump(shop), save(shop)
+    shop.sql("DELETE FROM users WHERE id = 11")
+    shop.wait(lambda status: status["outcomes"] and shop.notices() == 0)
+    shop.sql("INSERT INTO users VALUES (11, 'second@example.org')")
+    shop.wait(lambda _: shop.read(11) != 404)
+    restore(shop, *backup)
+    await_ready(shop.start())
+    assert 11 not in shop.users() and shop.read(11) == 403
+    shop.sql("INSERT INTO users VALUES (11, 'third@example.org')")
+    assert shop.pauses() == {"same-people": 1, "other-people": 1} and shop.read(11) == 403
+    shop.confirm("other-people", 1)
+    await_acknowledgements(shop)
+    shop.settle()
+    assert shop.read(11)["users"]["email"] == "third@example.org"
+
+
 def test_a_list_of_withheld_people_applies_with_its_last_page(shop):
     def withheld_after(**page):
         report = json.dumps({"pauses": {}, "failing": False, "withheld": page})
