@@ -125,6 +125,8 @@ Result<Prepared> list_holders(Trustee::Impl& self, const Caller& caller, const S
     if (named++ > 0) out.payload += ',';
     append_json_string(out.payload, holder.id);
   }
+  // After a failed write, a person can seem erased until the store opens again. A mirror relies on a complete list.
+  if (listing.is_for_mirror) HF_CHECK(self.store.health());
   out.payload += R"(],"unnamed":)" + std::to_string(unnamed);
   if (wanted.has_records) out.payload += R"(,"records":[)" + listing.json + "]";
   if (!listing.is_full()) listing.place.after = held.next;

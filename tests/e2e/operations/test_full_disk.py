@@ -2,6 +2,7 @@
 import contextlib
 import http.client
 import itertools
+import json
 import os
 import socket
 import subprocess
@@ -99,6 +100,22 @@ def test_the_server_resumes_and_has_every_acknowledged_write(tmp_path, part):
             app = server.client("app-us")
             assert stored and {app.call("GET", f"/v1/subjects/{id}/export").status for id in stored[-20:]} == {200}
             server.verify(check=True)
+
+
+def test_a_person_whose_erasure_was_not_written_is_not_called_erased(tmp_path):
+    """A mirror takes that answer for a removal that is done."""
+    with Incumbent(tmp_path, limit="1000000 subjects per day") as server:
+        server.start().stop()
+        with own_disk(server.dir / "data/keys") as disk:
+            people = [str(number) for number in range(40)]
+            assert server.start() and all(deposit(server, id) for id in people)
+            app = server.client("app-us")
+            with full(disk):
+                failed = [id for id in people if app.call("DELETE", f"/v1/subjects/{id}").status == 503]
+                line = json.dumps({"op": "merge", "collection": "profile", "subject": failed[-1], "fields": {"name": None}}) + "\n"
+                answer = app.call("POST", "/v1/writes", line, {"Content-Type": "application/x-ndjson"})
+                assert b"storage." in answer.body, answer.body
+            server.wait_for(lambda: deposit(server, "later"))
 
 
 @pytest.mark.full
