@@ -23,7 +23,7 @@ containers: Any = importlib.import_module("workload_rig")
 disk_image: Any = importlib.import_module("disk_image")
 machine: Any = importlib.import_module("machine")
 
-NEEDS = ()
+NEEDS = ("restic",)
 FILES = int(os.environ.get("SNAPSHOT_FILES", "10000"))
 FILE_BYTES, SMALL_FILE_BYTES, PAUSES, PATIENCE_SECONDS = 100_000, 100, 5, 3600
 PIECE_BYTES = 33_000  # The smallest file with a piece of its own, which costs the most memory.

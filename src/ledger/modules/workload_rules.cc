@@ -117,7 +117,8 @@ class WorkloadRules {
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadTested& tested) const {
     HF_CHECK(has_snapshots(entry, tested.workload, tested.instance));
     HF_CHECK(is_logged(tested.workload, tested.snapshot, false));
-    const bool has_term = state_.plan->find_workload(tested.workload)->snapshots->test_every.count() != 0;
+    const auto& terms = state_.plan->find_workload(tested.workload)->snapshots;
+    const bool has_term = terms && terms->test_every.count() != 0;
     if (tested.is_proven && (!has_term || tested.result != "passed")) {
       return fail(Code::invalid, "workload.snapshot.result", shown(tested.result),
                   "only a test that has passed under the term 'test-every' can be logged as a proof");
