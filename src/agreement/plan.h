@@ -436,6 +436,7 @@ struct HttpsTerms {
   bool is_report_only = false;  ///< Browsers show violations in their console, and block nothing.
   bool is_isolated = false;     ///< Browsers keep the port's responses and cookies from unlisted sites.
   std::vector<std::string> app_redirects;  ///< sorted; each is a scheme such as "app.shop://", or "loopback"
+  std::vector<std::string> staff_paths;    ///< sorted, in lower case, without a last slash; the port refuses them
   std::uint32_t line = 0;
 };
 
@@ -443,13 +444,15 @@ struct HttpsTerms {
 struct PublishedPort {
   std::string name;
   std::uint16_t port = 0;
-  std::optional<PartyIndex> party;  ///< nothing: it is published to subjects
+  std::optional<PartyIndex> party;  ///< nothing: it is published to subjects, or to staff
   std::string use;                  ///< empty for subjects
   std::vector<std::string> from;    ///< address ranges; empty: any address
   ByteLimit limit;                  ///< of what the workload sends to one address, on one machine
   bool proxy_protocol = false;      ///< The workload is told each client's address.
   std::optional<HttpsTerms> https;
   std::uint32_t line = 0;
+  bool is_staff = false;  ///< It admits only the workload's staff, by a ticket's link.
+  bool is_for_subjects() const { return !party && !is_staff; }
 };
 
 /// Who may read a workload's output under a ticket.
@@ -458,6 +461,16 @@ struct LogAccess {
   std::string use;
   Request request;  ///< Its `subjects` is 0, because the output can be about anybody.
   std::uint32_t line = 0;
+};
+
+/// The mirror has this long to confirm that rights have ended, unless the agreement gives it longer.
+inline constexpr std::chrono::seconds kRightsEndWithin{60};
+
+/// Who may administer a workload's app under a ticket. `readers` are the parties of the staff.
+struct StaffAccess : LogAccess {
+  bool has_rights = false;          ///< `rights: mirror`; otherwise a ticket opens only the staff ports
+  std::vector<std::string> except;  ///< sorted ids of service accounts, which keep their rights without a ticket
+  std::chrono::seconds confirm_within = kRightsEndWithin;
 };
 
 /// The trustee keeps snapshots of a workload's data in its store, so backups, keyholders and a successor have them.
@@ -481,12 +494,14 @@ struct Workload {
   bool answers_all_names = false;  ///< `dns: answer-all`: a name that is not agreed gets a made-up address.
   bool has_release_status = false;  ///< The operator learns whether each release succeeds. A cluster always has it.
   std::optional<LogAccess> logs;
+  std::optional<StaffAccess> staff;
   std::optional<SnapshotTerms> snapshots;
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
   std::uint32_t line = 0;
 
   const Destination* find_destination(std::string_view wanted) const;
   const PublishedPort* find_port(std::string_view wanted) const;
+  bool has_staff_port() const;
 };
 
 /// A category of data that a workload receives from users directly.
@@ -582,6 +597,7 @@ struct Channel {
     sign_in_mail,     ///< the mail relay learns a person's address, and that a sign-in code was requested for it
     mailed_code,      ///< a party that writes the address or carries the mail can sign in to the person's My data
     browser_origin,   ///< a port's pages can send everything that the workload holds to the party behind an origin
+    workload_staff,   ///< a party's staff administer a workload's app under a ticket
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -706,8 +722,11 @@ struct Plan {
   /// Who signs, and who must have seen, a release of the module or workload with this name.
   const std::optional<Quorum>& release_quorum(std::string_view name) const;
   const std::vector<PartyIndex>& release_seen_by(std::string_view name) const;
-  /// The terms for tickets of the flow with this name, or for the output of such a workload; null if it has none.
-  const Request* ticket_terms(std::string_view name) const;
+  /// The workload whose administrators' rights the mirror grants; null if there is none.
+  const Workload* workload_with_rights() const;
+  /// The terms for tickets of the flow with this name, or for the output or the staff of such a workload; null if it
+  /// has none.
+  const Request* ticket_terms(std::string_view name, bool is_staff) const;
   /// When `flow` ends: by itself, or with the agreement if that is sooner. What shows people their own data does not
   /// end with the agreement.
   std::optional<Until> until_of(const Flow& flow) const;

@@ -45,6 +45,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::browser_origin:
     case Channel::Kind::published_port:
     case Channel::Kind::workload_logs:
+    case Channel::Kind::workload_staff:
       return Source::Kind::sends;
     case Channel::Kind::deposit_times:
     case Channel::Kind::flow_errors:
@@ -108,7 +109,7 @@ void add_sources(const Plan& plan, const Channel& channel, std::vector<Source>& 
   if (!channel.to) return;  // Answers state these, and a sole depositor's own data, as caveats.
   const Source::Kind kind = cell_kind_of(channel.kind).value_or(Source::Kind::gives);
   const bool needs_opening =
-      channel.flow ? plan.flows[*channel.flow].by != Flow::By::itself : channel.kind == Channel::Kind::workload_logs;
+      channel.flow ? plan.flows[*channel.flow].by != Flow::By::itself : agreement::needs_workload_ticket(channel);
   for (const Datum& datum : carried_by(plan, channel)) {
     if (agreement::category_of(plan, datum).empty() || returns_own_data(plan, channel, datum)) continue;
     out.push_back({kind, channel.flow.value_or(0), *channel.to, datum.collection, datum.field, datum.level, datum.form,

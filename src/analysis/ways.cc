@@ -92,7 +92,7 @@ class WayLister {
     const auto [place, is_new] = places_.try_emplace({to, title_of(plan_, channel)}, ways_.size());
     if (is_new) {
       const agreement::Flow* const flow = channel.flow ? &plan_.flows[*channel.flow] : nullptr;
-      const bool needs_ticket = (flow && flow->request) || channel.kind == Channel::Kind::workload_logs;
+      const bool needs_ticket = (flow && flow->request) || agreement::needs_workload_ticket(channel);
       ways_.push_back({to, flow ? flow->name : "", needs_ticket, channel.line, {}, {}});
       first_channels_.push_back(&channel);
     }

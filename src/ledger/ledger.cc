@@ -34,7 +34,7 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
                                  WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked, WorkloadSaved,
-                                 WorkloadRestored, WorkloadTested, WorkloadAccessed>;
+                                 WorkloadRestored, WorkloadTested, WorkloadAccessed, WorkloadRights>;
 
 }  // namespace
 
@@ -53,6 +53,7 @@ class Effects {
       state_.custody.adopt(state_.plan.get(), **next, state_.revision, index_, at_);
       if (state_.plan) state_.incidents.take_adoption(*state_.plan, **next, adopted.signed_by, position());
       if (state_.plan) state_.orders.delegations().adopt(*state_.plan, **next, at_);
+      state_.staff.adopt(state_.plan.get(), **next, at_);
       state_.put_in_force(*std::move(next), entry_.at);
       // What it was declared for was a flow of the one before, which may give more now.
       state_.emergencies.end_all(at_);
@@ -64,6 +65,8 @@ class Effects {
     if (!started.is_restored()) return;
     state_.incidents.add(Incident::Kind::restore, {position(), position()});
     state_.orders.delegations().end_all(at_);  // The lost entries may include a revocation.
+    state_.tickets.end_all(at_, true);
+    if (state_.plan) state_.staff.await_check(*state_.plan, "", at_);
   }
   void operator()(const Refused& refused) const {
     if (state_.plan) state_.incidents.take_refusal(*state_.plan, entry_.party, refused, position());
@@ -276,6 +279,7 @@ void Ledger::apply(std::uint64_t index, const Entry& entry) {
     std::visit(Effects(state, index, entry), entry.event);
   }
   state.newest_at = std::max(state.newest_at, entry.at);
+  state.staff.follow(state.tickets, state.newest_at);
   state.advance(state.newest_at);
 }
 

@@ -47,6 +47,7 @@ struct Custody;
 class Delegations;
 class Incidents;
 class Interruptions;
+class StaffRights;
 class Workloads;
 
 /// What the log says is so: agreement in force, limits spent, restrictions, erasures asked and done. A fold over the
@@ -107,6 +108,7 @@ class Ledger {
   const Custody& custody() const;                      ///< ledger/governance/custody.h
   const Delegations& delegations() const;              ///< ledger/governance/delegations.h
   const Incidents& incidents() const;                  ///< ledger/governance/incidents.h
+  const StaffRights& staff() const;                    ///< ledger/governance/staff_rights.h
 
   /// Something that an order stopped: a suspension, or certificates that are revoked.
   struct Suspension {
@@ -148,8 +150,12 @@ class Ledger {
     std::string ended_by;              ///< a party that ended it early
     std::optional<Suspension> answer;  ///< the order that approved it, or else refused it
     std::string engineer;              ///< of a workload's ticket; private, and empty if it is withheld
-    /// True if `flow` names a workload, whose output the ticket is for.
+    /// What staff get: only the workload's staff ports, or also an account's rights.
+    enum class Access : std::uint8_t { none, port, rights } access = Access::none;
+    std::optional<Pseudonym> account;  ///< that gets the rights; private, and empty if it is withheld
+    /// True if `flow` names a workload, whose output or administration the ticket is for.
     bool is_for_workload() const { return subjects_most == 0; }
+    bool is_for_staff() const { return access != Access::none; }
     bool waits(UnixMillis now) const { return state == State::asked && now < until; }
     bool stands(UnixMillis now) const { return state == State::approved && now < until; }
     std::string_view state_at(UnixMillis now) const;  ///< "waiting", "open", "refused", "ended"
@@ -159,6 +165,8 @@ class Ledger {
   const Ticket* ticket(std::uint64_t number) const;  ///< null for others
   /// The lowest number that a ticket.asked may state.
   std::uint64_t lowest_free_ticket() const;
+  /// Checks a ticket.asked, apart from its position in the log.
+  Result<void> may_ask(const evidence::Entry& asked) const;
   /// Is `ticket` what `flow` gives by at `now`, if it gives by request? Refused "ticket.…".
   Result<void> by_ticket(agreement::FlowIndex flow, const std::optional<std::uint64_t>& ticket, UnixMillis now) const;
   /// The time by which the log goes at `now`: never before its newest entry.
@@ -278,6 +286,9 @@ class Ledger {
   /// Can `workload` send to the party `to`, or without one to subjects? Errors: "agreement.ended", "party.suspended".
   Result<void> may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to,
                         UnixMillis now) const;
+  /// Is `port` open at all? A staff port also needs a ticket. Errors: "workload.rights.unconfirmed"; those of may_send.
+  Result<void> may_serve(const agreement::Workload& workload, const agreement::PublishedPort& port,
+                         UnixMillis now) const;
   /// Errors: "workload.undeclared", "party.wrong", "ticket.…"; those of may_send.
   Result<void> may_read_output(std::string_view workload, std::string_view party, std::optional<std::uint64_t> ticket,
                                UnixMillis now) const;

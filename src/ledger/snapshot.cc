@@ -16,8 +16,8 @@ namespace holdfast::ledger {
 namespace {
 
 constexpr unsigned kVersion = 6, kRevisionPart = 32;
-/// No entry can have this time.
-constexpr UnixMillis kIncidentsMark = std::numeric_limits<UnixMillis>::max();
+/// No entry can have these times.
+constexpr UnixMillis kIncidentsMark = std::numeric_limits<UnixMillis>::max(), kStaffMark = kIncidentsMark - 1;
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>
@@ -243,6 +243,10 @@ evidence::FrozenState Ledger::freeze() const {
   SnapshotWriter writer;
   Bytes& out = writer.bytes();
   out.push_back(static_cast<char>(kVersion + parts));
+  if (!state_->staff.empty()) {
+    put_u64(out, kStaffMark);
+    state_->staff.encode(out);
+  }
   put_u64(out, kIncidentsMark);
   state_->incidents.encode(out);
   put_u64(out, static_cast<std::uint64_t>(state_->newest_at));
@@ -283,6 +287,10 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
   Ledger out(std::move(documents), std::move(first_keys));
   State& state = *out.state_;
   state.newest_at = static_cast<UnixMillis>(in.u64());
+  if (state.newest_at == kStaffMark) {
+    state.staff.decode(in);
+    state.newest_at = static_cast<UnixMillis>(in.u64());
+  }
   const bool has_incidents = state.newest_at == kIncidentsMark;
   if (has_incidents) {
     state.incidents.decode(in);

@@ -13,6 +13,7 @@
 #include "ledger/governance/incidents.h"
 #include "ledger/governance/interruptions.h"
 #include "ledger/governance/orders.h"
+#include "ledger/governance/staff_rights.h"
 #include "ledger/governance/tickets.h"
 #include "ledger/ledger.h"
 #include "ledger/limits/spending.h"
@@ -56,6 +57,7 @@ struct Ledger::State {
   Certificates certificates;  // empty unless logs_certificates()
   Emergencies emergencies;
   Tickets tickets;
+  StaffRights staff;
   Notices notices;
   Workloads workloads;
   Interruptions interruptions;
@@ -175,6 +177,12 @@ struct Ledger::State {
   /// Is `subject` counted by it already, or has it room for another?
   Result<void> within_ticket(const std::optional<std::uint64_t>& number, const Pseudonym& subject) const;
   void take_ticket(std::uint64_t index, const evidence::Entry& entry, const evidence::TicketAsked& asked);
+
+  // staff_rights.cc: tickets for administering a workload.
+  Result<void> may_log_rights(const evidence::Entry& entry, const evidence::WorkloadRights& event) const;
+  /// Refused if the agreement has ended, or `party` or the workload is suspended.
+  Result<void> may_administer(std::string_view workload, std::string_view party, UnixMillis at) const;
+  void end_suspended_staff(UnixMillis at);
 
   // workload_rules.cc: entries of the kinds "workload.…".
   Result<void> judge_workload(const evidence::Entry& entry) const;

@@ -20,6 +20,7 @@
 #include "trustee/upkeep/key_upkeep.h"
 #include "trustee/upkeep/mirror_reports.h"
 #include "trustee/upkeep/sweeper.h"
+#include "trustee/workloads/staff_accounts.h"
 #include "trustee/write/subject_turns.h"
 
 namespace holdfast::trustee {
@@ -49,6 +50,7 @@ struct LeaderRole {
   ErasureQueue erasures;
   KeyUpkeep key_upkeep;
   Backups backups;
+  StaffAccounts staff;
   Sweeper sweeper;
   FileWork files;
   /// Runs the parts of batches at low priority. They outnumber the cores, because a part often waits for a sync.

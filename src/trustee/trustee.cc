@@ -46,6 +46,7 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
       key_upkeep(self),
       backups(self),
+      staff(self),
       sweeper(self),
       files(self),
       batch_threads(std::max(8u, 2 * std::thread::hardware_concurrency())) {}

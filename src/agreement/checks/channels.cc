@@ -426,6 +426,7 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
+    case ChannelKind::workload_staff:
     case ChannelKind::workload_status:
       return carried_by_workload(plan, channel);
     case ChannelKind::receipts:  // A party knows whom it asked about, and `references` covers the other people.
@@ -539,6 +540,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "workload-host";
     case ChannelKind::workload_audit:
       return "workload-audit";
+    case ChannelKind::workload_staff:
+      return "workload-staff";
     case ChannelKind::workload_logs:
       return "workload-logs";
     case ChannelKind::workload_status:
@@ -649,6 +652,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
+    case ChannelKind::workload_staff:
     case ChannelKind::workload_status:
       return describe_workload_channel(plan, channel);
     case ChannelKind::mirror:
@@ -683,6 +687,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::published_port:
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
+    case ChannelKind::workload_staff:
     case ChannelKind::workload_status:
     case ChannelKind::query:
     case ChannelKind::count:
@@ -757,6 +762,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
+    case ChannelKind::workload_staff:
     case ChannelKind::workload_status:
     case ChannelKind::missing_parent:
     case ChannelKind::parent_status:
@@ -805,6 +811,7 @@ std::string_view use_of(const Plan& plan, const Channel& channel) {
   if (const BrowserOrigin* origin = browser_origin_of(plan, channel)) return origin->use;
   if (channel.kind == ChannelKind::published_port) return workload.ports[channel.endpoint].use;
   if (channel.kind == ChannelKind::workload_logs && workload.logs) return workload.logs->use;
+  if (channel.kind == ChannelKind::workload_staff && workload.staff) return workload.staff->use;
   return {};
 }
 

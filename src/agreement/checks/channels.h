@@ -68,4 +68,9 @@ std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::
 /// The use that the agreement states for the channel; empty if it states none.
 std::string_view use_of(const Plan& plan, const Channel& channel);
 
+/// True if the channel gives all that a workload holds, but only under a ticket.
+inline bool needs_workload_ticket(const Channel& channel) {
+  return channel.kind == Channel::Kind::workload_logs || channel.kind == Channel::Kind::workload_staff;
+}
+
 }  // namespace holdfast::agreement

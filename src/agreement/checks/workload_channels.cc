@@ -84,6 +84,10 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
       for (const PartyIndex reader : workload.logs->readers)
         add(Channel::Kind::workload_logs, reader, workload.logs->line);
     }
+    if (workload.staff) {
+      for (const PartyIndex party : workload.staff->readers)
+        add(Channel::Kind::workload_staff, party, workload.staff->line);
+    }
     for (std::size_t party = 0; workload.has_release_status && party < plan.parties.size(); ++party) {
       if (plan.parties[party].role != Role::operator_) continue;
       add(Channel::Kind::workload_status, static_cast<PartyIndex>(party), workload.line);
@@ -202,6 +206,11 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
   if (channel.kind == Channel::Kind::workload_logs) {
     return fmt::format("reads the output of workload '{}' under a ticket, which can contain anything that it holds",
                        workload.name);
+  }
+  if (channel.kind == Channel::Kind::workload_staff) {
+    return fmt::format(
+        "administers workload '{}' under a ticket, and can then read anything that it holds{}", workload.name,
+        workload.staff && workload.staff->has_rights ? ". A request for a ticket shows whether an id is known" : "");
   }
   if (channel.kind == Channel::Kind::workload_status) {
     return fmt::format(

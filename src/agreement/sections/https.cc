@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "agreement/checks/browser_policy.h"
+#include "agreement/sections/staff.h"
 #include "agreement/syntax/terms.h"
 #include "base/address.h"
 #include "base/ascii.h"
@@ -144,12 +145,13 @@ void read_app_redirects(const Node& node, HttpsTerms& out, Findings& findings) {
 HttpsTerms read_https(const Node::Member& term, Draft& draft) {
   HttpsTerms out;
   out.line = term.at.line;
-  const Terms terms(term.value, "an HTTPS port", {"hosts", "origins", "report-only", "isolated", "app-redirects"},
-                    draft.findings);
+  const Terms terms(term.value, "an HTTPS port",
+                    {"hosts", "origins", "report-only", "isolated", "app-redirects", "staff-paths"}, draft.findings);
   if (const Node* node = terms.required("hosts", "the names that browsers use for it, such as [app.example.com]"))
     read_hosts(*node, out, draft.findings);
   if (const Node* node = terms.optional("origins")) read_origins(*node, out, draft);
   if (const Node* node = terms.optional("app-redirects")) read_app_redirects(*node, out, draft.findings);
+  if (const Node* node = terms.optional("staff-paths")) read_staff_paths(*node, out, draft.findings);
   if (const Node* node = terms.optional("isolated"))
     out.is_isolated = boolean_of(*node, "agreement.term.type", draft.findings);
   if (const Node* node = terms.optional("report-only"))

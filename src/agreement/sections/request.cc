@@ -59,8 +59,31 @@ Request read_approval(const Terms& terms, const std::vector<PartyIndex>& request
   return request;
 }
 
-const Request* Plan::ticket_terms(std::string_view name) const {
-  if (const Workload* workload = find_workload(name); workload && workload->logs) return &workload->logs->request;
+void read_workload_tickets(const Terms& terms, Position at, const std::string& workload, std::string_view code,
+                           LogAccess& out, Draft& draft) {
+  const std::size_t findings_before = draft.findings.count();
+  out.line = at.line;
+  if (const Node* to = terms.required("to", "the parties that may ask for a ticket")) {
+    each_text(*to, "parties", true, draft.findings, [&](const Node& item) {
+      if (const auto party = resolve_party(item, draft)) out.readers.push_back(*party);
+    });
+  }
+  out.use = read_use(terms, draft);
+  out.request = read_approval(terms, out.readers, draft);
+  if (draft.findings.count() != findings_before || out.readers.empty()) return;
+  const PartyIndex approver = out.request.approver;
+  if (draft.plan.parties[approver].role != Role::trustee && !draft.plan.is_auditor(approver)) {
+    draft.findings.add(
+        code, at, "the approver must be the trustee or an auditor, because only they see which engineer a ticket names");
+  }
+  if (std::ranges::count(draft.plan.flows, workload, &Flow::name) > 0)
+    draft.findings.add(code, at, "a flow has this workload's name, so a ticket could mean either; rename the flow");
+}
+
+const Request* Plan::ticket_terms(std::string_view name, bool is_staff) const {
+  const Workload* const workload = find_workload(name);
+  if (is_staff) return workload && workload->staff ? &workload->staff->request : nullptr;
+  if (workload && workload->logs) return &workload->logs->request;
   const auto flow = find_flow(name);
   return flow && flows[*flow].request ? &*flows[*flow].request : nullptr;
 }

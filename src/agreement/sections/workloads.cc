@@ -5,6 +5,7 @@
 #include <array>
 
 #include "agreement/sections/https.h"
+#include "agreement/sections/staff.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 #include "agreement/taxonomy.h"
@@ -129,9 +130,10 @@ void read_published_port(const Node::Member& member, Workload& workload, Draft& 
                        fmt::format("the gateway uses ports {} to {} inside the sandbox; choose another port",
                                    kGatewayPortFirst, kGatewayPortLast));
   }
-  const Node* to = terms.required("to", "'subjects', or a party");
+  const Node* to = terms.required("to", "'subjects', 'staff', or a party");
   // A party of that name must not escape the prohibitions that apply to it.
-  const bool to_party = to && (to->text != "subjects" || draft.parties.find("subjects"));
+  const bool to_party = to && ((to->text != "subjects" && to->text != "staff") || draft.parties.find(to->text));
+  out.is_staff = to && !to_party && to->text == "staff";
   if (to_party) out.party = resolve_party(*to, draft).value_or(0);
   if (to_party || terms.optional("use")) out.use = read_use(terms, draft);
   if (const Node* node = terms.optional("from")) read_ranges(*node, out, draft);
@@ -199,28 +201,8 @@ void read_runs_as(const Node& node, Workload& workload, Draft& draft) {
 }
 
 void read_log_access(const Node& node, Workload& workload, Draft& draft) {
-  const std::size_t findings_before = draft.findings.count();
   const Terms terms(node, "access to logs", {"to", "use", "approved-by", "for-at-most"}, draft.findings);
-  LogAccess& out = workload.logs.emplace();
-  out.line = node.at.line;
-  if (const Node* to = terms.required("to", "the parties that may ask for a ticket")) {
-    each_text(*to, "parties", true, draft.findings, [&](const Node& item) {
-      if (const auto party = resolve_party(item, draft)) out.readers.push_back(*party);
-    });
-  }
-  out.use = read_use(terms, draft);
-  out.request = read_approval(terms, out.readers, draft);
-  if (draft.findings.count() != findings_before || out.readers.empty()) return;
-  const PartyIndex approver = out.request.approver;
-  if (draft.plan.parties[approver].role != Role::trustee && !draft.plan.is_auditor(approver)) {
-    draft.findings.add(
-        "agreement.workload.logs", node.at,
-        "the approver must be the trustee or an auditor, because only they see which engineer a ticket names");
-  }
-  if (std::ranges::count(draft.plan.flows, workload.name, &Flow::name) > 0) {
-    draft.findings.add("agreement.workload.logs", node.at,
-                       "a flow has this workload's name, so a ticket could mean either; rename the flow");
-  }
+  read_workload_tickets(terms, node.at, workload.name, "agreement.workload.logs", workload.logs.emplace(), draft);
 }
 
 void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
@@ -258,10 +240,10 @@ void read_workload(const Node::Member& member, Draft& draft) {
   if (std::ranges::any_of(draft.plan.flows, [&](const Flow& flow) { return flow.runs(out.name); })) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
   }
-  const Terms terms(
-      member.value, "a workload",
-      {"runs-as", "runs-on", "dns", "collects", "destinations", "ports", "logs", "snapshots", "release-status"},
-      draft.findings);
+  const Terms terms(member.value, "a workload",
+                    {"runs-as", "runs-on", "dns", "collects", "destinations", "ports", "logs", "staff", "snapshots",
+                     "release-status"},
+                    draft.findings);
   if (const Node* node = terms.required("runs-as", "the party whose flows the workload reads")) {
     read_runs_as(*node, out, draft);
   }
@@ -282,6 +264,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
     add_expected("agreement.workload.status", *status, "the word operator", draft.findings);
   out.has_release_status = out.is_kubernetes || status != nullptr;
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
+  if (const Node* node = terms.optional("staff")) read_staff_access(*node, out, draft);
   if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);
   if (const Node* node = terms.optional("destinations")) {
@@ -303,6 +286,7 @@ void read_workloads(const Node& root, Draft& draft) {
   each_named(section->value, "workload", kWorkloadsMax, draft.findings,
              [&](const Node::Member& member) { read_workload(member, draft); });
   for (const Workload& each : draft.plan.workloads) {
+    check_staff_access(each, draft);
     const auto is_confined = [&draft](PartyIndex party) { return draft.plan.workload_of(party) != nullptr; };
     if (!each.logs || std::ranges::none_of(each.logs->readers, is_confined)) continue;
     draft.findings.add("agreement.workload.logs", {each.logs->line, 1},
@@ -336,6 +320,8 @@ const PublishedPort* Workload::find_port(std::string_view wanted) const {
   const auto found = std::ranges::find(ports, wanted, &PublishedPort::name);
   return found == ports.end() ? nullptr : &*found;
 }
+
+bool Workload::has_staff_port() const { return std::ranges::any_of(ports, &PublishedPort::is_staff); }
 
 const Workload* Plan::find_workload(std::string_view name) const {
   const auto found = std::ranges::find(workloads, name, &Workload::name);

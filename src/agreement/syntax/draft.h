@@ -111,6 +111,9 @@ std::optional<Until> read_until(const Node& node, Draft& draft);
 void read_by(const Terms& terms, Flow& flow, Draft& draft);
 /// Reads `approved-by` and `for-at-most`.
 Request read_approval(const Terms& terms, const std::vector<PartyIndex>& requesters, Draft& draft);
+/// Reads the terms that a workload's `logs` and `staff` share. Its own findings get `code`.
+void read_workload_tickets(const Terms& terms, Position at, const std::string& workload, std::string_view code,
+                           LogAccess& out, Draft& draft);
 /// Who approves a request and how much one may be for, of a flow that is `by: request`; `at` is where it says so.
 void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft);
 /// The parties that a role or a name means; none after a finding.

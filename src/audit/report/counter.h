@@ -89,6 +89,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadLogRead& read);
   void count(const Heard& heard, const evidence::WorkloadChecked& checked);
   void count(const Heard& heard, const evidence::WorkloadAccessed& accessed);
+  void count(const Heard& heard, const evidence::WorkloadRights& rights);
   void count(const Heard& heard, const evidence::EscrowFetched&);
   void count(const Heard&, const evidence::EscrowStored&) {}  // The ledger has each copy's age.
   void count(const Heard& heard, const evidence::WorkloadSaved& saved);

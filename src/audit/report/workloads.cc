@@ -175,6 +175,10 @@ void Counter::count(const Heard& heard, const evidence::WorkloadAccessed& access
                                                  is_load ? "began to load data" : "ran a command", accessed.machine)));
 }
 
+void Counter::count(const Heard& heard, const evidence::WorkloadRights& rights) {
+  upkeep(heard, verify::bounded_text(fmt::format("{}: administrator's rights {}", rights.workload, rights.result)));
+}
+
 void Counter::add_traffic() {
   for (std::size_t i = 0; i < traffic_.rows().size(); ++i) report_.workloads.endpoints[i].traffic = traffic_.rows()[i];
 }

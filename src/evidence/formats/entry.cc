@@ -72,7 +72,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "recovery.settled",
                                                                              "sign-in.mailed",
                                                                              "workload.tested",
-                                                                             "workload.accessed"};
+                                                                             "workload.accessed",
+                                                                             "workload.rights"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -559,6 +560,8 @@ void members(Json& json, E& entry, T& event) {
   json.commitment();
   json("purpose", event.purpose);
   json.salt();
+  json("staff", event.staff);
+  json.secret("subject", event.subject);
   json("subjects", event.subjects);
   json("ticket", event.ticket);
 }
@@ -720,6 +723,19 @@ void members(Json& json, E& entry, T& event) {
   json("result", event.result);
   json("snapshot", event.snapshot);
   json("untested", event.untested);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadRights> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json("result", event.result);
+  json.salt();
+  json.secret("subject", event.subject);
+  json("ticket", event.ticket);
   json("workload", event.workload);
 }
 

@@ -284,6 +284,11 @@ struct TicketAsked {
   std::optional<std::uint64_t> ticket = {};
   /// Private: who reads, if the ticket is for a workload's output. `flow` then names the workload, and `subjects` is 0.
   std::optional<std::string> engineer = {};
+  /// Set if the ticket is for administering the workload. It gives an account its rights, or only opens the staff ports.
+  std::optional<std::string> staff = {};
+  std::optional<Pseudonym> subject = {};  ///< private: the account that gets the rights
+
+  static constexpr std::string_view kRights = "rights", kPort = "port";
 };
 struct TicketEnded {  // "ticket.ended": nothing is given by it any more
   std::uint64_t ticket = 0;
@@ -383,6 +388,18 @@ struct WorkloadAccessed {
   /// The trustee runs a command in a container, or loads existing data into a volume.
   static constexpr std::string_view kExec = "exec", kLoad = "load";
 };
+/// "workload.rights": the mirror reports on the app's administrators, or the gateway admits staff to a staff port.
+struct WorkloadRights {
+  std::string workload;
+  std::string result;
+  std::optional<std::uint64_t> ticket = {};
+  std::optional<Pseudonym> subject = {};  ///< private: the account, if the vault knows it
+
+  /// With a ticket, `revoked` and `confirmed` end its rights; `confirmed` means that there were none to revoke.
+  /// Without one, `confirmed` says that every administrator has a ticket or is excepted.
+  static constexpr std::string_view kGranted = "granted", kRevoked = "revoked", kUnticketed = "unticketed",
+                                    kConfirmed = "confirmed", kSignedIn = "signed-in";
+};
 
 struct EscrowFetched {};  // "escrow.fetched": a keyholder gets an encrypted backup, which the entry's index names
 struct EscrowStored {     // "escrow.stored": a keyholder says that this backup has replaced its previous one
@@ -417,7 +434,7 @@ using EventKinds =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed>;
+                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

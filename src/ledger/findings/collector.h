@@ -53,5 +53,6 @@ struct Collector {
 void collect_governance(Collector& out);  ///< orders, tickets, agreements and releases
 void collect_data(Collector& out);        ///< erasures, refusals, limits and workloads
 void collect_custody(Collector& out);     ///< escrow, snapshots, trustees and the log
+void collect_staff(Collector& out);       ///< the administrators of confined apps
 
 }  // namespace holdfast::findings

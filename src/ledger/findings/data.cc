@@ -90,6 +90,7 @@ void add_conditions(Collector& out) {
           {});
       continue;
     }
+    if (each.name == ledger::conditions::kUnwatchedRights) continue;  // collect_staff has it.
     if (each.name != ledger::conditions::kUnsettledRecovery) {
       add_mirror_condition(out, each).reported_by = "mirror";
       continue;

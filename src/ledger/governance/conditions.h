@@ -18,7 +18,7 @@ inline constexpr std::string_view kBegun = "condition-begun", kEnded = "conditio
 /// The entry's `reason`. The words are fixed, because a confined mirror must not choose text for the log or a mail.
 inline constexpr std::string_view kUnsettledRecovery = "unsettled-recovery", kFailingErasure = "failing-erasure",
                                   kWithheldPeople = "withheld-people";
-inline constexpr std::string_view kOverdueBackup = "overdue-backup";
+inline constexpr std::string_view kOverdueBackup = "overdue-backup", kUnwatchedRights = "unwatched-rights";
 inline constexpr std::array<std::string_view, 12> kMirrorPauses{
     "deletions",    "bystanders", "missing-people", "same-people", "other-people", "unfinished",
     "missing-rows", "requests",   "strangers",      "unchecked",   "returned",     "first-copy"};

@@ -198,12 +198,24 @@ void Incidents::take_refusal(const agreement::Plan& plan, const std::string& cal
 
 void Incidents::take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
                                LogPosition now) {
-  const bool is_own = said.reason == conditions::kUnsettledRecovery || said.reason == conditions::kOverdueBackup
+  const bool is_own = said.reason == conditions::kUnsettledRecovery || said.reason == conditions::kOverdueBackup ||
+                              said.reason == conditions::kUnwatchedRights
                           ? party == plan.parties[plan.trustee()].name
                           : plan.is_mirror(party) && std::ranges::count(conditions::of_mirror(), said.reason) > 0;
   if (!is_own) return;
   if (said.operation == conditions::kBegun) open(Kind::condition, said.reason, now).detail = party;
   if (said.operation == conditions::kEnded) resolve(Kind::condition, said.reason, now.at);
+}
+
+void Incidents::take_rights(const evidence::WorkloadRights& rights, const StaffRights& staff, LogPosition now) {
+  const StaffRights::Control* const control = staff.control(rights.workload);
+  if (!control || rights.result != evidence::WorkloadRights::kUnticketed) return;
+  // A run ends with its confirmation, because a watcher reports each run only once.
+  Incident* const run =
+      control->unticketed_since != 0 ? newest_named(list(Kind::unticketed_rights), rights.workload) : nullptr;
+  if (!run) return add(Kind::unticketed_rights, {now, now, rights.workload, "", 1});
+  run->last = now;
+  ++run->number;
 }
 
 void Incidents::take_settlement(UnixMillis at) { resolve(Kind::condition, conditions::kUnsettledRecovery, at); }

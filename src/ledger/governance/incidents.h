@@ -54,8 +54,9 @@ struct Incident {
     unchecked,             ///< the mirror's party, -, erasures
     condition,             ///< a word of conditions.h, party
     workload_access,       ///< workload, operation
+    unticketed_rights,     ///< workload, -, accounts
   };
-  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::workload_access) + 1;
+  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::unticketed_rights) + 1;
 
   LogPosition first{}, last{};
   std::string name{}, detail{};
@@ -107,6 +108,8 @@ class Incidents {
                     LogPosition now);
   /// Call it before `workloads` and `custody` take the entry.
   void take_workload(const evidence::Entry& entry, const Workloads& workloads, const Custody& custody, LogPosition now);
+  /// Call it before `staff` takes the entry.
+  void take_rights(const evidence::WorkloadRights& rights, const StaffRights& staff, LogPosition now);
   void take_rehearsal(const std::string& party, std::uint64_t backup, bool has_passed, LogPosition now);
   void take_request(const Pseudonym& subject, LogPosition now) { erasures_.emplace(subject, now); }
   void take_erasure(const Pseudonym& subject) { erasures_.erase(subject); }

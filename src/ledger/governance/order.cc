@@ -87,13 +87,14 @@ std::optional<std::uint64_t> number_of(std::string_view word) {
 }
 
 /// "approve ticket 1041 of flow support with 5 subjects", "refuse ticket 1041 of flow support",
-/// "approve ticket 1041 of workload site"
+/// "approve ticket 1041 of workload site", "approve ticket 1041 to administer site"
 bool read_ticket(const std::vector<std::string_view>& words, Order& out) {
   const bool approves = out.does == Order::Does::approve;
-  out.is_for_workload = words.size() > 4 && words[4] == "workload";
+  out.is_for_staff = words.size() > 4 && words[4] == "administer";
+  out.is_for_workload = out.is_for_staff || (words.size() > 4 && words[4] == "workload");
   const bool has_subjects = approves && !out.is_for_workload;
   if (words.size() != (has_subjects ? 9u : 6u) || out.lasts.has_value() != approves || out.until) return false;
-  if (!number_of(words[2]) || words[3] != "of" || !is_name(words[5])) return false;
+  if (!number_of(words[2]) || words[3] != (out.is_for_staff ? "to" : "of") || !is_name(words[5])) return false;
   if (words[4] != "flow" && !out.is_for_workload) return false;
   out.name = words[2];
   out.flow = words[5];
@@ -237,7 +238,8 @@ std::string Order::says() const {
   if (what == What::certificates) out += " of";
   out.append(" ").append(name);
   if (!party.empty()) out.append(" of ").append(party);
-  if (what == What::ticket) out.append(is_for_workload ? " of workload " : " of flow ").append(flow);
+  if (what == What::ticket)
+    out.append(is_for_staff ? " to administer " : is_for_workload ? " of workload " : " of flow ").append(flow);
   if (does == Does::approve && !is_for_workload)
     out.append(" with ").append(std::to_string(subjects)).append(" subjects");
   if (does == Does::delegate)

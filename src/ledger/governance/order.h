@@ -72,6 +72,7 @@ struct Order {
   /// In words; may be empty, but of `open`, `review` and `refuse`. It is public, as the order is.
   std::string reason;
   bool is_for_workload = false;  ///< of `ticket`: `flow` names a workload, and there are no `subjects`
+  bool is_for_staff = false;     ///< of a workload's ticket: it is for administering the app, and not for its output
   agreement::Gap gap{};
   std::vector<agreement::Power> powers{};  ///< of `delegate`; sorted
   Hash name_digest{};                      ///< of `delegate`: a salted digest of the person's name, since orders are public

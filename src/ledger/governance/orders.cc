@@ -352,7 +352,8 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   if (taken.says.what == Order::What::staff)
     orders.delegations().take(taken, given.staff && !entry.is_withheld() ? given.staff->front() : "");
   emergencies.take(taken);
-  tickets.take(taken);
+  if (const Ticket* const approved = tickets.take(taken, *plan); approved && approved->is_for_staff())
+    staff.open(*approved, *plan, taken.since);
   interruptions.take_order(*plan, taken.says, index, taken.since);
   if (taken.says.what == Order::What::certificate && taken.says.party.empty()) {
     // The links that a stolen certificate has made must end, also if the order does not name its party.
@@ -365,6 +366,7 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   const bool changes_certificates = is_of_certificate(taken.says.what) || taken.says.does == Order::Does::resume;
   orders.take(std::move(taken), quota_names(*plan, *by));
   if (changes_certificates) certificates.apply(orders);
+  end_suspended_staff(std::max(entry.at, newest_at));
 }
 
 // ---- What is stopped

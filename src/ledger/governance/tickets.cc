@@ -39,23 +39,42 @@ Result<void> may_ask_for_flow(const agreement::Plan& plan, const evidence::Ticke
     return fail(Code::refused, "ticket.needless", asked.flow,
                 "this flow does not use tickets: only a flow with 'by: request' in the agreement does");
   }
-  if (!entry.has_private_members()) return {};
-  return fail(Code::invalid, "ticket.engineer", asked.flow, "only a ticket for a workload's output names an engineer");
+  if (!entry.has_private_members() && !asked.staff) return {};
+  return fail(Code::invalid, "ticket.engineer", asked.flow, "only a ticket for a workload names an engineer or an account");
 }
 
-Result<void> may_ask_for_output(const agreement::Plan& plan, const agreement::Workload& workload,
-                                const evidence::TicketAsked& asked, const evidence::Entry& entry) {
+Result<void> check_staff_access(const agreement::Workload& workload, const evidence::TicketAsked& asked,
+                                const evidence::Entry& entry) {
+  const bool wants_rights = asked.staff == evidence::TicketAsked::kRights;
+  const bool has_rights = workload.staff && workload.staff->has_rights;
+  const bool fits = wants_rights ? has_rights && (asked.subject || entry.is_withheld())
+                                 : (!asked.subject || entry.is_withheld()) &&
+                                       (!asked.staff || (asked.staff == evidence::TicketAsked::kPort && workload.has_staff_port()));
+  if (fits) return {};
+  return fail(Code::invalid, "ticket.account", workload.name,
+              has_rights     ? "name the account that gets the rights (--account), by its id in the app"
+              : wants_rights ? "the agreement has 'rights: none', so a ticket only opens the staff port; omit --account"
+                             : "the workload has no port for staff, so a ticket would open nothing");
+}
+
+Result<void> may_ask_for_workload(const agreement::Plan& plan, const agreement::Workload& workload,
+                                  const evidence::TicketAsked& asked, const evidence::Entry& entry) {
   const auto party = plan.find_party(entry.party);
-  if (!party || !workload.logs || std::ranges::count(workload.logs->readers, *party) == 0) {
+  const agreement::LogAccess* terms = workload.logs ? &*workload.logs : nullptr;
+  if (asked.staff) terms = workload.staff ? &*workload.staff : nullptr;
+  if (!party || !terms || std::ranges::count(terms->readers, *party) == 0) {
     return fail(Code::refused, "release.recipient", workload.name,
-                "the agreement in force does not list this party under the workload's 'logs'");
+                std::string("the agreement in force does not list this party under the workload's ") +
+                    (asked.staff ? "'staff'" : "'logs'"));
   }
+  HF_CHECK(check_staff_access(workload, asked, entry));
   const std::string engineer = asked.engineer.value_or("");
   if (entry.is_withheld() || (!engineer.empty() && engineer.size() <= kEngineerBytesMax && is_plain_line(engineer))) {
     return {};
   }
   return fail(Code::invalid, "ticket.engineer", workload.name,
-              "name the engineer who will read the output (--engineer), on one line of at most 200 bytes");
+              std::string("name the engineer who will ") + (asked.staff ? "administer the app" : "read the output") +
+                  " (--engineer), on one line of at most 200 bytes");
 }
 
 }  // namespace
@@ -112,9 +131,9 @@ void Tickets::add(Ticket asked) {
   }
 }
 
-void Tickets::take(const Ledger::Suspension& given) {
+const Ledger::Ticket* Tickets::take(const Ledger::Suspension& given, const agreement::Plan& plan) {
   Held* const found = given.says.what == Order::What::ticket ? held(number_in(given.says)) : nullptr;
-  if (!found) return;
+  if (!found) return nullptr;
   Ticket& ticket = found->ticket;
   ticket.answer = given;
   if (given.says.does == Order::Does::approve) {
@@ -122,11 +141,13 @@ void Tickets::take(const Ledger::Suspension& given) {
     ticket.lasts = given.says.lasts.value_or(std::chrono::minutes(0));
     ticket.subjects_most = given.says.subjects;
     ticket.until = given.since + std::chrono::milliseconds(ticket.lasts).count();
-  } else {
-    ticket.state = State::refused;
-    ticket.until = given.since;
-    found->subjects = {};
+    if (ticket.is_for_staff() && plan.until) ticket.until = std::min(ticket.until, plan.until->ends());
+    return &ticket;
   }
+  ticket.state = State::refused;
+  ticket.until = given.since;
+  found->subjects = {};
+  return nullptr;
 }
 
 void Tickets::end(std::uint64_t number, std::string_view by, UnixMillis at) {
@@ -138,8 +159,10 @@ void Tickets::end(std::uint64_t number, std::string_view by, UnixMillis at) {
   found->subjects = {};
 }
 
-void Tickets::end_all(UnixMillis at) {
-  for (const auto& each : all_) end(each.first, "", at);
+void Tickets::end_all(UnixMillis at, bool only_of_staff) {
+  for (const auto& each : all_) {
+    if (!only_of_staff || each.second.ticket.is_for_staff()) end(each.first, "", at);
+  }
 }
 
 void Tickets::spend(std::uint64_t number, std::string_view flow, const Pseudonym& subject) {
@@ -166,11 +189,12 @@ void Tickets::encode(SnapshotWriter& writer) const {
     put_u64(out, static_cast<std::uint64_t>(each.until));
     put_varint(out, static_cast<std::uint64_t>(each.lasts.count()));
     for (const std::uint64_t count : {each.subjects_most, each.subjects, each.releases}) put_varint(out, count);
-    out.push_back(static_cast<char>(each.state));
+    out.push_back(static_cast<char>(static_cast<unsigned>(each.state) | static_cast<unsigned>(each.access) << 4));
     put_sized(out, each.ended_by);
     out.push_back(each.answer ? 1 : 0);
     if (each.answer) put_suspension(out, *each.answer);
     if (each.is_for_workload()) put_sized(out, each.engineer);
+    if (each.is_for_staff()) put_sized(out, each.account ? each.account->view() : "");
     held.subjects.encode(writer);
   }
 }
@@ -187,14 +211,16 @@ void Tickets::decode(SnapshotReader& in) {
     each.until = static_cast<UnixMillis>(in.u64());
     each.lasts = std::chrono::minutes(static_cast<std::int64_t>(in.varint()));
     for (std::uint64_t* count : {&each.subjects_most, &each.subjects, &each.releases}) *count = in.varint();
-    const std::uint8_t state = in.u8();
-    if (state > static_cast<std::uint8_t>(State::ended)) return in.fail();
-    each.state = static_cast<State>(state);
+    const std::uint8_t packed = in.u8();
+    each.state = static_cast<State>(packed % 16);
+    each.access = static_cast<Ticket::Access>(packed / 16);
+    if (each.state > State::ended || each.access > Ticket::Access::rights) return in.fail();
     each.ended_by = in.sized();
     const std::uint8_t answered = in.u8();
     if (answered > 1) return in.fail();
     if (answered == 1) each.answer = take_suspension(in);
     if (each.is_for_workload()) each.engineer = in.sized();
+    if (each.is_for_staff()) each.account = Pseudonym::from(in.sized());
     held.subjects.decode(in);
     const std::uint64_t number = each.number;
     if (!all_.emplace(number, std::move(held)).second) return in.fail();
@@ -208,14 +234,15 @@ Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, const ev
   const UnixMillis at = entry.at;
   const auto index = find_flow(asked.flow);
   const agreement::Workload* const workload = index ? nullptr : plan->find_workload(asked.flow);
-  HF_CHECK(workload ? may_ask_for_output(*plan, *workload, asked, entry) : may_ask_for_flow(*plan, asked, entry));
+  HF_CHECK(workload ? may_ask_for_workload(*plan, *workload, asked, entry) : may_ask_for_flow(*plan, asked, entry));
   HF_CHECK(workload ? in_term(at) : in_term(plan->flows[*index], at));
+  if (asked.staff) HF_CHECK(may_administer(asked.flow, entry.party, at));
   if (asked.purpose.empty() || asked.purpose.size() > kPurposeBytesMax || !is_plain_line(asked.purpose)) {
     return fail(Code::invalid, "ticket.purpose", asked.flow,
                 "state the purpose on one line of at most " + std::to_string(kPurposeBytesMax) +
                     " bytes; it is public in the evidence, so do not name anybody");
   }
-  const agreement::Request& terms = *plan->ticket_terms(asked.flow);
+  const agreement::Request& terms = *plan->ticket_terms(asked.flow, asked.staff.has_value());
   const auto most = std::chrono::duration_cast<std::chrono::minutes>(terms.at_most).count();
   if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || (asked.subjects == 0 && !workload) ||
       asked.subjects > terms.subjects) {
@@ -239,8 +266,9 @@ Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agr
                                        UnixMillis at) const {
   const std::uint64_t number = number_in(order);
   const Ticket* const ticket = tickets.find(number);
-  const agreement::Request* const request = plan->ticket_terms(order.flow);
-  if (!ticket || !request || ticket->flow != order.flow || ticket->is_for_workload() != order.is_for_workload) {
+  const agreement::Request* const request = plan->ticket_terms(order.flow, order.is_for_staff);
+  if (!ticket || !request || ticket->flow != order.flow || ticket->is_for_workload() != order.is_for_workload ||
+      ticket->is_for_staff() != order.is_for_staff) {
     return fail(Code::not_found, "ticket.unknown", order.name,
                 "this ticket was not requested for this flow (holdfast ticket list)");
   }
@@ -256,6 +284,7 @@ Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agr
                     " minutes" +
                     (order.is_for_workload ? "" : " and " + std::to_string(ticket->subjects_most) + " subjects"));
   }
+  if (approves && order.is_for_staff) HF_CHECK(may_administer(ticket->flow, ticket->party, at));
   if (std::ranges::find(signed_by, request->approver) != signed_by.end()) return {};
   return fail(Code::refused, "ticket.approver", ticket->flow,
               "the agreement requires '" + plan->parties[request->approver].name +
@@ -268,7 +297,7 @@ Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::str
     return fail(Code::not_found, "ticket.unknown", std::to_string(ended.ticket),
                 "no ticket with this number is pending or open");
   }
-  const agreement::Request* const request = plan->ticket_terms(ticket->flow);
+  const agreement::Request* const request = plan->ticket_terms(ticket->flow, ticket->is_for_staff());
   const bool approver = request && plan->parties[request->approver].name == party;
   return approver || ticket->party == party || is_trustee(party) ? Result<void>() : wrong_party(party, "ticket.ended");
 }
@@ -292,7 +321,7 @@ Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::op
 Result<const Ledger::Ticket*> Ledger::State::open_ticket(const std::string& name, std::uint64_t number,
                                                          UnixMillis at) const {
   const Ticket* const ticket = tickets.find(number);
-  if (!ticket || ticket->flow != name) {
+  if (!ticket || ticket->flow != name || ticket->is_for_staff()) {
     return fail(Code::refused, "ticket.unknown", name,
                 "there is no " + name_of(number) + " for this flow or workload, or it ended long ago (holdfast ticket list)");
   }
@@ -300,7 +329,7 @@ Result<const Ledger::Ticket*> Ledger::State::open_ticket(const std::string& name
   if (ticket->waits(at)) {
     return fail(
         Code::refused, "ticket.waits", name,
-        name_of(number) + " is waiting for '" + plan->parties[plan->ticket_terms(name)->approver].name + "' to approve it");
+        name_of(number) + " is waiting for '" + plan->parties[plan->ticket_terms(name, false)->approver].name + "' to approve it");
   }
   if (ticket->state == Ticket::State::refused) {
     return fail(Code::refused, "ticket.refused", name,
@@ -330,6 +359,9 @@ void Ledger::State::take_ticket(std::uint64_t index, const evidence::Entry& entr
   ticket.party = entry.party;
   ticket.purpose = asked.purpose;
   ticket.engineer = asked.engineer.value_or("");
+  if (asked.staff)
+    ticket.access = asked.staff == evidence::TicketAsked::kRights ? Ticket::Access::rights : Ticket::Access::port;
+  if (!entry.is_withheld()) ticket.account = asked.subject;
   ticket.asked_at = std::max(entry.at, newest_at);
   ticket.until = ticket.asked_at + kOrderLasts.count();
   ticket.lasts = std::chrono::minutes(static_cast<std::int64_t>(asked.minutes));
@@ -346,6 +378,10 @@ std::string_view Ledger::Ticket::state_at(UnixMillis now) const {
 std::vector<Ledger::Ticket> Ledger::tickets() const { return state_->tickets.all(); }
 std::uint64_t Ledger::lowest_free_ticket() const { return state_->tickets.lowest_free_number(); }
 const Ledger::Ticket* Ledger::ticket(std::uint64_t number) const { return state_->tickets.find(number); }
+
+Result<void> Ledger::may_ask(const evidence::Entry& asked) const {
+  return state_->may_ask(std::get<evidence::TicketAsked>(asked.event), asked);
+}
 
 Result<void> Ledger::by_ticket(agreement::FlowIndex flow, const std::optional<std::uint64_t>& ticket,
                                UnixMillis now) const {

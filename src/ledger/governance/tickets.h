@@ -31,9 +31,10 @@ class Tickets {
 
   void add(Ticket asked);
   /// Takes in an order that approves or refuses one; others change nothing.
-  void take(const Ledger::Suspension& given);
+  /// A ticket for staff ends with the agreement's last day. Returns the ticket if the order has approved it.
+  const Ticket* take(const Ledger::Suspension& given, const agreement::Plan& plan);
   void end(std::uint64_t number, std::string_view by, UnixMillis at);
-  void end_all(UnixMillis at);
+  void end_all(UnixMillis at, bool only_of_staff = false);
   /// One more release by `flow`.
   void spend(std::uint64_t number, std::string_view flow, const Pseudonym& subject);
 

@@ -102,6 +102,10 @@ class WorkloadRules {
                 "expected the operation exec or load, and a machine's name");
   }
 
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadRights& rights) const {
+    return state_.may_log_rights(entry, rights);
+  }
+
   /// A snapshot stays in custody, so it is accepted during a suspension.
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadSaved& saved) const {
     using Saved = evidence::WorkloadSaved;
@@ -256,6 +260,15 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   const UnixMillis at = std::max(entry.at, newest_at);
   if (judge(entry)) {
     incidents.take_workload(entry, workloads, custody, {index, at});
+    const auto* const accessed = std::get_if<evidence::WorkloadAccessed>(&entry.event);
+    if (const auto* const rights = std::get_if<evidence::WorkloadRights>(&entry.event)) {
+      incidents.take_rights(*rights, staff, {index, at});
+      staff.take(*rights, at);
+    } else if (const auto* const restored = std::get_if<evidence::WorkloadRestored>(&entry.event)) {
+      staff.await_check(*plan, restored->workload, at);
+    } else if (accessed && accessed->operation == evidence::WorkloadAccessed::kLoad) {
+      staff.await_check(*plan, accessed->workload, at);
+    }
     workloads.apply(index, entry, *plan, at);
     custody.take_snapshot(*plan, entry.event, {index, at});
   }

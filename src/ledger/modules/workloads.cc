@@ -42,7 +42,7 @@ bool is_about_workload(const evidence::Event& event) {
          std::holds_alternative<WorkloadBlocked>(event) || std::holds_alternative<WorkloadLogRead>(event) ||
          std::holds_alternative<WorkloadChecked>(event) || std::holds_alternative<WorkloadSaved>(event) ||
          std::holds_alternative<WorkloadRestored>(event) || std::holds_alternative<WorkloadTested>(event) ||
-         std::holds_alternative<WorkloadAccessed>(event);
+         std::holds_alternative<WorkloadAccessed>(event) || std::holds_alternative<WorkloadRights>(event);
 }
 
 const evidence::Reservation* reservation_of(const evidence::Event& event) {

@@ -10,9 +10,9 @@
 namespace holdfast::server {
 namespace {
 
-constexpr std::array<std::string_view, 11> kBackendPaths{
-    "/v1/uploads/", "/v1/flows/",    "/v1/collections/", "/v1/subjects/", "/v1/erasures",      "/v1/objections/",
-    "/v1/notices",  "/v1/receipts/", "/v1/entries/",     "/v1/writes",    "/v1/mirror/reports"};
+constexpr std::array<std::string_view, 12> kBackendPaths{
+    "/v1/uploads/", "/v1/flows/",    "/v1/collections/", "/v1/subjects/", "/v1/erasures",       "/v1/objections/",
+    "/v1/notices",  "/v1/receipts/", "/v1/entries/",     "/v1/writes",    "/v1/mirror/reports", "/v1/mirror/rights"};
 
 bool is_for_backends(const Operation& operation) {
   const Route& route = operation.route;

@@ -64,11 +64,12 @@ Task<void> erasure_progress(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+template <auto kTake>
 Task<void> take_mirror_report(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(std::string body, co_await exchange.body());
   HF_CO_TRY(std::string confirmed,
-            co_await service.trustee.upkeep().take_mirror_report(exchange.caller(), std::move(body)));
+            co_await (service.trustee.upkeep().*kTake)(exchange.caller(), std::move(body)));
   exchange.answer(200, kJson, std::move(confirmed));
   co_return Result<void>{};
 }
@@ -98,7 +99,14 @@ std::vector<Operation> notice_routes() {
        Audience::certificate,
        acknowledge_notices},
       {{"POST", "/v1/notices/outcomes"}, Discloses::by(Via::notices), Audience::certificate, report_outcome},
-      {{"POST", "/v1/mirror/reports"}, Discloses::by(Via::mirror), Audience::certificate, take_mirror_report},
+      {{"POST", "/v1/mirror/reports"},
+       Discloses::by(Via::mirror),
+       Audience::certificate,
+       take_mirror_report<&trustee::Upkeep::take_mirror_report>},
+      {{"POST", "/v1/mirror/rights"},
+       Discloses::by(Via::mirror),
+       Audience::certificate,
+       take_mirror_report<&trustee::Upkeep::take_rights_report>},
       {{"POST", "/v1/mirror/confirmations"}, Discloses::nothing(), Audience::certificate, confirm_mirror_pause},
       {{"GET", "/v1/erasures/{token}"}, Discloses::by(Via::request_results), Audience::link, erasure_progress},
   };

@@ -18,7 +18,8 @@ Task<void> ask(Service& service, Exchange& exchange) {
       LogLevel::info, "ticket.asked",
       fmt::format("{} asked for ticket {} (holdfast ticket list)", exchange.caller().name, opened.ticket));
   exchange.set_field("Holdfast-Receipt", std::to_string(opened.receipt));
-  exchange.answer(201, kJson, fmt::format("{{\"ticket\":{}}}\n", opened.ticket));
+  const std::string staff = opened.staff.empty() ? "" : fmt::format(R"(,"staff":"{}")", opened.staff);
+  exchange.answer(201, kJson, fmt::format("{{\"ticket\":{}{}}}\n", opened.ticket, staff));
   co_return Result<void>{};
 }
 
@@ -52,6 +53,7 @@ Result<std::optional<std::uint64_t>> ticket_of(const Exchange& exchange) {
 
 std::vector<Operation> ticket_routes() {
   return {
+      // A ticket for staff confirms an account's id. The ledger refuses it first if the party is suspended.
       {{"POST", "/v1/tickets"}, Discloses::nothing(), Audience::certificate, ask},
       {{"GET", "/v1/tickets"}, Discloses::by(Via::log), Audience::anyone_plain, list_tickets},
       {{"DELETE", "/v1/tickets/{ticket}"}, Discloses::nothing(), Audience::certificate, end},

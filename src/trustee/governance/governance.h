@@ -18,6 +18,7 @@ struct Adoption {
 
 struct TicketOpened {
   std::uint64_t ticket = 0, receipt = 0;
+  std::string staff;  ///< as in evidence::TicketAsked; empty for other tickets
 };
 
 /// An order with its signatures has no more.

@@ -216,7 +216,8 @@ Result<void> Trustee::require_open(const Caller& caller, agreement::Channel::Kin
       {Kind::exports, "export"},        {Kind::link, "sign-in"},     {Kind::choices, "choices"},
       {Kind::listing, "list"},          {Kind::change_feed, "list"}, {Kind::receipts, "audit"},
       {Kind::module_log, "module-log"}, {Kind::audit, "audit"},      {Kind::workload_audit, "audit"},
-      {Kind::workload_logs, "workload"}, {Kind::workload_status, "workload"}, {Kind::escrow, "escrow"}};
+      {Kind::workload_logs, "workload"}, {Kind::workload_status, "workload"}, {Kind::escrow, "escrow"},
+      {Kind::workload_staff, "workload"}};
   const auto* const named = std::ranges::find(kOperations, channel, &std::pair<Kind, const char*>::first);
   return impl_->require_unsuspended(caller, named == std::end(kOperations) ? "disclose" : named->second);
 }

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "base/json.h"
+#include "ledger/governance/staff_rights.h"
 #include "trustee/governance/governance.h"
 #include "trustee/governance/orders.h"
 #include "trustee/impl.h"
@@ -15,6 +16,12 @@ namespace {
 namespace json = boost::json;
 using Ticket = ledger::Ledger::Ticket;
 
+/// What the mirror has reported of an approved ticket's rights.
+std::string_view rights_state(const ledger::StaffRights::Grant* grant, UnixMillis now) {
+  if (!grant) return "ended";
+  return !grant->is_open(now) ? "ending" : grant->granted_at != 0 ? "granted" : "pending";
+}
+
 json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMillis now) {
   json::object out{{"ticket", each.number},
                    {"flow", each.flow},
@@ -26,7 +33,12 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
                    {"asked", to_rfc3339(each.asked_at)},
                    {"until", to_rfc3339(each.until)}};
   if (each.is_for_workload()) out["workload"] = each.flow;
-  const agreement::Request* const request = ledger.plan()->ticket_terms(each.flow);
+  const bool gives_rights = each.access == Ticket::Access::rights;
+  if (each.is_for_staff()) out["staff"] = gives_rights ? evidence::TicketAsked::kRights : evidence::TicketAsked::kPort;
+  const ledger::StaffRights::Grant* const grant = ledger.staff().grant(each.number);
+  if (gives_rights && (grant || (each.answer && each.state != Ticket::State::refused)))
+    out["rights"] = rights_state(grant, now);
+  const agreement::Request* const request = ledger.plan()->ticket_terms(each.flow, each.is_for_staff());
   if (each.waits(now) && request) out["approver"] = ledger.plan()->parties[request->approver].name;
   if (each.answer) {
     out["signed-by"] = json::value_from(each.answer->signed_by);
@@ -39,8 +51,8 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
 }
 
 /// {"flow":"support","purpose":"…","for":"2h","subjects":5}; of the last two, what is left out is as long as the
-/// agreement lets a ticket last, and one subject.
-Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::string_view text) {
+/// agreement lets a ticket last, and one subject. `account` gets the id of the account that is to have rights.
+Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::string_view text, std::string& account) {
   const auto malformed = [] {
     return fail(Code::invalid, "request.json", "",
                 "expected {\"flow\": \"…\", \"purpose\": \"…\", \"for\": \"2h\", \"subjects\": 5}; the last two are "
@@ -52,12 +64,19 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
   if (!members || json_members(text) != members->size()) return malformed();
   evidence::TicketAsked out;
   std::optional<std::chrono::minutes> lasts;
+  bool is_for_staff = false;
   for (const auto& [name, value] : *members) {
     const std::string member(name);
     const auto expected = [&member](const char* what) { return fail(Code::invalid, "request.json", member, what); };
     if (name == "flow" || name == "purpose" || name == "engineer") {
       if (!value.is_string()) return expected("expected a text in quotes");
       (name == "flow" ? out.flow : name == "purpose" ? out.purpose : out.engineer.emplace()) = value.get_string();
+    } else if (name == "account") {
+      if (!value.is_string() || value.get_string().empty()) return expected("expected the account's id, in quotes");
+      account = value.get_string();
+    } else if (name == "staff") {
+      if (!value.is_bool()) return expected("expected true or false");
+      is_for_staff = value.get_bool();
     } else if (name == "for") {
       lasts = value.is_string() ? ledger::parse_lasts(value.get_string()) : std::nullopt;
       if (!lasts) return expected(R"(expected whole hours or whole minutes, such as "2h", or "90m" for 1h30m)");
@@ -71,7 +90,10 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
     }
   }
   if (out.flow.empty()) return malformed();
-  const agreement::Request* const terms = plan.ticket_terms(out.flow);
+  const agreement::Workload* const workload = plan.find_workload(out.flow);
+  if (is_for_staff || !account.empty() || (workload && workload->staff && !workload->logs && !plan.find_flow(out.flow)))
+    out.staff = account.empty() ? evidence::TicketAsked::kPort : evidence::TicketAsked::kRights;
+  const agreement::Request* const terms = plan.ticket_terms(out.flow, out.staff.has_value());
   if (!lasts && terms) out.minutes = static_cast<std::uint64_t>(terms->at_most.count()) / 60;
   if (out.subjects == 0 && plan.find_flow(out.flow)) out.subjects = 1;
   return out;
@@ -93,8 +115,17 @@ Task<TicketOpened> Governance::ask_ticket(Caller caller, std::string wanted) {
     auto asked = [&]() -> Result<TicketOpened> {
       HF_TRY(const auto active, impl_->active());
       HF_TRY(const auto party, impl_->party(*active, caller));
-      HF_TRY(auto ticket, read_asked(*active->plan, wanted));
-      if (!active->plan->find_workload(ticket.flow)) HF_CHECK(find_flow(*active->plan, party, ticket.flow));
+      std::string account;
+      HF_TRY(auto ticket, read_asked(*active->plan, wanted, account));
+      const agreement::Workload* const workload = active->plan->find_workload(ticket.flow);
+      if (!workload) HF_CHECK(find_flow(*active->plan, party, ticket.flow));
+      if (workload && !account.empty()) {
+        // Only a party that may have this ticket learns whether the id is known.
+        ticket.subject.emplace();
+        const evidence::Entry trial{impl_->clock.now(), active->plan->version, caller.name, ticket};
+        HF_CHECK(impl_->state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_ask(trial); }));
+        HF_TRY(ticket.subject, impl_->role.leader().staff.prepare_ticket(*workload, account));
+      }
       std::unique_lock numbering(numbering_tickets_, std::defer_lock);
       if (impl_->vault->lifecycle().restored_at()) {
         // The clock gives numbers that no lost history has used.
@@ -103,7 +134,7 @@ Task<TicketOpened> Governance::ask_ticket(Caller caller, std::string wanted) {
                                  impl_->state->ledger([](const ledger::Ledger& l) { return l.lowest_free_ticket(); }));
       }
       HF_TRY(const auto appended, impl_->append_now(caller.name, ticket));
-      return TicketOpened{ticket.ticket.value_or(appended.index), appended.index};
+      return TicketOpened{ticket.ticket.value_or(appended.index), appended.index, ticket.staff.value_or("")};
     }();
     if (asked) return asked;
     impl_->refuse(caller, "ticket", {}, asked.error());

@@ -149,6 +149,7 @@ void add_mirror_json(json::object& status, const Trustee::Impl& self) {
               {"pauses", json::value_from(reports.pauses)},
               {"health", json::value_from(reports.health)},
               {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}});
+  self.role.leader().staff.add_json(out);
   status["mirror"] = std::move(out);
 }
 
@@ -176,6 +177,15 @@ Task<std::string> Upkeep::take_mirror_report(Caller caller, std::string text) {
     HF_CHECK(require_mirror(*impl_, *active, caller));
     HF_TRY(const json::value report, parse_mirror_report(text));
     return apply_mirror_report(*impl_, caller.name, report);
+  });
+}
+
+Task<std::string> Upkeep::take_rights_report(Caller caller, std::string text) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
+    HF_TRY(const auto active, impl_->active());
+    HF_CHECK(impl_->party(*active, caller));
+    HF_CHECK(require_mirror(*impl_, *active, caller));
+    return impl_->role.leader().staff.take_report(caller.name, text);
   });
 }
 

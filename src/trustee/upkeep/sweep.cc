@@ -135,6 +135,7 @@ void Sweeper::watch_time() {
   report_clock();
   self_.role.leader().expiries.check();
   self_.role.leader().backups.record();
+  self_.role.leader().staff.watch();
 }
 
 void Sweeper::report_clock() {

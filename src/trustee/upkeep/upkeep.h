@@ -33,6 +33,8 @@ class Upkeep {
 
   /// For the party in `mirrored-by`. Both texts are JSON (reportMirror in docs/openapi.yaml).
   Task<std::string> take_mirror_report(Caller caller, std::string text);
+  /// Likewise (reportRights).
+  Task<std::string> take_rights_report(Caller caller, std::string text);
   /// Trustee only: the mirror gets this with its next report. Returns the index of its entry. conflict "mirror.pause".
   Task<std::uint64_t> confirm_mirror_pause(Caller caller, std::string pause, std::uint64_t count);
 

@@ -28,12 +28,16 @@ bool sees_rollout(const agreement::Plan& plan, agreement::PartyIndex party) {
          });
 }
 
-json::array describe_engineers(const ledger::Ledger& ledger, const std::string& workload, UnixMillis now) {
+json::array describe_engineers(const ledger::Ledger& ledger, const StaffAccounts& accounts, const std::string& workload,
+                               UnixMillis now) {
   json::array out;
   for (const ledger::Ledger::Ticket& each : ledger.tickets()) {
     if (each.flow != workload || !each.is_for_workload() || (!each.waits(now) && !each.stands(now))) continue;
     out.push_back(json::object{
         {"ticket", each.number}, {"party", each.party}, {"engineer", each.engineer}, {"state", each.state_at(now)}});
+    if (each.is_for_staff()) out.back().as_object()["staff"] = true;
+    if (each.account && !ledger.erased(*each.account))
+      out.back().as_object()["account"] = accounts.id_of(*each.account);
   }
   return out;
 }
@@ -52,7 +56,9 @@ json::object describe_destination(const agreement::Plan& plan, const agreement::
 json::object describe_port(const agreement::Plan& plan, const agreement::PublishedPort& port) {
   return {{"name", port.name},
           {"port", port.port},
-          {"to", port.party ? plan.parties[*port.party].name : "subjects"},
+          {"to", port.party      ? plan.parties[*port.party].name
+                 : port.is_staff ? "staff"
+                                 : "subjects"},
           {"from", json::value_from(port.from)},
           {"proxy_protocol", port.proxy_protocol},
           {"limit", port.limit.text},
@@ -157,7 +163,7 @@ json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::W
   for (const agreement::PublishedPort& each : workload.ports) {
     ports.push_back(describe_port(plan, each));
     if (each.https) ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, now);
-    add_endpoint_state(ports.back().as_object(), ledger.may_send(workload, each.party, now));
+    add_endpoint_state(ports.back().as_object(), ledger.may_serve(workload, each, now));
   }
   return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
           {"dns", workload.answers_all_names ? "answer-all" : "agreed-only"},
@@ -254,7 +260,7 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
   const UnixMillis now = impl_->clock.now();
   return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
     json::object out = describe_activity(ledger.workloads(), *declared, ledger.time(now));
-    out["tickets"] = describe_engineers(ledger, workload, ledger.time(now));
+    out["tickets"] = describe_engineers(ledger, impl_->role.leader().staff, workload, ledger.time(now));
     json::array& instances = out["instances"].emplace_array();
     for (const auto& [index, instance] : ledger.workloads().instances()) {
       if (instance.workload != workload || !instance.stopped_by.empty()) continue;

@@ -298,6 +298,7 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
     out.name = options.name;
     out.flow = json_string(*members, "flow");
     out.is_for_workload = members->contains("workload");
+    out.is_for_staff = members->contains("staff");
     out.signed_at = now;
     out.reason = options.reason;
     if (does == Order::Does::refuse) return out;

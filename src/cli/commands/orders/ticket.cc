@@ -18,6 +18,8 @@ namespace json = boost::json;
 
 struct TicketOptions {
   std::string flow, purpose, lasts, engineer;
+  std::optional<std::string> account;
+  bool is_for_staff = false;
   std::uint64_t ticket = 0;
   std::optional<std::uint64_t> subjects;
   ClientOptions client;
@@ -28,6 +30,8 @@ Result<int> ask(const TicketOptions& options, bool as_json) {
   json::object wanted{{"flow", options.flow}, {"purpose", options.purpose}};
   if (options.subjects) wanted["subjects"] = *options.subjects;
   if (!options.engineer.empty()) wanted["engineer"] = options.engineer;
+  if (options.account) wanted["account"] = *options.account;
+  if (options.is_for_staff) wanted["staff"] = true;
   if (!options.lasts.empty()) wanted["for"] = options.lasts;
   HF_TRY(const auto answer,
          client.call("POST", "/v1/tickets", json::serialize(wanted), {{"Content-Type", "application/json"}}));
@@ -40,11 +44,13 @@ Result<int> ask(const TicketOptions& options, bool as_json) {
   const json::value opened = json::parse(answer.body, malformed);
   const json::value* const ticket = opened.is_object() ? opened.get_object().if_contains("ticket") : nullptr;
   const std::string number = ticket ? json::serialize(*ticket) : "?", name = shell_word(options.flow);
-  print_line(
-      fmt::format("ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: "
-                  "holdfast {} --ticket {}",
-                  to_plain(number), options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name,
-                  to_plain(number)));
+  const std::string access = json_string(opened, "staff");
+  std::string next = fmt::format("holdfast {} --ticket {}",
+                                 options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name, number);
+  if (access == "port") next = "holdfast ticket open " + number;
+  if (access == "rights") next = "the account is an administrator until the ticket ends";
+  print_line(to_plain(fmt::format("ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: {}",
+                                  number, next)));
   return exit_ok;
 }
 
@@ -65,8 +71,12 @@ std::string line_of(const json::object& ticket) {
   const std::string state = shown("state");
   std::string out = fmt::format("{} {}: {}", shown("ticket"), shown("flow"), state);
   if (ticket.contains("workload")) {
-    out += state == "waiting" ? fmt::format(" for {}, the workload's output for {}", shown("approver"), shown("for"))
-                              : fmt::format(" {} {}, the workload's output", state == "open" ? "until" : "at", shown("until"));
+    std::string what = !ticket.contains("staff")  ? "the workload's output"
+                       : shown("staff") == "port" ? "the staff port"
+                                                  : "administrator's rights";
+    if (ticket.contains("rights")) what += fmt::format(" ({})", shown("rights"));
+    out += state == "waiting" ? fmt::format(" for {}, {} for {}", shown("approver"), what, shown("for"))
+                              : fmt::format(" {} {}, {}", state == "open" ? "until" : "at", shown("until"), what);
   } else if (state == "waiting") {
     const std::string subjects = shown("subjects");
     out += fmt::format(" for {}, {} {} for {}", shown("approver"), subjects, subjects == "1" ? "subject" : "subjects",
@@ -99,18 +109,22 @@ Result<int> list(const CounterOptions& options, bool as_json) {
 
 void add_ticket(CLI::App& program, Session& session) {
   CLI::App* group =
-      add_group(program, "ticket", "Request, approve and refuse tickets for flows that release data only by request");
+      add_group(program, "ticket", "Request, approve and refuse tickets for a flow, or for a workload's output or staff");
   const auto asking = std::make_shared<TicketOptions>(), ending = std::make_shared<TicketOptions>();
   const auto listing = std::make_shared<CounterOptions>();
   CLI::App* asks =
-      add_command(*group, session, "ask", "Request a ticket for temporary access to a flow or a workload's output",
+      add_command(*group, session, "ask", "Request a ticket for temporary access to a flow or a workload",
                   "  holdfast ticket ask support --purpose 'a lost login' --as bytedance\n"
-                  "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance",
+                  "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance\n"
+                  "  holdfast ticket ask site --account 12 --engineer 'Ana Ruiz' --purpose 'spam wave' --as support-us",
                   [&session, asking] { return ask(*asking, session.json); });
-  asks->add_option("FLOW", asking->flow, "Flow marked 'by: request' in the agreement, or a workload with 'logs'")
+  asks->add_option("FLOW", asking->flow, "Flow marked 'by: request' in the agreement, or a workload with 'logs' or 'staff'")
       ->required();
   asks->add_option("--engineer", asking->engineer,
-                   "For a workload: who will read its output; only auditors and the trustee see this");
+                   "For a workload: who will read its output or administer it; only auditors and the trustee see this");
+  asks->add_option("--account", asking->account, "For a workload: the id of the account that becomes an administrator");
+  asks->add_flag("--staff", asking->is_for_staff,
+                 "For a workload that also has 'logs': ask for its staff port instead of its output");
   asks->add_option("--purpose", asking->purpose, "Purpose, on one line; publicly visible in the evidence log")
       ->required();
   asks->add_option("--for", asking->lasts,
