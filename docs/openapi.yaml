@@ -3053,7 +3053,7 @@ paths:
       tags: [governing]
       operationId: askTicket
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Request a ticket for temporary access to a flow or a workload's output (its recipient only)
+      summary: Request a ticket for temporary access to a flow, or to a workload's output or administration (its recipient only)
       requestBody:
         required: true
         content:
@@ -3063,8 +3063,10 @@ paths:
               required: [flow, purpose]
               additionalProperties: false
               properties:
-                flow: {type: string, description: 'A flow, or a workload with `logs`'}
-                engineer: {type: string, minLength: 1, maxLength: 200, description: 'Who will read the output. Required for a workload, and refused for a flow. It is not public'}
+                flow: {type: string, description: 'A flow, or a workload with `logs` or `staff`'}
+                engineer: {type: string, minLength: 1, maxLength: 200, description: 'Who will use the ticket. Required for a workload, and refused for a flow. It is not public'}
+                account: {type: string, minLength: 1, description: 'For a workload with `rights: mirror`, the id of the account that becomes an administrator. It is not public'}
+                staff: {type: boolean, description: 'Asks for the staff ports of a workload that also has `logs`. `account` implies it'}
                 purpose: {type: string, minLength: 1, maxLength: 500, description: 'A single line. It is public, so it must not identify a person'}
                 for: {type: string, pattern: '^[1-9][0-9]*[hm]$', description: 'The duration, counted from approval. Defaults to the maximum that the agreement allows'}
                 subjects: {type: integer, minimum: 1, description: 'For a flow, the maximum number of subjects. Defaults to 1'}
@@ -3076,11 +3078,12 @@ paths:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
           content:
             application/json:
-              schema: {type: object, required: [ticket], properties: {ticket: {type: integer}}}
+              schema: {type: object, required: [ticket], properties: {ticket: {type: integer}, staff: {enum: [rights, port]}}}
               example: {ticket: 1041}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/Large'}
@@ -3479,6 +3482,49 @@ paths:
             application/json:
               schema: {type: object, required: [confirmed], properties: {confirmed: {type: object, additionalProperties: {type: integer}}}}
               example: {confirmed: {missing-people: 1}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/mirror/rights:
+    post:
+      tags: [governing]
+      operationId: reportRights
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: List the app's administrators, and learn which rights to change (the party in `mirrored-by` only)
+      description: |
+        The mirror calls this every second. The server logs each change as `workload.rights` before it responds. The trustee's status has the
+        last report as `mirror.staff`, with `enforced`, `administrators`, `other_administrators`, `failing` and `age_seconds`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [holders]
+              properties:
+                holders: {type: array, maxItems: 1000, items: {type: string}, description: The ids of the accounts that have rights}
+                more: {type: boolean, description: The list is incomplete}
+                round: {type: string, description: 'That of the last response, if the list was read after its changes. Only such a report confirms an end of rights'}
+                restored: {type: boolean, description: 'The database has come from a snapshot, so its rights raise no finding'}
+                failing: {enum: [when, grant, revoke], description: 'The part of the mapping that fails. With `when`, the list means nothing'}
+            example: {holders: ['7']}
+      responses:
+        '200':
+          description: What the mirror must do.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [round, enforced, check, grant, revoke]
+                properties:
+                  round: {type: string}
+                  enforced: {type: boolean, description: 'The agreement has `rights: mirror`'}
+                  check: {type: boolean, description: The server waits for a report with this round}
+                  grant: {type: array, items: {type: string}}
+                  revoke: {type: array, items: {type: string}}
+              example: {round: 5f0c2a91d3b47e68, enforced: true, check: false, grant: ['12'], revoke: []}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -4461,6 +4507,8 @@ components:
               ticket: {type: integer}
               party: {type: string}
               engineer: {type: string}
+              staff: {type: boolean, description: The ticket is for administering the app}
+              account: {type: string, description: The id of the account that gets the rights}
               state: {enum: [waiting, open]}
         instances:
           type: array
@@ -4524,7 +4572,9 @@ components:
       properties:
         ticket: {type: integer, description: 'The ticket number. It is the index of the entry that records the request or, after a restore, a number above 2^40'}
         flow: {type: string}
-        workload: {type: string, description: 'Present for a workload''s output. `flow` then has the same name, and `subjects` is 0'}
+        workload: {type: string, description: 'Present for a workload''s output or staff. `flow` then has the same name, and `subjects` is 0'}
+        staff: {enum: [rights, port], description: 'The ticket gives an account administrator''s rights, or only opens the staff ports'}
+        rights: {enum: [pending, granted, ending, ended], description: What the mirror has reported of an approved ticket's rights}
         party: {type: string, description: The party that requested the ticket}
         state: {enum: [waiting, open, refused, ended]}
         purpose: {type: string}

@@ -2,10 +2,12 @@
 
 #include "base/disk_space.h"
 #include "base/plain.h"
+#include "mirror/rights/rights_keeper.h"
 #include "mirror/server_report.h"
 #include "mirror/session.h"
 #include "mirror/source/set_up.h"
 #include "mirror/state/withheld.h"
+#include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -70,7 +72,7 @@ Result<agreement::PlanPtr> fetch_agreement(VaultClient& vault) {
               "7d}' under 'subjects'");
 }
 
-Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault, VaultClient& rights_vault,
                  const FileTransport& file_transport, const std::function<void(const std::string&)>& log,
                  const RunOptions& options) {
   constexpr std::chrono::milliseconds kDelayMin{100}, kDelayMax{10'000};
@@ -78,7 +80,15 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
   HF_TRY(State state, State::open(folder));
   Mirror mirror{mapping, folder, vault, file_transport, log, std::move(state)};
   mirror.health.current_at = mirror.state.setting("current at").number;
+  const RightsStatus unchecked;
+  HF_CHECK(write_rights_status(folder, mapping.has_staff() ? &unchecked : nullptr));
   HF_CHECK(mirror.report());
+  Restoration restoration(mirror.state);
+  const RightsSetup rights{mapping, folder, rights_vault, log,
+                           restoration.is_saved_state() || restoration.is_from_snapshot()};
+  std::jthread rights_thread;
+  if (mapping.has_staff())
+    rights_thread = std::jthread([&](const std::stop_token& stop) { keep_rights(rights, stop); });
   for (auto delay = kDelayMin;; delay = std::min(2 * delay, kDelayMax)) {
     const UnixMillis before = mirror.health.current_at;
     Result<void> ended = run_session(mirror, options);

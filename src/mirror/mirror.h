@@ -14,8 +14,8 @@ struct RunOptions {
 
 /// Copies the mapped tables and follows them, until the process ends. It may be killed at any moment. It retries every
 /// failure, and returns only one that prevents a new mirror from starting, or shows that it is the wrong party. `log`
-/// gets no id and no value.
-Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+/// gets no id and no value. Another thread uses `log` and `rights_vault`.
+Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault, VaultClient& rights_vault,
                  const FileTransport& file_transport, const std::function<void(const std::string&)>& log,
                  const RunOptions& options);
 

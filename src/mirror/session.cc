@@ -80,6 +80,11 @@ Result<void> Session::check_everything() {
   if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);
   if (begun >= next_hook_check_) check_hooks();
   if (!mirror_.health.erase_fault.empty()) mirror_.health.attention.push_back(mirror_.health.erase_fault);
+  if (plan_->workload_with_rights() && !mirror_.mapping.has_staff()) {
+    mirror_.health.attention.emplace_back(
+        "the agreement has 'rights: mirror', but the mapping lacks 'staff' under 'people', so it cannot confirm who is "
+        "an administrator");
+  }
   std::ranges::move(find_leftovers(state_, mirror_.mapping), std::back_inserter(mirror_.health.attention));
   for (const CollectionMapping* const mapped : broken_) {
     if (open_source(*mapped)) return restart(mapped->name + " can be read again");

@@ -201,6 +201,19 @@ std::string pause_line(const std::string& folder, std::string_view pause, std::i
       describe_pause(pause), pause, count, folder);
 }
 
+void add_rights_status(const std::string& folder, json::object& status) {
+  const Descriptor file = open_plain(folder + "/rights.json", O_RDONLY);
+  boost::system::error_code wrong;
+  const json::value rights = json::parse(file ? read_small_file(file, 1U << 20) : "", wrong);
+  if (!rights.is_object()) return;
+  for (const char* const list : {"attention", "warnings"}) {
+    json::array all = json_items(status, list);
+    all.insert(all.end(), json_items(rights, list).begin(), json_items(rights, list).end());
+    status[list] = std::move(all);
+  }
+  status["staff"] = json_object(rights, "staff");
+}
+
 }  // namespace
 
 std::string_view describe_pause(std::string_view name) {
@@ -307,6 +320,25 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
   return paused;
 }
 
+Result<void> write_rights_status(const std::string& folder, const RightsStatus* rights) {
+  const std::string path = folder + "/rights.json";
+  if (!rights) return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Result<void>() : file_error(path);
+  json::object staff{{"enforced", nullptr},
+                     {"administrators", json::value_from(rights->administrators)},
+                     {"settled_at_ms", rights->settled_at},
+                     {"scan_ms", rights->scan_ms}};
+  if (rights->is_enforced) staff["enforced"] = *rights->is_enforced;
+  json::array warnings;
+  if (rights->is_slow)
+    warnings.emplace_back(
+        "reading the administrators is slow, so rights without a ticket can last for more than 5 s; create an index "
+        "with the condition of 'when', as in CREATE INDEX ON users (id) WHERE is_admin");
+  const json::object all{{"staff", std::move(staff)},
+                         {"attention", json::value_from(rights->attention)},
+                         {"warnings", std::move(warnings)}};
+  return replace_file(path, json::serialize(all), 0600);
+}
+
 Result<bool> take_requests(const std::string& folder, State& state) {
   // Every request is followed by this one, so that the usual case costs one system call.
   if (!take_request(folder, "refresh")) return false;
@@ -363,6 +395,7 @@ Result<json::object> read_status(const std::string& folder) {
   const bool is_current = out["running"] == true && json_items(out, "problems").empty() &&
                           json_member(out, "copying") != true && now() - current_at <= kCurrentLagMax;
   out["current"] = is_current;
+  add_rights_status(folder, out);
   return std::move(out);
 }
 
@@ -383,10 +416,21 @@ Result<json::object> await_status(const std::string& folder, UnixMillis deadline
 }
 
 Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixMillis deadline) {
-  std::vector<std::string> out;
+  const UnixMillis asked = now();
   const auto status = await_status(folder, deadline);
   if (!status && status.error().code == Code::not_found) return std::vector<std::string>{"the mirror to start"};
   HF_CHECK(status);
+  std::vector<std::string> out;
+  // A snapshot from the time of a ticket has that ticket's rights.
+  for (json::object latest = *status; latest.contains("staff"); std::this_thread::sleep_for(kStatusPoll)) {
+    const json::object& staff = json_object(latest, "staff");
+    if (json_member(staff, "enforced") == false || number_in(staff, "settled_at_ms") > asked) break;
+    if (now() >= deadline || json_member(latest, "running") != true) {
+      out.emplace_back("the mirror to confirm that nobody is an administrator without a ticket");
+      break;
+    }
+    HF_TRY(latest, read_status(folder));
+  }
   if (json_member(*status, "running") == true && json_member(*status, "may_open_app") == true) return out;
   if (json_member(*status, "current") != true) out.push_back("the mirror to catch up: " + why_behind(*status));
   for (const json::value& each : json_items(*status, "restore_waits_for")) {

@@ -31,12 +31,23 @@ struct Health {
   } reported;
 };
 
+/// What rights/rights_keeper.h has last seen. It has a file of its own, because it has a thread of its own.
+struct RightsStatus {
+  std::optional<bool> is_enforced;  ///< nothing until the server has responded
+  std::vector<std::string> administrators, attention;
+  UnixMillis settled_at = 0;  ///< At this time, nobody had rights that the server forbids.
+  UnixMillis scan_ms = 0;
+  bool is_slow = false;
+};
+
 // ---- for the mirror
 /// Creates the folder. Errors: conflict "mirror.running"; unavailable "mirror.state".
 Result<Descriptor> lock_folder(const std::string& folder);
 /// Writes status.json and metrics.prom. Returns the description of each pause.
 Result<std::vector<std::string>> write_status(const std::string& folder, State& state, const Mapping& mapping,
                                               const Health& health);
+/// Null removes the file.
+Result<void> write_rights_status(const std::string& folder, const RightsStatus* rights);
 /// How many wait in each pause that has any.
 std::map<std::string, std::int64_t> count_pauses(State& state);
 /// Why erasures fail at present. The reasons name nobody.
@@ -53,7 +64,7 @@ bool is_snapshot_running(const std::string& folder);
 Result<void> save_state_if_asked(const std::string& folder, State& state, UnixMillis followed_at);
 
 // ---- for the administrator
-/// With the members `running`, `lag_seconds` and `current`. Errors: not_found "mirror.status".
+/// With the members `running`, `lag_seconds`, `current` and perhaps `staff`. Errors: not_found "mirror.status".
 Result<boost::json::object> read_status(const std::string& folder);
 /// Returns the status once the mirror has caught up with the present, or cannot. After `deadline`, it is not `current`.
 Result<boost::json::object> await_status(const std::string& folder, UnixMillis deadline = INT64_MAX);

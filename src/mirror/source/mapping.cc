@@ -90,8 +90,24 @@ EraseHook read_hook(const Node& node, Findings& findings) {
   return out;
 }
 
+StaffMapping read_staff(const Node& node, Findings& findings) {
+  if (const Node::Member* const except = node.find("except")) {
+    findings.add(kMappingError, except->at,
+                 "the parties agree on service accounts; move 'except' to the agreement's 'staff'");
+    return {};
+  }
+  const Terms terms(node, "staff", {"when", "grant", "revoke"}, findings);
+  StaffMapping out;
+  read_text(terms.required("when", "SQL that is true for an administrator, such as t.is_admin"), out.when, findings);
+  if (const Node* const sql = terms.required("grant", "SQL that makes the account $1 an administrator"))
+    out.grant = read_statements(*sql, findings);
+  if (const Node* const sql = terms.required("revoke", "SQL that takes all those rights from the account $1"))
+    out.revoke = read_statements(*sql, findings);
+  return out;
+}
+
 void read_people(const Node& node, CollectionMapping& out, Findings& findings) {
-  const Terms terms(node, "people", {"erase", "clean-up", "deleted-when", "id-prefix"}, findings);
+  const Terms terms(node, "people", {"erase", "clean-up", "deleted-when", "id-prefix", "staff"}, findings);
   out.is_people = true;
   read_text(terms.optional("deleted-when"), out.deleted_when, findings);
   read_text(terms.optional("id-prefix"), out.id_prefix, findings);
@@ -99,6 +115,7 @@ void read_people(const Node& node, CollectionMapping& out, Findings& findings) {
           terms.required("erase", "how the app erases a person: {url: …}, {program: …}, {sql: …} or 'by hand'"))
     out.erase = read_hook(*erase, findings);
   if (const Node* const sql = terms.optional("clean-up")) out.clean_up = read_statements(*sql, findings);
+  if (const Node* const staff = terms.optional("staff")) out.staff = read_staff(*staff, findings);
   if (!out.key.empty())
     findings.add(kMappingError, node.at, "a table of people has one row for each, so it has no key");
 }
@@ -208,6 +225,10 @@ std::vector<std::string> CollectionMapping::tables() const {
 
 std::span<const CollectionMapping> Mapping::people() const {
   return {collections.begin(), std::ranges::partition_point(collections, &CollectionMapping::is_people)};
+}
+
+bool Mapping::has_staff() const {
+  return std::ranges::any_of(people(), [](const CollectionMapping& each) { return each.staff.has_value(); });
 }
 
 bool Mapping::ignores(std::string table, const std::string& column) const {

@@ -38,6 +38,12 @@ struct FileMapping {
   std::string definition;         ///< all that decides which locations a person gets
 };
 
+/// Who is an administrator of the app, and the statements that change it for the id in $1.
+struct StaffMapping {
+  std::string when;
+  std::vector<std::string> grant, revoke;
+};
+
 /// What the app does by design with a collection's rows when it deletes their person.
 enum class AfterErasure : std::uint8_t { removed, kept, handed_over };
 
@@ -52,6 +58,7 @@ struct CollectionMapping {
   std::string id_prefix;
   EraseHook erase;
   std::vector<std::string> clean_up;  ///< statements that run after the app's own deletion
+  std::optional<StaffMapping> staff;
   AfterErasure after_erasure = AfterErasure::removed;
   std::vector<std::string> fillers;  ///< the texts that the mapping's SQL assigns, such as "(erased)"
   std::vector<FileMapping> files;
@@ -74,6 +81,7 @@ struct Mapping {
   std::vector<StoreAddress> stores;
 
   std::span<const CollectionMapping> people() const;
+  bool has_staff() const;
   /// True if the mapping declares the column or its table unrelated to people. `table` has its schema.
   bool ignores(std::string table, const std::string& column) const;
 };

@@ -65,8 +65,11 @@ std::string as_owner(const Catalogue& catalogue) {
 /// Two arrays, of tables and of privileges. It recognises plain statements in `erase`, and check_hook finds the rest.
 std::vector<std::string> needed_privileges(const Mapping& mapping, const Catalogue& catalogue) {
   std::string erase;
-  for (const CollectionMapping& each : mapping.collections)
+  for (const CollectionMapping& each : mapping.collections) {
     erase += fmt::format("{} {} ", fmt::join(each.erase.statements, " "), fmt::join(each.clean_up, " "));
+    if (each.staff)
+      erase += fmt::format("{} {} ", fmt::join(each.staff->grant, " "), fmt::join(each.staff->revoke, " "));
+  }
   std::vector<std::string> out{"{}", "{}"};
   for (const auto& [name, table] : catalogue) {
     for (const std::string_view command : {"SELECT", "UPDATE", "DELETE FROM"}) {

@@ -247,4 +247,11 @@ Result<std::map<std::string, std::int64_t>> VaultClient::report(std::string body
   return out;
 }
 
+Result<json::object> VaultClient::report_rights(std::string body) {
+  auto response = transport_({"POST", "/v1/mirror/rights", {{"Content-Type", "application/json"}}, std::move(body)});
+  json::object out;
+  HF_CHECK(parse_response(std::move(response), [&](const json::object& parsed) { out = parsed; }));
+  return out;
+}
+
 }  // namespace holdfast::mirror

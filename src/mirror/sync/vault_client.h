@@ -1,6 +1,7 @@
 // The requests with which a mirror or a repeated import keeps the vault in step with a database.
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <map>
 #include <set>
 #include <span>
@@ -68,6 +69,8 @@ class VaultClient {
   Result<void> report_outcome(const std::string& outcome, const std::vector<std::int64_t>& notices);
   /// Returns the counts that the trustee has confirmed, by pause (reportMirror in docs/openapi.yaml).
   Result<std::map<std::string, std::int64_t>> report(std::string body);
+  /// Returns what the server demands (reportRights in docs/openapi.yaml).
+  Result<boost::json::object> report_rights(std::string body);
 
  private:
   Result<void> write(std::string lines, std::size_t count);

@@ -138,7 +138,9 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
   std::vector<Trustee::Impl::Said> entries;
   for (evidence::WorkloadRights& each : decision.entries) entries.push_back({party, std::move(each)});
   for (const auto& appended : self_.append_all(entries)) HF_CHECK(appended);
-  HF_CHECK(log_condition(self_, self_.own_name(), ledger::conditions::kUnwatchedRights, false));
+  const std::string failing = json_string(report, "failing");
+  const bool has_read = failing != "when";
+  if (has_read) HF_CHECK(log_condition(self_, self_.own_name(), ledger::conditions::kUnwatchedRights, false));
   json::array grant;
   for (const Pseudonym& account : decision.grant) {
     const std::string id = id_of(account);
@@ -149,10 +151,9 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
   round_ = to_hex(random_bytes(kRoundBytes));
   round_at_ = now;
   const std::lock_guard lock(mutex_);
-  last_ = std::move(seen);
-  const std::string failing = json_string(report, "failing");
-  failing_ = failing == "grant" || failing == "revoke" ? failing : "";
-  heard_at_ = Steady::now();
+  if (has_read || !last_) last_ = std::move(seen);
+  if (has_read) heard_at_ = Steady::now();
+  failing_ = !has_read || failing == "grant" || failing == "revoke" ? failing : "";
   return json::serialize(json::object{{"round", round_},
                                       {"enforced", is_enforced},
                                       {"check", decision.needs_check},

@@ -444,6 +444,8 @@ def exercise_mirror(call, trustee, app, nobody):
     report = {"pauses": {"returned": 2}, "failing": False}
     for client, body in ((nobody, report), (trustee, report), (app, []), (app, {**report, "withheld": {"ids": [], "offset": 1}}), (app, report)):
         call(client, "POST", "/v1/mirror/reports", json.dumps(body), JSON)
+    for client, body in ((nobody, {"holders": []}), (trustee, {"holders": []}), (app, {"holders": [7]}), (app, {"holders": ["7"]})):
+        call(client, "POST", "/v1/mirror/rights", json.dumps(body), JSON)
     for client, count in ((nobody, 2), (app, 2), (trustee, "all"), (trustee, 1), (trustee, 2)):
         call(client, "POST", "/v1/mirror/confirmations", json.dumps({"pause": "returned", "count": count}), JSON)
 

@@ -89,6 +89,8 @@ Result<int> run_mirror(const MirrorOptions& options) {
                          "then restart the mirror with the same state; inside a workload, it moves by itself"));
   });
   HF_TRY(Client file_client, Client::create(own));
+  HF_TRY(Client rights_client, Client::create(own));
+  mirror::VaultClient rights_vault = vault_client_of(rights_client);
   const mirror::FileTransport send_file = [&](const fetch::Request& request,
                                               const fetch::BodySource& source) -> Result<void> {
     HF_CHECK(source ? file_client.upload(request.method, request.url, source, request.headers)
@@ -97,7 +99,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
   };
   // The state survives an end at any moment. A container's first process ignores signals that it does not handle.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
-  HF_CHECK(mirror::run(mapping, options.named_folder(), vault, send_file, log, options.run));
+  HF_CHECK(mirror::run(mapping, options.named_folder(), vault, rights_vault, send_file, log, options.run));
   return exit_ok;
 }
 

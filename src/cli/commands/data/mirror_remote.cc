@@ -7,6 +7,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "cli/commands/data/mirror_status.h"
 #include "mirror/status.h"
 
 namespace holdfast::cli {
@@ -29,6 +30,8 @@ std::vector<std::string> reported_faults(const boost::json::object& report) {
                               statement > 0 ? fmt::format("its statement {}", statement) : "'erase'"));
   }
   if (json_member(report, "failing") == true) out.emplace_back("an erasure fails in the app");
+  if (const std::string step = json_text(json_object(report, "staff"), "failing"); !step.empty())
+    out.push_back(fmt::format("'{}' of the mapping's 'staff' fails; the mirror's output has the cause", step));
   const boost::json::object& health = json_object(report, "health");
   for (const auto& [name, what] : {std::pair{"failed_erasures", "failed erasures"},
                                    {"overdue_erasures", "overdue erasures"},
@@ -84,6 +87,7 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
   }
   if (const std::uint64_t pending = json_count(json_object(report, "health"), "pending_erasures"))
     print_line(counted(pending, "erasure has", "erasures have") + " yet to finish in the app.");
+  print_administrators(json_object(report, "staff"));
   for (const std::string& fault : faults) print_line("ATTENTION: " + fault);
   for (const auto& pause : pauses) {
     print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0}{3}",

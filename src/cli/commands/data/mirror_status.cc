@@ -80,6 +80,17 @@ void print_mirror_erasures(const boost::json::object& status) {
 
 }  // namespace
 
+void print_administrators(const boost::json::object& staff) {
+  if (staff.empty()) return;
+  std::vector<std::string> names;
+  for (const auto& id : json_items(staff, "administrators")) names.push_back(plain_item(id));
+  if (const std::uint64_t others = json_count(staff, "other_administrators"))
+    names.push_back(fmt::format("{} that the vault does not have", counted(others, "account", "accounts")));
+  status_line("administrators", names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")));
+  if (json_member(staff, "enforced") == false && !names.empty())
+    print_line("  They lose their rights when a version with 'rights: mirror' is adopted, unless 'except' lists them.");
+}
+
 void print_mirror_status(const boost::json::object& status, const std::string& folder) {
   const auto count = [&](std::string_view name) { return with_commas(json_count(status, name)); };
   status_line("mirror", json_member(status, "running") == true ? json_text(status, "activity")
@@ -102,6 +113,7 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
                                     " without a living person" + in_tables(status, "tables_without_person"));
   print_mirror_files(status);
   print_mirror_erasures(status);
+  print_administrators(json_object(status, "staff"));
   if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) status_line("last change", copy);
   for (const auto& each : json_items(status, "restore_waits_for")) status_line("restore waits for", plain_item(each));
   for (const auto& pause : json_object(status, "pauses")) {

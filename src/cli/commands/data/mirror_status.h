@@ -10,4 +10,7 @@ inline constexpr std::size_t kMirrorLinesShown = 20;
 
 void print_mirror_status(const boost::json::object& status, const std::string& folder);
 
+/// `staff` is that member of the mirror's or the server's status.
+void print_administrators(const boost::json::object& staff);
+
 }  // namespace holdfast::cli

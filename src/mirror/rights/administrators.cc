@@ -1,0 +1,96 @@
+#include "mirror/rights/administrators.h"
+
+#include <fmt/format.h>
+
+#include "mirror/erasure/erase_sql.h"
+
+namespace holdfast::mirror {
+
+Result<Administrators> Administrators::connect(const Mapping& mapping) {
+  HF_TRY(Connection database, connect_to_source(mapping));
+  Administrators out(mapping, std::move(database));
+  HF_TRY(out.catalogue_, read_catalogue(out.database_, mapping));
+  return out;
+}
+
+Result<Administrators::List> Administrators::read() {
+  List out;
+  for (const CollectionMapping& people : mapping_->people()) {
+    if (!people.staff) continue;
+    HF_TRY(const std::string from, from_sql(catalogue_, people));
+    HF_TRY(const auto rows,
+           database_.query(fmt::format("SELECT {}::text FROM {} WHERE {} LIMIT {}", enclosed(people.subject), from,
+                                       enclosed(people.staff->when), kAdministratorsMax + 1)));
+    out.has_more = out.has_more || out.holders.size() + rows.size() > kAdministratorsMax;
+    for (const auto& row : rows) {
+      if (out.holders.size() < kAdministratorsMax) out.holders.emplace(people.id_prefix + row[0].value_or(""), &people);
+    }
+  }
+  return out;
+}
+
+Result<std::string> Administrators::version() {
+  HF_TRY(const auto rows, database_.query("SELECT pg_catalog.pg_current_snapshot()::text"));
+  return rows.at(0).at(0).value_or("");
+}
+
+Result<void> Administrators::check(bool of_grant) {
+  for (const CollectionMapping& people : mapping_->people()) {
+    if (!people.staff) continue;
+    for (const std::string& each : of_grant ? people.staff->grant : people.staff->revoke)
+      HF_CHECK(check_statement(database_, each));
+  }
+  return {};
+}
+
+Result<void> Administrators::transact(const std::function<Result<void>()>& work) {
+  HF_CHECK(
+      database_.run_script("BEGIN READ WRITE ISOLATION LEVEL REPEATABLE READ; SET LOCAL statement_timeout = '30s'"));
+  Result<void> done = work();
+  HF_CHECK(database_.run_script(done ? "COMMIT" : "ROLLBACK"));
+  return done;
+}
+
+Result<void> Administrators::run(const std::vector<std::string>& statements, const std::string& id) {
+  for (const std::string& each : statements) HF_CHECK(database_.query(each, {id}));
+  HF_CHECK(database_.run_script("SET CONSTRAINTS ALL IMMEDIATE"));  // Deferred triggers would run after the guard.
+  return {};
+}
+
+Result<bool> Administrators::has_account(const CollectionMapping& people, const std::string& id) {
+  HF_TRY(const std::string from, from_sql(catalogue_, people));
+  const auto rows = database_.query(
+      fmt::format("SELECT 1 FROM {} WHERE {} = $1 AND {} LIMIT 1", from, enclosed(people.subject), is_kept_sql(people)),
+      {id});
+  if (is_bad_value(rows)) return false;  // The id is of another table's type.
+  HF_CHECK(rows);
+  return !rows->empty();
+}
+
+Result<void> Administrators::grant(const std::string& subject) {
+  for (const CollectionMapping& people : mapping_->people()) {
+    if (!people.staff || !subject.starts_with(people.id_prefix)) continue;
+    const std::string id = subject.substr(people.id_prefix.size());
+    HF_TRY(const bool exists, has_account(people, id));
+    if (!exists) continue;
+    return transact([&]() -> Result<void> {
+      HF_TRY(List expected, read());
+      expected.holders.emplace(subject, &people);
+      HF_CHECK(run(people.staff->grant, id));
+      HF_TRY(const List after, read());
+      if (after.holders == expected.holders) return {};
+      return fail(Code::conflict, "mirror.staff", "",
+                  after.holders.contains(subject)
+                      ? "it would also change another account's rights, so it is rolled back"
+                      : "the account does not meet 'when' afterwards, so it is rolled back");
+    });
+  }
+  return fail(Code::conflict, "mirror.staff", "", "no table with 'staff' has the ticket's account");
+}
+
+Result<void> Administrators::revoke(const std::string& subject, const CollectionMapping& people) {
+  if (!people.staff) return {};
+  return transact([&] { return run(people.staff->revoke, subject.substr(people.id_prefix.size())); });
+}
+
+}  // namespace holdfast::mirror
