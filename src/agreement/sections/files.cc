@@ -14,14 +14,6 @@ namespace {
 
 constexpr std::string_view kLinksExpected = "the maximum lifetime of a link, from 1m to 24h, such as 15m";
 
-std::optional<std::chrono::minutes> parse_link_lifetime(std::string_view text) {
-  if (!text.ends_with('m') && !text.ends_with('h')) return std::nullopt;
-  const std::uint64_t unit = text.ends_with('h') ? 60 : 1;
-  const auto count = parse_count(text.substr(0, text.size() - 1));
-  if (!count || *count > static_cast<std::uint64_t>(kLinkLifetimeMax.count()) / unit) return std::nullopt;
-  return std::chrono::minutes(*count * unit);
-}
-
 void check_read_files(const Plan& plan, const Flow& flow, Findings& findings) {
   for (const Reads& reads : flow.reads) {
     const Collection& collection = plan.collections[reads.collection];
@@ -39,7 +31,7 @@ void read_link_cache(const Node& node, Flow& flow, Findings& findings) {
   constexpr std::string_view kExpected = "how long browsers may cache a file, from 1m to the flow's 'links'";
   if (!text_of(node, kExpected, findings)) return;
   if (!flow.links) return findings.add("agreement.links.needless", node.at, "'link-cache' needs 'links' in this flow");
-  const auto time = parse_link_lifetime(node.text);
+  const auto time = parse_minutes(node.text, kLinkLifetimeMax);
   if (!time || time > flow.links) return add_expected("agreement.duration.malformed", node, kExpected, findings);
   flow.link_cache = *time;
 }
@@ -57,7 +49,7 @@ void read_file_access(const Terms& terms, Flow& flow, Draft& draft) {
   check_read_files(draft.plan, flow, draft.findings);
   const Node* const node = terms.optional("links");
   const std::string* const text = node ? text_of(*node, kLinksExpected, draft.findings) : nullptr;
-  if (text) flow.links = parse_link_lifetime(*text);
+  if (text) flow.links = parse_minutes(*text, kLinkLifetimeMax);
   if (const Node* const cache = terms.optional("link-cache")) read_link_cache(*cache, flow, draft.findings);
   if (!text) return;
   if (!flow.links) {

@@ -15,10 +15,10 @@ constexpr std::size_t kStaffPathsMax = 32, kStaffPathBytesMax = 200, kExceptedAc
 constexpr std::string_view kStaffCode = "agreement.workload.staff";
 
 void read_confirm_within(const Node& node, StaffAccess& out, Findings& findings) {
-  constexpr std::string_view kExpected = "a duration from 1m to 1d, such as 5m";
+  constexpr std::string_view kExpected = "a duration from 1m to 24h, such as 5m";
   const std::string* const text = text_of(node, kExpected, findings);
-  const auto within = text ? parse_duration(*text) : std::nullopt;
-  if (within && *within >= kRightsEndWithin && *within <= std::chrono::days(1)) {
+  const auto within = text ? parse_minutes(*text, std::chrono::hours(24)) : std::nullopt;
+  if (within) {
     out.confirm_within = *within;
   } else if (text) {
     add_expected("agreement.duration.malformed", node, kExpected, findings);

@@ -78,6 +78,14 @@ std::optional<std::chrono::seconds> parse_duration(std::string_view text) {
   return std::chrono::hours(static_cast<std::int64_t>(*count) * hours);
 }
 
+std::optional<std::chrono::minutes> parse_minutes(std::string_view text, std::chrono::minutes most) {
+  if (!text.ends_with('m') && !text.ends_with('h')) return std::nullopt;
+  const std::uint64_t unit = text.ends_with('h') ? 60 : 1;
+  const auto count = parse_count(text.substr(0, text.size() - 1));
+  if (!count || *count > static_cast<std::uint64_t>(most.count()) / unit) return std::nullopt;
+  return std::chrono::minutes(*count * unit);
+}
+
 std::optional<std::uint64_t> parse_bytes(std::string_view text) {
   static constexpr std::array<std::string_view, 5> kUnits{"B", "KiB", "MiB", "GiB", "TiB"};
   const auto [digits, unit] = split_number(text);

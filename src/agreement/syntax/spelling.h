@@ -20,6 +20,8 @@ bool is_name(std::string_view text);
 std::optional<std::uint64_t> parse_count(std::string_view text);
 /// "5y", "400d", "36h": years of 365 days; at most 100 years.
 std::optional<std::chrono::seconds> parse_duration(std::string_view text);
+/// "15m" or "2h", up to `most`.
+std::optional<std::chrono::minutes> parse_minutes(std::string_view text, std::chrono::minutes most);
 /// "512B", "16KiB", "2MiB"; at most 64 MiB.
 std::optional<std::size_t> parse_size(std::string_view text);
 /// The same with "GiB" and "TiB" too; at most 1024 TiB.

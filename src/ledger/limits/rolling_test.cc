@@ -132,7 +132,7 @@ TEST(Rolling, AgainstAModel) {
        {Shape{Limit::Window::hour, 1, 400'000}, Shape{Limit::Window::day, 3, 10'000'000},
         Shape{Limit::Window::month, 12, 2'000'000'000}, Shape{Limit::Window::year, 10, 9'000'000'000}}) {
     SCOPED_TRACE(std::to_string(shape.windows) + " windows");
-    for (int life = 0; life < 12 && !testing::Test::HasFatalFailure(); ++life) live_beside_a_model(shape, random);
+    for (int life = 0; life < 12 && !::testing::Test::HasFatalFailure(); ++life) live_beside_a_model(shape, random);
   }
 }
 
