@@ -17,6 +17,7 @@ parties:
   treasury:  {role: overseer,  country: US}
   gitea-us:  {role: recipient, country: US, operated-by: oracle}  # the confined Gitea
   mailer:    {role: recipient, country: US}
+  support-us: {role: recipient, country: US}                      # its staff administer Gitea
 
 auditors: [treasury]
 
@@ -94,6 +95,8 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
+    # The parties add this once the trustee has created the mirror's account, and knows its id.
+    # staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror, except: [ID]}
     ports:
       web:
         port: 3000

@@ -14,7 +14,8 @@ from deployment import OPERATOR, OVERSEER, TRUSTEE
 from gitea_images import build_images
 from gitea_people import Person
 from gitea_search import search
-from gitea_site import WORKLOAD, Site
+from gitea_site import MIRROR_USER, WORKLOAD, Site
+from gitea_staff import Staff
 from site_demo import erase_in_my_data, expect, heading, main, webdriver
 
 
@@ -65,6 +66,16 @@ class Demo:
             expect(missed == {"name of deleted video"}, f"the search to find all that {person.name} has stored, but it missed {missed}")
         self.earlier_traces_of_priya = self.traces_of_priya
 
+    def require_tickets(self) -> None:
+        heading("5. The former administrator loses its rights, and gets them back only for the time of a ticket")
+        self.staff = Staff(self.site, self.priya)
+        self.staff.expect_access(True)
+        self.staff.adopt_term()
+        self.staff.expect_access(False)
+        with self.staff.ticket("a wave of spam"):
+            self.staff.expect_access(True)
+        self.staff.expect_access(False)
+
     def sign_in(self, person: Person) -> None:
         self.browser.open(self.site.deployment.started["console_url"] + "#/sign-in")
         self.browser.type("Your e-mail address in the app", person.email + "\n")
@@ -74,7 +85,7 @@ class Demo:
         self.browser.type("Code from the e-mail", re.findall(r"code is (\S+)", mail.text)[0] + "\n")
 
     def export(self) -> None:
-        heading("5. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
+        heading("6. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
         expect(self.mira.email not in self.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
         self.sign_in(self.mira)
         self.browser.follow("Show all details")
@@ -90,22 +101,23 @@ class Demo:
         print(f"The archive has her avatar and her {len(files) - 1} videos, byte for byte:", *files, sep="\n  ")
 
     def erase(self) -> None:
-        heading("6. mira erases herself in My data, and Gitea's administrator deletes noah")
+        heading("7. mira erases herself in My data, and an administrator deletes noah under a ticket")
         erase_in_my_data(self.browser)
         self.browser.shows("Keep this link")
         self.receipt = self.browser.run("return document.querySelector('a[href*=receipt]').href")
         # A deletion during the mirror's call for mira would wait for confirmation, because that call might have caused it.
         self.site.wait(lambda: any(self.site.outcomes().values()), "the outcome of mira's erasure")
-        self.site.administrator.call("DELETE", f"/admin/users/{self.noah.name}?purge=true")
-        names = {each["login"] for each in self.site.administrator.call("GET", "/admin/users")}
-        expect(names == {self.site.administrator.name, self.priya.name}, f"Gitea to have deleted both, but it has {names}")
+        with self.staff.ticket("a request to close an account"):
+            self.site.administrator.call("DELETE", f"/admin/users/{self.noah.name}?purge=true")
+            names = {each["login"] for each in self.site.administrator.call("GET", "/admin/users")}
+        expect(names == {self.site.administrator.name, MIRROR_USER, self.priya.name}, f"Gitea to have deleted both, but it has {names}")
         print("Gitea has deleted both accounts.")
 
     def wait_for_outcomes(self, outcome: str) -> None:
         self.site.wait(lambda: self.site.outcomes().get(outcome) == 2, f"two erasures with the outcome '{outcome}'")
 
     def check_receipt(self, expected: str) -> None:
-        heading("8. mira opens her receipt, without signing in")
+        heading("9. mira opens her receipt, without signing in")
         self.browser.call("DELETE", "/cookie")
         self.browser.open("about:blank")
         self.browser.open(self.receipt)
@@ -114,21 +126,21 @@ class Demo:
         print(self.browser.run("return document.querySelector('ul[aria-live]').innerText"))
 
     def expect_nothing_left(self) -> None:
-        heading("7. The mirror cleans up after Gitea, and checks. The search is repeated")
+        heading("8. The mirror cleans up after Gitea, and checks. The search is repeated")
         self.wait_for_outcomes("checked")
         self.site.show_mirror("status", "--wait")
         expect(not any(self.show_search()), "no trace of either")
         self.check_receipt("Says that it has deleted your data, and that a search found no more")
 
     def expect_leftovers_reported(self) -> None:
-        heading("7. The mirror reports what Gitea has left, and acknowledges neither erasure. The search is repeated")
+        heading("8. The mirror reports what Gitea has left, and acknowledges neither erasure. The search is repeated")
         self.wait_for_outcomes("incomplete")
         self.site.show_mirror("status", "--wait", exit_code=1)
         expect(all(self.show_search()), "traces of both")
         self.check_receipt("Not finished yet: some of your records or files remain")
 
     def verify(self) -> None:
-        heading("9. priya has lost nothing, and the overseer verifies the evidence")
+        heading("10. priya has lost nothing, and the overseer verifies the evidence")
         self.priya.check_pages_and_files()
         expect(self.earlier_traces_of_priya == self.traces_of_priya, "priya's data in the same places as before")
         print(f"Gitea still serves priya's {len(self.priya.pages)} texts and {len(self.priya.files)} files.")
@@ -152,6 +164,7 @@ class Demo:
     def run(self) -> None:
         cleans_up = os.environ.get("CLEAN_UP") != "0"
         self.set_up(cleans_up)
+        self.require_tickets()
         self.export()
         self.erase()
         if cleans_up:

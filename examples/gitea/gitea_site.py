@@ -25,6 +25,10 @@ mail_rig: Any = importlib.import_module("mail_rig")  # site_demo has put the tes
 WORKLOAD, PARTY, HOST = "gitea", "gitea-us", "gitea.localhost"
 VOLUMES = f"state/workloads/{WORKLOAD}/volumes"
 LOADS = ("database=existing/database.dump", "gitea=existing/gitea", "uploads=existing/uploads", "storage=existing/storage")
+MIRROR_USER = "holdfast-mirror"
+CREATE_MIRROR_ACCOUNT = (f"gitea admin user create --admin --username {MIRROR_USER} --email mirror@trustee.example --random-password "
+                         "--must-change-password=false >/dev/null; umask 077; "
+                         f"gitea admin user generate-access-token --username {MIRROR_USER} --scopes write:admin --raw >/var/lib/gitea/mirror-token")
 
 
 class Site:
@@ -47,15 +51,13 @@ class Site:
                 "--password", self.administrator.password, "--must-change-password=false")
 
     def use_former_host(self, *names: str) -> list[Person]:
-        """People use Gitea before Holdfast exists. Its administrator then creates the mirror's token, stops it, and copies its data."""
+        """People use Gitea before Holdfast exists. Its administrator then stops it, and copies its data."""
         host = FormerHost(self.folder, self.passwords, self.port)
         with host.serving():
             self.create_administrator(host.execute)
             people = [Person(self.administrator, name) for name in names]
             for person in people:
                 person.move_in()
-            token = self.administrator.call("POST", f"/users/{self.administrator.name}/tokens", {"name": "mirror", "scopes": ["write:admin"]})
-        (self.folder / "gitea-token").write_text(token["sha1"])
         return people
 
     def serve(self) -> None:
@@ -119,7 +121,13 @@ class Site:
         self.wait(lambda: "port 'web' is open again" in self.messages(), "the end of the load")
         self.wait_for_release()
         shutil.rmtree(self.folder / "existing")  # No erasure would reach these copies.
+        self.create_mirror_account()
         self.wait_for_mirror()
+
+    def create_mirror_account(self) -> None:
+        """Its password is discarded, and its token stays in Gitea's volume, so nobody sees either."""
+        self.deployment.holdfast(*self.exec_words("app", "sh", "-ec", CREATE_MIRROR_ACCOUNT))
+        self.mirror_account = str(json.loads(self.port.fetch(f"/api/v1/users/{MIRROR_USER}")[1])["id"])
 
     def mirror_status(self) -> Any:
         """The callers poll for a state. This therefore ignores the exit code, and avoids `workload exec`, which logs each call."""

@@ -19,7 +19,12 @@ collections:
       identicon: {store: avatars, path: md5(lower(t.email))}
       repositories: {store: repositories, prefix: t.lower_name}
     people:
-      erase: {url: "http://app:3000/api/v1/admin/users/{name}?purge=true", method: DELETE, token-file: gitea-token}
+      # The trustee creates this token's account, so the operator never knows it.
+      erase: {url: "http://app:3000/api/v1/admin/users/{name}?purge=true", method: DELETE, token-file: /var/lib/gitea/mirror-token}
+      staff:
+        when: t.is_admin
+        grant: UPDATE public."user" SET is_admin = true WHERE id = $1
+        revoke: UPDATE public."user" SET is_admin = false WHERE id = $1
       # Gitea keeps most of what a person did in other people's repositories.
       clean-up:
         - DELETE FROM action WHERE act_user_id = $1

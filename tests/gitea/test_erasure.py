@@ -53,7 +53,7 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
             process.send_signal(signal.SIGINT)
             rest = process.communicate(timeout=HANG_SECONDS)[0]
     assert process.returncode == 0, rest
-    for expected in ("loaded the existing data", "Your sign-in code is",
+    for expected in ("loaded the existing data", "keeper is refused priya's address", "Your sign-in code is",
                      "her avatar and her 3 videos", "finds nothing of mira", "finds nothing of noah", "a search found no more",
                      "priya's 6 texts and 4 files", "gitea-us claims: 2 checked\n", "GOOD"):
         assert expected in shown
@@ -64,6 +64,7 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
 
 def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo, tmp_path):
     demo.set_up(cleans_up=False)
+    demo.require_tickets()
     preview = demo.site.execute("mirror", "holdfast", "mirror", "preview", demo.mira.id, "--residue")
     assert b"public.action, content" in preview  # Her address is in the JSON that describes a push.
     demo.export()
