@@ -13,6 +13,7 @@ inline std::string span_text(std::chrono::seconds span) {
   const auto text = [](auto count, const char* unit) {
     return fmt::format("{} {}{}", count, unit, count == 1 ? "" : "s");
   };
+  if (span.count() % 3600 != 0) return text(span.count() / 60, "minute");
   if (hours % (365 * 24) == 0) return text(hours / (365 * 24), "year");
   return hours % 24 == 0 ? text(hours / 24, "day") : text(hours, "hour");
 }

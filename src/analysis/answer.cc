@@ -57,6 +57,9 @@ std::string workload_way_name(const Plan& plan, const Channel& channel) {
   if (channel.kind == Channel::Kind::workload_logs) {
     return fmt::format("the output of workload '{}' under a ticket", workload.name);
   }
+  if (channel.kind == Channel::Kind::workload_staff) {
+    return fmt::format("administering workload '{}' under a ticket", workload.name);
+  }
   if (channel.kind == Channel::Kind::workload_status) {
     return fmt::format("the status words of workload '{}'", workload.name);
   }
@@ -291,6 +294,9 @@ std::string ended_before(const Plan& plan, const Until& day) {
         plan.until->text(), plan.workloads.empty() ? "" : ", except the destinations and ports of workloads"));
     if (std::ranges::count(plan.channels, Channel::Kind::workload_logs, &Channel::kind) > 0) {
       ended.back() += " and tickets for their output";
+    }
+    if (std::ranges::count(plan.channels, Channel::Kind::workload_staff, &Channel::kind) > 0) {
+      ended.back() += " and tickets for their staff";
     }
   }
   for (const Flow& flow : plan.flows) {

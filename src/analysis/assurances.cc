@@ -9,6 +9,7 @@
 #include "agreement/sections/mail_sign_in.h"
 #include "agreement/span.h"
 #include "analysis/browser_border.h"
+#include "analysis/staff_assurances.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -39,6 +40,7 @@ void add_enforced(const Plan& plan, const Workload& workload, std::vector<Assura
   add("the gateway of ",
       fmt::format("accepts {}{}", ports.empty() ? "no connections" : "connections only on ", fmt::join(ports, ", ")));
   add_browser_borders(workload, out);
+  add_staff_guarantees(plan, workload, out);
   if (!workload.logs) return;
   out.push_back(
       {true, fmt::format("Holdfast enforces that the output of workload '{}' goes only to the trustee, and to "
@@ -88,7 +90,10 @@ std::string port_assurance(const Plan& plan, const Workload& workload, const Pub
 void add_declared(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
   if (workload.is_kubernetes) add_cluster_limits(workload, out);
   if (workload.has_release_status) add_status_limit(workload, out);
-  for (const PublishedPort& port : workload.ports) out.push_back({false, port_assurance(plan, workload, port)});
+  for (const PublishedPort& port : workload.ports) {
+    if (!port.is_staff) out.push_back({false, port_assurance(plan, workload, port)});
+  }
+  add_staff_limits(plan, workload, out);
   add_browser_limits(plan, workload, out);
   if (narrows_collection(plan, workload)) {
     out.push_back(

@@ -141,8 +141,9 @@ std::string https_text(const agreement::PublishedPort& port) {
   if (!port.https) return {};
   const agreement::HttpsTerms& https = *port.https;
   const std::string_view mode = https.is_report_only ? " (report-only)" : https.is_isolated ? " (isolated)" : "";
-  return fmt::format(", HTTPS for {}{}{}{}", fmt::join(https.hosts, ", "), mode,
-                     https.app_redirects.empty() ? "" : ", with redirects to ", fmt::join(https.app_redirects, ", "));
+  return fmt::format(", HTTPS for {}{}{}{}{}{}", fmt::join(https.hosts, ", "), mode,
+                     https.app_redirects.empty() ? "" : ", with redirects to ", fmt::join(https.app_redirects, ", "),
+                     https.staff_paths.empty() ? "" : ", closed at ", fmt::join(https.staff_paths, ", "));
 }
 
 }  // namespace holdfast::analysis

@@ -5,10 +5,12 @@
 #include <algorithm>
 
 #include "agreement/party_names.h"
+#include "agreement/span.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
 #include "analysis/browser_border.h"
 #include "analysis/danger.h"
+#include "analysis/staff_assurances.h"
 #include "base/address.h"
 
 namespace holdfast::analysis {
@@ -52,6 +54,10 @@ std::string audience_text(const Plan& plan, std::optional<PartyIndex> party) {
   return party ? fmt::format("'{}'", plan.parties[*party].name) : "subjects";
 }
 
+std::string audience_text(const Plan& plan, const PublishedPort& port) {
+  return port.is_staff ? "staff with a ticket" : audience_text(plan, port.party);
+}
+
 std::string endpoint_name(const Workload& workload, const Destination& destination) {
   return fmt::format("destination '{}' of workload '{}'", destination.name, workload.name);
 }
@@ -66,7 +72,7 @@ std::string endpoint_terms(const Plan& plan, const Destination& destination) {
 }
 
 std::string endpoint_terms(const Plan& plan, const PublishedPort& port) {
-  return fmt::format("{} to {}{}{}, from {}, at most {}{}{}", port.port, audience_text(plan, port.party),
+  return fmt::format("{} to {}{}{}, from {}, at most {}{}{}", port.port, audience_text(plan, port),
                      port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text,
                      port.proxy_protocol ? ", with the PROXY protocol" : https_text(port),
                      port.https ? "; check who controls each name" : "");
@@ -153,6 +159,21 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
   }
 }
 
+/// The staff paths of `port` that those of `other` do not cover.
+std::vector<std::string> staff_paths_beyond(const PublishedPort& port, const PublishedPort& other) {
+  std::vector<std::string> out = port.https ? port.https->staff_paths : std::vector<std::string>();
+  if (!other.https) return out;
+  for (const std::string& outer : other.https->staff_paths)
+    std::erase_if(out, [&outer](const std::string& path) { return (path + '/').starts_with(outer + '/'); });
+  return out;
+}
+
+void compare_staff_paths(const PublishedPort& was, const PublishedPort& now, const WorkloadChanges& changes) {
+  for (const std::string& path : staff_paths_beyond(was, now))
+    changes.add(Kind::widens, "loses the staff path " + path);
+  for (const std::string& path : staff_paths_beyond(now, was)) changes.add(Kind::narrows, "refuses the path " + path);
+}
+
 /// An origin as an endpoint of its workload.
 struct PortOrigin : BrowserOrigin {
   std::string name;  ///< "https://cdn.example of port 'web'"
@@ -188,10 +209,11 @@ void compare_endpoint(const Plan& before, const PublishedPort& was, const Publis
                       const WorkloadChanges& changes) {
   const auto use = [](const PublishedPort& port) { return port.use.empty() ? "no stated use" : port.use; };
   changes.add_if_other(Kind::opens, "has the port number", std::to_string(now.port), std::to_string(was.port));
-  changes.add_if_other(Kind::opens, "is published to", audience_text(changes.plan, now.party),
-                       audience_text(before, was.party));
+  changes.add_if_other(was.is_for_subjects() && now.is_staff ? Kind::narrows : Kind::opens, "is published to",
+                       audience_text(changes.plan, now), audience_text(before, was));
   changes.add_if_other(Kind::opens, "is for", use(now), use(was));
   compare_https(was, now, changes);
+  compare_staff_paths(was, now, changes);
   const auto tells_address = [](const PublishedPort& port) { return port.proxy_protocol || port.https.has_value(); };
   if (tells_address(now) && !tells_address(was)) changes.add(Kind::widens, "tells the workload each client's address");
   if (tells_address(was) && !tells_address(now)) {
@@ -230,15 +252,15 @@ void compare_endpoints(const Plan& before, const Workload& was, const Plan& afte
   }
 }
 
-void compare_log_access(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
-                        std::vector<Change>& out) {
-  const LogAccess old = was.logs.value_or(LogAccess()), logs = now.logs.value_or(LogAccess());
+/// `what` is what the tickets give access to.
+void compare_ticket_access(std::string_view what, const Plan& before, const LogAccess& old, const Plan& after,
+                           const LogAccess& logs, std::vector<Change>& out) {
   const auto old_names = names_of(before, old.readers), names = names_of(after, logs.readers);
-  const auto access_of = [](const Plan& plan, PartyIndex reader, const Workload& workload) {
-    return fmt::format("the access of {} to the output of workload '{}'", audience_text(plan, reader), workload.name);
+  const auto access_of = [what](const Plan& plan, PartyIndex reader) {
+    return fmt::format("the access of {} to {}", audience_text(plan, reader), what);
   };
   for (const PartyIndex reader : logs.readers) {
-    const WorkloadChanges changes{access_of(after, reader, now), after, reader, logs.line, old.line, out};
+    const WorkloadChanges changes{access_of(after, reader), after, reader, logs.line, old.line, out};
     if (std::ranges::count(old_names, after.parties[reader].name) == 0) {
       changes.add(Kind::opens, fmt::format("is new: for {}, under a ticket {}", logs.use, approval_text(after, logs)));
       continue;
@@ -252,7 +274,7 @@ void compare_log_access(const Plan& before, const Workload& was, const Plan& aft
   }
   for (const PartyIndex reader : old.readers) {
     if (std::ranges::count(names, before.parties[reader].name) > 0) continue;
-    WorkloadChanges{access_of(before, reader, was), before, reader, 0, old.line, out}.add(Kind::closes, "is removed");
+    WorkloadChanges{access_of(before, reader), before, reader, 0, old.line, out}.add(Kind::closes, "is removed");
   }
 }
 
@@ -274,7 +296,49 @@ void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& 
   compare_endpoints(before, was, after, now, was.ports, now.ports, out);
   compare_endpoints(before, was, after, now, port_origins(was), port_origins(now), out);
   add_unblocked_origins(before, was, now, out);
-  compare_log_access(before, was, after, now, out);
+  const std::string& name = now.name.empty() ? was.name : now.name;
+  compare_ticket_access(fmt::format("the output of workload '{}'", name), before, was.logs.value_or(LogAccess()), after,
+                        now.logs.value_or(LogAccess()), out);
+  compare_ticket_access(fmt::format("the administration of workload '{}'", name), before,
+                        was.staff.value_or(StaffAccess()), after, now.staff.value_or(StaffAccess()), out);
+}
+
+void compare_mirrored_rights(const StaffAccess& was, const StaffAccess& now, const WorkloadChanges& changes) {
+  for (const std::string& id : now.except) {
+    if (std::ranges::count(was.except, id) == 0)
+      changes.add(Kind::opens, fmt::format("lets the account '{}' be an administrator without a ticket", id));
+  }
+  for (const std::string& id : was.except) {
+    if (std::ranges::count(now.except, id) == 0)
+      changes.add(Kind::tightens, fmt::format("no longer excepts the account '{}', which loses its rights", id));
+  }
+  changes.add_if_other(now.confirm_within > was.confirm_within ? Kind::loosens : Kind::tightens,
+                       "closes its ports if the end of rights is unconfirmed for", span_text(now.confirm_within),
+                       span_text(was.confirm_within));
+}
+
+/// Removing the term closes the staff's channel, but frees every administrator from tickets.
+void compare_staff_rights(const Workload& was, const Workload& now, WorkloadChanges changes) {
+  if (now.staff) changes.line = now.staff->line;
+  if (was.staff) changes.old_line = was.staff->line;
+  const auto add_loss = [&changes](std::string_view text) {
+    changes.out.push_back(
+        unbound(Kind::opens, fmt::format("{} {}", changes.what, text), changes.line, changes.old_line));
+  };
+  const bool had_rights = was.staff && was.staff->has_rights;
+  if (!now.staff) {
+    if (was.staff && !now.ports.empty())
+      add_loss("loses 'staff': its administrators need no ticket, and can read uncounted data from any country");
+  } else if (!now.staff->has_rights) {
+    if (had_rights) add_loss("has 'rights: none': nothing detects or revokes an administrator's rights any more");
+  } else if (had_rights) {
+    compare_mirrored_rights(*was.staff, *now.staff, changes);
+  } else {
+    changes.add(Kind::alters,
+                fmt::format("gives administrator's rights only by ticket: its present administrators lose them{}, and "
+                            "its ports are closed until the mirror confirms that",
+                            now.staff->except.empty() ? "" : ", except " + excepted_text(*now.staff)));
+  }
 }
 
 void compare_workload_terms(const Plan& before, const Workload& was, const Workload& now,
@@ -324,6 +388,7 @@ void compare_workloads(const Plan& before, const Plan& after, std::vector<Change
     if (!was_kubernetes && had_status && !now.has_release_status)
       changes.add(Kind::tightens, "no longer lets the operator see whether a release is ready or has failed");
     compare_all_endpoints(before, was != nullptr ? *was : none, after, now, out);
+    compare_staff_rights(was != nullptr ? *was : none, now, changes);
   }
   for (const Workload& was : before.workloads) {
     if (after.find_workload(was.name) != nullptr) continue;

@@ -10,6 +10,7 @@
 #include "agreement/checks/shares.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
+#include "analysis/staff_assurances.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -245,8 +246,8 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
   for (const Workload& workload : plan.workloads) {
     for (const PublishedPort& port : workload.ports) {
       const std::string name = fmt::format("port '{}' of workload '{}'", port.name, workload.name);
-      if (!port.party) claims.push_back(name + " serves only subjects");
-      if (!port.party && !port.https) claims.back() += " and its pages contact no other site";
+      if (port.is_for_subjects()) claims.push_back(name + " serves only subjects");
+      if (port.is_for_subjects() && !port.https) claims.back() += " and its pages contact no other site";
       if (port.https && port.https->is_report_only)
         claims.push_back("the pages of " + name + ", which is report-only, contact no unlisted site");
       if (port.https && !port.https->is_report_only && !port.https->is_isolated)
@@ -254,6 +255,7 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
       if (port.https && !port.https->app_redirects.empty())
         claims.push_back("the apps to which " + name + " redirects pass nothing on");
     }
+    if (std::string claim = staff_claim(workload); !claim.empty()) claims.push_back(std::move(claim));
     if (const auto& mail = plan.mail_sign_in; mail && plan.collections[mail->collection].has_depositor(workload.party))
       claims.push_back(fmt::format("workload '{}' sets only people's own addresses for sign-in codes", workload.name));
     if (workload.is_kubernetes) clusters.push_back(workload.name);
@@ -266,6 +268,7 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
         " This covers only the vault: Holdfast does not control who reads the database of '{}', which may hold more.",
         plan.parties[mirror->party].name);
   }
+  for (const Workload& workload : plan.workloads) out += uncounted_administrators_caveat(workload);
   for (const std::string& name : clusters) {
     out += fmt::format(" The absence of a second route out of workload '{}' rests on the trustee.", name);
   }

@@ -209,5 +209,101 @@ TEST(Workloads, DiffReportsAWorkloadThatComesOrGoes) {
                                                      HasSubstr("loosens 'backend' is no longer confined")));
 }
 
+/// The staff of 'helper' get rights from the confined mirror, and have a port.
+std::string staff_document(std::string_view from = "", std::string_view to = "") {
+  return workload_document(
+      {{"served-by: [desk]", "served-by: [desk, backend], mirrored-by: {party: backend, erase-within: 7d}"},
+       {"collections:\n", "  helper: {role: recipient, country: MX}\ncollections:\n"},
+       {"    collects: [user.name]\n",
+        "    staff: {to: helper, use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror, "
+        "except: [7]}\n"},
+       {"to: subjects,", "to: subjects, https: {hosts: [shop.example], staff-paths: [/admin/users]},"},
+       {"    ports:\n",
+        "    ports:\n      tools: {port: 8000, to: staff, limit: 1GiB per address and hour, https: {hosts: "
+        "[tools.example]}}\n"},
+       {from, to}});
+}
+
+std::string assurances_of(const std::string& document, bool is_enforced) {
+  std::string out;
+  for (const Assurance& each : workload_assurances(*reach_of(document).plan)) {
+    if (each.is_enforced == is_enforced) out += each.text + "\n";
+  }
+  return out;
+}
+
+TEST(Staff, WithoutTheTermAnswersWarnOfAdministrators) {
+  const Answer no = ask_workload("can CN learn user.name");
+  EXPECT_FALSE(no.yes);
+  EXPECT_THAT(no.sentence, HasSubstr("But the administrators of workload 'site' can read uncounted data"));
+  const auto warns = Contains(HasSubstr("The administrators of workload 'site' can read people's data"));
+  EXPECT_THAT(ask_workload("who can learn user.name").notes, warns);
+  EXPECT_THAT(ask_workload("who can learn user.name", {{"to: subjects", "to: partner, use: analytics"}}).notes,
+              Not(warns));
+  EXPECT_THAT(ask(reach_of(staff_document()), "who can learn user.name").value().notes, Not(warns));
+}
+
+TEST(Staff, ReceiveAllThatTheWorkloadHoldsUntilTheAgreementEnds) {
+  const Reach reach = reach_of(staff_document("version: 1\n", "version: 1\nuntil: 2030-01-01\n"));
+  const Answer yes = ask(reach, "can MX learn user.name").value();
+  EXPECT_THAT(yes.sentence, HasSubstr("in the clear, by administering workload 'site' under a ticket"));
+  EXPECT_THAT(yes.ways, Contains(AllOf(testing::Field(&Way::to, "helper"), testing::Field(&Way::needs_ticket, true))));
+  EXPECT_FALSE(ask(reach, "can MX learn user.name on 2031-01-01").value().yes);
+  EXPECT_THAT(ask(reach, "can CN learn user.name").value().sentence,
+              AllOf(HasSubstr("its tickets name and the service account '7'"), Not(HasSubstr("uncounted")),
+                    Not(HasSubstr("'tools' of workload 'site' serves only subjects"))));
+}
+
+TEST(Staff, AssurancesClaimOnlyWhatHolds) {
+  EXPECT_THAT(assurances_of(staff_document(), true),
+              AllOf(HasSubstr("a ticket of 'helper' (MX) names"), HasSubstr("within 1 minute."),
+                    HasSubstr("detects, and then revokes"), HasSubstr("port 'tools' of workload 'site' admits only"),
+                    HasSubstr("at and below /admin/users")));
+  EXPECT_THAT(assurances_of(staff_document(), false),
+              AllOf(HasSubstr("covers every privileged role"), HasSubstr("no ticket for the service account '7'"),
+                    HasSubstr("outlasts the ticket"), HasSubstr("read-only role"), Not(HasSubstr("is not confined")),
+                    Not(HasSubstr("'tools' of workload 'site' serves only subjects"))));
+  EXPECT_THAT(assurances_of(staff_document("{party: backend,", "{party: desk,"), false),
+              HasSubstr("That mirror is not confined"));
+  const std::string without_rights = staff_document("mirror, except: [7]", "none");
+  EXPECT_THAT(assurances_of(without_rights, true), Not(HasSubstr("rights")));
+  EXPECT_THAT(assurances_of(without_rights, false), HasSubstr("only on the operator's statement ('rights: none')"));
+}
+
+TEST(Staff, DiffReportsEveryTermInBothDirections) {
+  struct Case {
+    std::string_view from, to, forward, backward;
+  };
+  const Case cases[] = {
+      {"to: helper", "to: [helper, mailer]", "opens the access of 'mailer' to the administration of workload 'site'",
+       "closes the access of 'mailer' to the administration"},
+      {"8h, rights", "9h, rights", "loosens the access of 'helper'", "tightens the access of 'helper'"},
+      {"[7]", "[7, 8]", "opens workload 'site' lets the account '8'", "tightens workload 'site' no longer excepts"},
+      {"[7]", "[7], confirm-within: 90m", "loosens workload 'site' closes its ports if",
+       "1 minute; before: 90 minutes"},
+      {"mirror, except: [7]", "none", "opens workload 'site' has 'rights: none'",
+       "alters workload 'site' gives administrator's rights only by ticket: its present administrators lose them, "
+       "except the service account '7'"},
+      {"/admin/users", "/admin", "narrows port 'web' of workload 'site' refuses the path /admin\n",
+       "widens port 'web' of workload 'site' loses the staff path /admin\n"},
+      {"to: staff", "to: subjects", "opens port 'tools' of workload 'site' is published to subjects; before: staff",
+       "narrows port 'tools' of workload 'site' is published to staff"},
+  };
+  for (const Case& each : cases) {
+    const std::string edited = staff_document(each.from, each.to);
+    EXPECT_THAT(workload_changes(staff_document(), edited), HasSubstr(std::string(each.forward)));
+    EXPECT_THAT(workload_changes(edited, staff_document()), HasSubstr(std::string(each.backward)));
+  }
+  EXPECT_THAT(workload_changes(staff_document(), staff_document("/admin/users", "/admin")), Not(HasSubstr("widens")));
+}
+
+TEST(Staff, RemovingTheTermOpens) {
+  const std::string plain = workload_document();
+  const std::string with =
+      plain + "    staff: {to: mailer, use: essential.service, approved-by: trustee, for-at-most: 1h, rights: none}\n";
+  EXPECT_THAT(workload_changes(with, plain), StartsWith("opens workload 'site' loses 'staff'"));
+  EXPECT_THAT(workload_changes(with, plain.substr(0, plain.find("workloads:"))), Not(HasSubstr("loses 'staff'")));
+}
+
 }  // namespace
 }  // namespace holdfast::analysis

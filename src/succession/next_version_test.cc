@@ -22,5 +22,20 @@ TEST(NextVersion, ReplacesTheTrusteeAndKeepsComments) {
                 "\"}\n  app: {role: recipient, operated-by: newco}\n");
 }
 
+TEST(NextVersion, KeepsStaffAndRenamesOnlyTheirParties) {
+  agreement::Plan plan;
+  plan.parties.emplace_back().name = "oracle";
+  plan.parties.back().role = agreement::Role::trustee;
+  const VerifierKey key = SigningKey::generate("newco").value().verifier();
+  const std::string text =
+      "parties:\n  oracle: {role: trustee}\nworkloads:\n"
+      "  site: {staff: {to: [desk], approved-by: oracle, rights: mirror, except: [oracle]}}\n"
+      "  forum: {staff: {to: [oracle], approved-by: overseer, rights: none}}\n";
+  const std::string next = draft_next_version(plan, text, {"newco", "NO", key, key});
+  EXPECT_EQ(next.substr(next.find("  site:")),
+            "  site: {staff: {to: [desk], approved-by: newco, rights: mirror, except: [oracle]}}\n"
+            "  forum: {staff: {to: [newco], approved-by: overseer, rights: none}}\n");
+}
+
 }  // namespace
 }  // namespace holdfast::succession

@@ -9,6 +9,7 @@
 #include "agreement/checks/control.h"
 #include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
+#include "agreement/checks/workload_channels.h"
 #include "agreement/syntax/draft.h"
 
 namespace holdfast::agreement {
@@ -328,14 +329,15 @@ void check_channels(const Prohibition& prohibition, const Target& target, const 
       if (datum.level <= prohibition.allowed || !concerns(prohibition, category_of(plan, datum))) continue;
       const std::uint32_t revision = std::max(datum.revision, judged == Judged::corrected ? 2U : 1U);
       if (!reported.emplace(*channel.to, name_of(plan, datum), draft.is_adopted ? revision : 0).second) continue;
-      draft.findings_of(revision).add(
-          "agreement.prohibition.broken", {channel.line, 1},
+      std::string finding =
           fmt::format("{} can reach {}: {} {}, and so can learn {} ({}); the prohibition of '{}' on line {} {}{}",
                       category_of(plan, datum), target.name(plan), place_of(plan.parties[*channel.to]),
                       describe(plan, channel), name_of(plan, datum), to_string(datum.level), prohibition.category,
                       prohibition.line,
                       is_bulk ? why_uncounted(prohibition, channel) : most_allowed(prohibition.allowed),
-                      target.way(*channel.to, *nearest, plan, spread)));
+                      target.way(*channel.to, *nearest, plan, spread));
+      draft.findings_of(revision).add("agreement.prohibition.broken", {channel.line, 1},
+                                      with_advice(channel, std::move(finding)));
       // Custody, exports and writes carry everything, so one example is enough.
       if (channel.collection ? datum.revision > 1 : datum.revision == 1) break;
     }

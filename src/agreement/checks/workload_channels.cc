@@ -57,6 +57,14 @@ const HttpsTerms* https_of_origin(const Plan& plan, const Channel& channel) {
   return https ? &*https : nullptr;
 }
 
+/// A request for rights is refused if the vault does not know its account. Auditors and the trustee see the account.
+std::vector<Datum::Kind> shown_by_rights_tickets(const Workload& workload, const Channel& channel) {
+  if (!workload.staff || !workload.staff->has_rights) return {};
+  if (channel.kind == Channel::Kind::workload_staff) return {Datum::Kind::subject_id, Datum::Kind::status};
+  if (channel.kind == Channel::Kind::workload_audit) return {Datum::Kind::subject_id};
+  return {};
+}
+
 }  // namespace
 
 void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
@@ -171,7 +179,11 @@ std::string describe_snapshots(const Plan& plan) {
 std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel) {
   // Fixed words have no room for a value. Their timing is a covert channel, like that of the public log.
   if (channel.kind == Channel::Kind::workload_status) return {};
-  std::vector<Datum> out = *plan.workloads[channel.workload.value_or(0)].holds;
+  const Workload& workload = plan.workloads[channel.workload.value_or(0)];
+  std::vector<Datum> out = *workload.holds;
+  for (const Datum::Kind kind : shown_by_rights_tickets(workload, channel)) {
+    if (std::ranges::count(out, kind, &Datum::kind) == 0) out.push_back({kind});
+  }
   for (Datum& datum : out) datum.line = channel.line;
   return out;
 }
@@ -209,8 +221,9 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
   }
   if (channel.kind == Channel::Kind::workload_staff) {
     return fmt::format(
-        "administers workload '{}' under a ticket, and can then read anything that it holds{}", workload.name,
-        workload.staff && workload.staff->has_rights ? ". A request for a ticket shows whether an id is known" : "");
+        "{}administers workload '{}' under a ticket, which can show anything that it holds",
+        workload.staff && workload.staff->has_rights ? "can test whether an account's id is known, and " : "",
+        workload.name);
   }
   if (channel.kind == Channel::Kind::workload_status) {
     return fmt::format(
@@ -223,6 +236,14 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
   return fmt::format(
       "reads the byte counts and blocked attempts of workload '{}', in which the workload could encode data",
       workload.name);
+}
+
+std::string with_advice(const Channel& channel, std::string finding) {
+  if (channel.kind != Channel::Kind::workload_staff) return finding;
+  if (!finding.ends_with('.')) finding += '.';
+  return finding +
+         " Under 'staff', name a party that may receive this data, such as the trustee or a support team at home. "
+         "Removing 'staff' would only leave the administrators unchecked";
 }
 
 }  // namespace holdfast::agreement

@@ -26,5 +26,7 @@ std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::
 std::vector<Datum> with_snapshots(const Plan& plan, const Channel& channel, std::vector<Datum> vault);
 /// Sentences that continue the description of a backup. Empty without snapshots.
 std::string describe_snapshots(const Plan& plan);
+/// Adds what to do to the finding that a channel breaks a prohibition or a rule, where removing it would be wrong.
+std::string with_advice(const Channel& channel, std::string finding);
 
 }  // namespace holdfast::agreement

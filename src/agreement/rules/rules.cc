@@ -9,6 +9,7 @@
 #include "agreement/checks/control.h"
 #include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
+#include "agreement/checks/workload_channels.h"
 #include "agreement/rules/rule_items.h"
 #include "agreement/sections/mail_sign_in.h"
 #include "agreement/sections/transfers.h"
@@ -562,12 +563,12 @@ class Holder {
       const bool is_escrow = channel.kind == Channel::Kind::escrow;
       if (is_escrow) reported_.insert(shares_.holders.begin(), shares_.holders.end());
       const std::string does = is_escrow ? "is a keyholder, and " + describe_shares(plan_, shares_) : describe(plan_, channel);
-      findings.add("agreement.rules.broken", {std::max(channel.line, 1U), 1},
-                   fmt::format("{} can reach {}: '{}' {}, which discloses {}{}{}; {} says: {}", exposure.item.text(),
-                               place_of(exposure.reached), plan_.parties[*channel.to].name, does,
-                               agreement::name_of(plan_, exposure.datum),
-                               rule.limit ? " without this threshold counting it" : "",
-                               way(*channel.to, exposure.reached), name_of(rule), rule.says));
+      std::string finding = fmt::format(
+          "{} can reach {}: '{}' {}, which discloses {}{}{}; {} says: {}", exposure.item.text(),
+          place_of(exposure.reached), plan_.parties[*channel.to].name, does, agreement::name_of(plan_, exposure.datum),
+          rule.limit ? " without this threshold counting it" : "", way(*channel.to, exposure.reached), name_of(rule),
+          rule.says);
+      findings.add("agreement.rules.broken", {std::max(channel.line, 1U), 1}, with_advice(channel, std::move(finding)));
     }
   }
 

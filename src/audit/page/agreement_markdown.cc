@@ -63,7 +63,7 @@ std::string workloads_markdown(const Sheet& sheet) {
   if (plan.workloads.empty()) return "";
   std::string out =
       "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination, port and origin, "
-      "and to each reader of its logs.\n";
+      "to each reader of its logs, and to its staff.\n";
   for (const agreement::Workload& workload : plan.workloads) {
     out += fmt::format("\n**{}** (line {}) {}.\n", plain(workload.name), workload.line,
                        plain(workload_summary(plan, workload)));

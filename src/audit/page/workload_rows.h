@@ -10,9 +10,10 @@
 
 namespace holdfast::page {
 
-/// A destination, a published port, an origin or a reader of logs.
+/// A destination, a published port, an origin, a reader of logs or a party of staff. A staff port has a row for each
+/// such party.
 struct EndpointRow {
-  std::string kind;  ///< "destination", "port", "origin" or "logs"
+  std::string kind;  ///< "destination", "port", "staff port", "origin", "logs" or "staff"
   std::string name;
   std::string where;                           ///< "mail.example:587 (smtp)" or "8000, from any address"
   std::optional<agreement::PartyIndex> party;  ///< nothing for a port to subjects

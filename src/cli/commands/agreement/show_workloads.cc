@@ -18,11 +18,29 @@ json::object agreed_https_json(const agreement::Plan& plan, const agreement::Htt
   json::array origins;
   for (const agreement::BrowserOrigin& each : https.origins)
     origins.push_back(json::object{{"origin", each.origin}, {"to", plan.parties[each.party].name}, {"use", each.use}});
-  return {{"hosts", json::value_from(https.hosts)},
-          {"origins", std::move(origins)},
-          {"report_only", https.is_report_only},
-          {"isolated", https.is_isolated},
-          {"app_redirects", json::value_from(https.app_redirects)}};
+  json::object out{{"hosts", json::value_from(https.hosts)},
+                   {"origins", std::move(origins)},
+                   {"report_only", https.is_report_only},
+                   {"isolated", https.is_isolated},
+                   {"app_redirects", json::value_from(https.app_redirects)}};
+  if (!https.staff_paths.empty()) out["staff_paths"] = json::value_from(https.staff_paths);
+  return out;
+}
+
+json::object ticket_access_json(const agreement::Plan& plan, const agreement::LogAccess& access) {
+  return {{"to", json::value_from(names_of(plan, access.readers))},
+          {"use", access.use},
+          {"approved_by", plan.parties[access.request.approver].name},
+          {"at_most_s", access.request.at_most.count()}};
+}
+
+json::object agreed_staff_json(const agreement::Plan& plan, const agreement::StaffAccess& staff) {
+  json::object out = ticket_access_json(plan, staff);
+  out["rights"] = staff.has_rights ? "mirror" : "none";
+  if (!staff.has_rights) return out;
+  out["except"] = json::value_from(staff.except);
+  out["confirm_within_s"] = staff.confirm_within.count();
+  return out;
 }
 
 json::object agreed_workload_json(const agreement::Plan& plan, const agreement::Workload& workload) {
@@ -43,6 +61,7 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
                      {"to", each.party ? plan.parties[*each.party].name : "subjects"},
                      {"from", json::value_from(each.from)},
                      {"limit", each.limit.text}};
+    if (each.is_staff) one["to"] = "staff";
     if (!each.use.empty()) one["use"] = each.use;
     if (each.proxy_protocol) one["proxy_protocol"] = true;
     if (each.https) one["https"] = agreed_https_json(plan, *each.https);
@@ -61,12 +80,8 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
     if (terms->test_every.count() != 0) snapshots["test_every_s"] = terms->test_every.count();
     out["snapshots"] = std::move(snapshots);
   }
-  if (const auto& logs = workload.logs) {
-    out["logs"] = json::object{{"to", json::value_from(names_of(plan, logs->readers))},
-                               {"use", logs->use},
-                               {"approved_by", plan.parties[logs->request.approver].name},
-                               {"at_most_s", logs->request.at_most.count()}};
-  }
+  if (workload.logs) out["logs"] = ticket_access_json(plan, *workload.logs);
+  if (workload.staff) out["staff"] = agreed_staff_json(plan, *workload.staff);
   return out;
 }
 
