@@ -31,6 +31,15 @@ class DocumentEditor {
     return text_;
   }
 
+  std::string add_workload_term(const std::string& name, const std::string& term, bool is_comment) {
+    const Node::Member* const workload = section("workloads").find(name);
+    if (!workload || workload->value.members.empty()) return text_;
+    const agreement::Position first = workload->value.members.front().at;
+    if (is_in_brackets(workload->value)) return is_comment ? text_ : text_.insert(offset_of(first), term + ", ");
+    return text_.insert(offset_of(first),
+                        fmt::format("{}{}\n{}", is_comment ? "# " : "", term, std::string(first.column - 1, ' ')));
+  }
+
  private:
   /// This invalidates all nodes.
   void insert(std::size_t at, const std::string& added) {
@@ -112,6 +121,11 @@ class DocumentEditor {
 
 Result<std::string> amend_document(std::string document, const Amendment& amendment) {
   return DocumentEditor(std::move(document)).amend(amendment);
+}
+
+std::string with_workload_term(std::string document, const std::string& workload, const std::string& term,
+                               bool is_comment) {
+  return DocumentEditor(std::move(document)).add_workload_term(workload, term, is_comment);
 }
 
 }  // namespace holdfast::importer::draft

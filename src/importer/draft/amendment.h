@@ -17,4 +17,8 @@ struct Amendment {
 /// cannot be extended.
 Result<std::string> amend_document(std::string document, const Amendment& amendment);
 
+/// Puts `term`, which is one line, first in a workload. A workload in braces has no room for a comment, and gets none.
+std::string with_workload_term(std::string document, const std::string& workload, const std::string& term,
+                               bool is_comment);
+
 }  // namespace holdfast::importer::draft

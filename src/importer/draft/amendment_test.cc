@@ -24,5 +24,14 @@ TEST(Amendment, ExtendsTermsInBraces) {
   EXPECT_EQ(amended("subjects: {country: DE}\ncollections: {old: 1}\n"), "refused");
 }
 
+TEST(Amendment, AddsATermToAWorkloadInEitherLayout) {
+  const std::string document = "workloads:\n  a: {runs-as: x}\n  b:\n    # Ours\n    runs-as: y\n";
+  EXPECT_EQ(with_workload_term(document, "b", "staff: 1", true),
+            "workloads:\n  a: {runs-as: x}\n  b:\n    # Ours\n    # staff: 1\n    runs-as: y\n");
+  EXPECT_EQ(with_workload_term(document, "a", "staff: 1", false),
+            "workloads:\n  a: {staff: 1, runs-as: x}\n  b:\n    # Ours\n    runs-as: y\n");
+  EXPECT_EQ(with_workload_term(document, "a", "staff: 1", true), document);
+}
+
 }  // namespace
 }  // namespace holdfast::importer::draft

@@ -13,6 +13,7 @@
 #include "base/plain.h"
 #include "disclosure/unicode.h"
 #include "disclosure/value.h"
+#include "importer/draft/administrators.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/import_query.h"
 #include "importer/draft/links.h"
@@ -358,6 +359,28 @@ Result<void> mark_lookup_columns(postgres::Connection& connection, SourceTable& 
   return {};
 }
 
+/// Administrators are few, so a sample would miss them.
+Result<void> read_role_values(postgres::Connection& connection, SourceTable& table) {
+  constexpr std::size_t kRolesMax = 20;
+  constexpr const char* kLabelsQuery = R"(
+    SELECT enumlabel FROM pg_enum JOIN pg_attribute ON atttypid = enumtypid
+    WHERE attrelid = $1::regclass AND attname = $2)";
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    SourceColumn& column = table.columns[at];
+    if (!column.unusable.empty() || !needs_role_values(table, at)) continue;
+    HF_TRY(const std::vector<Row> rows,
+           column.sql_type == "enum"
+               ? connection.query(kLabelsQuery, {sql_name(table), column.name})
+               : connection.query(fmt::format(
+                     R"(SELECT DISTINCT left({0}::text, {1}) COLLATE "C" FROM {2} WHERE {0} IS NOT NULL LIMIT {3})",
+                     postgres::quote_identifier(column.name), kCharactersSampled, sql_name(table), kRolesMax)));
+    if (rows.size() >= kRolesMax) continue;
+    std::vector<std::string>& values = column.all_values.emplace();
+    for (const Row& row : rows) values.push_back(text_at(row, 0));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Source> read_catalogue(postgres::Connection& connection, const std::string& url,
@@ -394,6 +417,7 @@ Result<void> sample_tables(postgres::Connection& connection, Source& source,
     if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none) continue;
     HF_CHECK(read_person_ids(connection, table));
     HF_CHECK(mark_lookup_columns(connection, table));
+    HF_CHECK(read_role_values(connection, table));
   }
   return {};
 }

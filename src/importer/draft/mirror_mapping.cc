@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/plain.h"
+#include "importer/draft/administrators.h"
 #include "importer/draft/erasure_sql.h"
 #include "importer/draft/import_query.h"
 #include "importer/draft/uploads.h"
@@ -71,6 +72,16 @@ std::string people_terms(const Source& source, const Proposal& proposal, std::si
       erase_statements(source, proposal, table));
 }
 
+std::string staff_terms(const std::optional<StaffSql>& staff, std::size_t table) {
+  if (!staff || staff->table != table) return "";
+  return fmt::format(
+      "      # REVIEW: 'when' must cover every role that can read other people's data. Prefer to grant a read-only "
+      "one.\n"
+      "      # The mirror only lists these accounts, until the agreement gives the app's workload the term 'staff'.\n"
+      "      staff:\n        when: {}\n        grant: {}\n        revoke: {}\n",
+      yaml_text(staff->when), yaml_text(staff->grant), yaml_text(staff->revoke));
+}
+
 /// The mirror removes mapped files, and these are guessed, so the lines are comments.
 std::string files_hint(const SourceTable& table) {
   std::string out;
@@ -114,6 +125,7 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
       is_confined ? "as this container's superuser. This file is signed and public"
                   : "the password comes from PGPASSWORD or ~/.pgpass",
       name, yaml_text(zone), stores_hint(source, proposal));
+  const std::optional<StaffSql> staff = find_administrators(source, proposal).sql;
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);
     out += fmt::format("  {}:\n    table: {}\n{}", collection.name, yaml_text(query.table),
@@ -126,7 +138,9 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
     for (std::size_t i = 0; i < query.fields.size(); ++i)
       out += fmt::format("      {}: {}\n", collection.fields[i].name, yaml_text(query.fields[i]));
     out += files_hint(source.tables[collection.rows.table]);
-    if (collection.rows.path.empty()) out += people_terms(source, proposal, collection.rows.table, is_confined);
+    if (!collection.rows.path.empty()) continue;
+    out += people_terms(source, proposal, collection.rows.table, is_confined);
+    out += staff_terms(staff, collection.rows.table);
   }
   return out;
 }

@@ -43,6 +43,9 @@ struct SourceColumn {
   std::vector<std::string> sorted_ids{};
   /// The lowest values of an integer primary key, in ascending order.
   std::vector<std::int64_t> sorted_numbers{};
+  /// Of a column that may mark administrators: all of its values but NULL, or its enum's labels. Nothing if they were
+  /// not read, or are many. These must reach no output either, unless they are well-known names of roles.
+  std::optional<std::vector<std::string>> all_values{};
   bool has_all_numbers = false;
   bool is_indexed = false;    ///< an index begins with it
   bool names_people = false;  ///< a sampled value has a person's user name or e-mail address, or names their table

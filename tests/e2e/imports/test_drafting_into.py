@@ -1,4 +1,7 @@
 """`holdfast agreement new URL --into FILE`, and which party a draft takes for the app."""
+import json
+import subprocess
+
 import pytest
 import yaml
 
@@ -29,10 +32,15 @@ changes:
 
 
 @pytest.fixture(scope="module")
-def url():
-    with Postgres() as postgres:
-        yield postgres.url(postgres.create("CREATE TABLE users (id int PRIMARY KEY, email text);"
-                                           "CREATE TABLE posts (id int PRIMARY KEY, user_id int REFERENCES users, body text)"))
+def postgres():
+    with Postgres() as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def url(postgres):
+    return postgres.url(postgres.create("CREATE TABLE users (id int PRIMARY KEY, email text);"
+                                        "CREATE TABLE posts (id int PRIMARY KEY, user_id int REFERENCES users, body text)"))
 
 
 def test_an_agreement_keeps_its_text_and_gains_only_what_it_lacks(url, tmp_path):
@@ -62,3 +70,43 @@ def test_a_foreign_operator_with_a_certificate_is_not_the_app(url, tmp_path):
     assert "mirror run mirror.yaml --as app" in printed
     for each in (printed, run(*words, "--app", "acme", cwd=tmp_path).stdout):
         assert "--app NAME" in each and "--allow-abroad" not in each
+
+
+@pytest.mark.parametrize("operator, options, prohibition, to, approver", [
+    ("US", (), "", "acme", "keeper"), ("CN", (), "", "keeper", "dpo"), ("CN", ("--allow-abroad",), "", "acme", "keeper"),
+    ("CN", ("--allow-abroad",), "prohibitions: [{never: user.contact, to: {country: CN}}]\n", "keeper", "dpo")])
+def test_the_term_for_staff_is_a_comment_that_check_accepts(postgres, tmp_path, operator, options, prohibition, to, approver):
+    url, agreement = postgres.url(postgres.create("CREATE TABLE users (id int PRIMARY KEY, email text, admin boolean)")), tmp_path / "agreement.yaml"
+    text = AGREEMENT.replace("country: CN", f"country: {operator}").replace("{runs-as: shop-us, collects: [user]}", "\n    runs-as: shop-us")
+    agreement.write_text(text + prohibition)
+    for _ in range(2):
+        printed = run("agreement", "new", url, "--into", agreement, "--container", "db", "--force", *options).stdout
+    text = agreement.read_text()
+    assert text.count("# staff: ") == 1 and text.split("# staff: ")[1].splitlines()[0] in printed
+    agreement.write_text(text.replace("# staff: ", "staff: "))
+    staff = json.loads(run("agreement", "show", agreement, "--json").stdout)["workloads"][0]["staff"]
+    assert (staff["to"], staff["approved_by"], staff["rights"]) == ([to], approver, "mirror")
+
+
+@pytest.mark.parametrize("columns, ordinary, privileged", [
+    ("is_superuser boolean, is_staff boolean", "false, false", ["true, false", "false, true"]),
+    ('"isAdmin" smallint', "0", ["1"]),
+    ('"Role" rank', "'USER'", ["'MODERATOR'", "'ADMIN'"]),
+    ("user_role text", "'member'", ["'admin'"])])
+def test_the_drafted_sql_finds_grants_and_revokes_rights(postgres, tmp_path, columns, ordinary, privileged):
+    """The administrators come after the rows that are sampled."""
+    rare = ", ".join(f"({301 + i}, 'a@example.org', {values})" for i, values in enumerate(privileged))
+    url = postgres.url(postgres.create(f"""CREATE TYPE rank AS ENUM ('USER', 'MODERATOR', 'ADMIN');
+        CREATE TABLE "user" (id int PRIMARY KEY, email text, {columns});
+        INSERT INTO "user" SELECT i, 'a@example.org', {ordinary} FROM generate_series(1, 300) i; INSERT INTO "user" VALUES {rare}"""))
+    assert "taken to mark administrators" in run("agreement", "new", url, "--country", "US", "--no-input", cwd=tmp_path).stdout
+    staff = yaml.safe_load((tmp_path / "mirror.yaml").read_text())["collections"]["user"]["people"]["staff"]
+
+    def administrators_after(statement, *ids):
+        script = f"PREPARE change AS {staff[statement]};" + "".join(f"EXECUTE change('{each}');" for each in ids)
+        query = f'SELECT id FROM "user" t WHERE {staff["when"]} ORDER BY 1'
+        return list(map(int, subprocess.check_output(["psql", "-qAt", url, "-c", script, "-c", query]).split()))
+
+    present = list(range(301, 301 + len(privileged)))
+    assert administrators_after("grant", 5) == [5, *present]
+    assert administrators_after("revoke", 5, *present) == []

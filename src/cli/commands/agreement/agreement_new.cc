@@ -16,6 +16,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
+#include "cli/commands/agreement/draft_staff.h"
 #include "cli/commands/agreement/draft_target.h"
 #include "cli/frame/progress.h"
 #include "importer/draft/corrections.h"
@@ -388,6 +389,7 @@ Result<void> write_mapping_file(Drafted& drafted, const NewOptions& options) {
     return {};
   }
   drafted.mapping = path;
+  note_administrators(drafted.source, drafted.proposal);
   return write_output(path, importer::draft::write_mapping(drafted.source, drafted.proposal,
                                                            options.timezone.empty() ? "UTC" : options.timezone));
 }
@@ -420,7 +422,7 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
   HF_TRY(const DraftTarget target, DraftTarget::read({options.into, options.rules, options.answers.app,
                                                       options.container, options.answers.keep, options.allow_abroad}));
   HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal));
-  HF_CHECK(target.write(options.into, document));
+  HF_CHECK(target.write(options.into, propose_staff_term(target, document, drafted.source, drafted.proposal)));
   HF_CHECK(target.write(drafted.mapping,
                         importer::draft::write_mapping(drafted.source, drafted.proposal, zone, target.container)));
   if (as_json) {

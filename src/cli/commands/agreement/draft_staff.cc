@@ -1,0 +1,93 @@
+#include "cli/commands/agreement/draft_staff.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/commands/agreement/abroad.h"
+#include "cli/commands/agreement/agreement_file.h"
+#include "importer/draft/administrators.h"
+#include "importer/draft/amendment.h"
+
+namespace holdfast::cli {
+namespace {
+
+using agreement::PartyIndex;
+
+/// The operator's staff come first. The trustee's are the fallback, since the trustee holds the data anyway.
+std::vector<std::string> candidate_staff_terms(const agreement::Plan& plan) {
+  std::vector<PartyIndex> parties, approvers{plan.trustee()};
+  for (std::size_t i = 0; i < plan.parties.size(); ++i) {
+    if (plan.parties[i].role == agreement::Role::operator_) parties.push_back(static_cast<PartyIndex>(i));
+  }
+  parties.push_back(plan.trustee());
+  approvers.insert(approvers.end(), plan.auditors.begin(), plan.auditors.end());
+  std::vector<std::string> out;
+  for (const PartyIndex party : parties) {
+    for (const PartyIndex approver : approvers) {
+      out.push_back(
+          fmt::format("staff: {{to: [{}], use: essential.service, approved-by: {}, for-at-most: 8h, rights: mirror}}",
+                      plan.parties[party].name, plan.parties[approver].name));
+    }
+  }
+  return out;
+}
+
+/// The first term that `check` accepts and that adds no way abroad, unless that is allowed. Empty if there is none.
+std::string choose_staff_term(const DraftTarget& target, const std::string& document, const std::string& workload) {
+  const std::string& rules = target.options.rules;
+  const auto is_for_staff = [&target](const analysis::Way& way) {
+    const bool is_custodian = way.to == target.plan->parties[target.plan->trustee()].name;
+    return !is_custodian &&
+           std::ranges::count(way.items, agreement::Channel::Kind::workload_staff, &analysis::Way::Item::channel) > 0;
+  };
+  for (const std::string& term : candidate_staff_terms(*target.plan)) {
+    const agreement::PlanPtr plan =
+        check_without_keys(importer::draft::with_workload_term(document, workload, term, false), rules).plan;
+    if (plan && (target.options.allows_abroad || std::ranges::none_of(ways_abroad(plan), is_for_staff))) return term;
+  }
+  return "";
+}
+
+}  // namespace
+
+void note_administrators(const importer::draft::Source& source, importer::draft::Proposal& proposal) {
+  auto [sql, remarks] = importer::draft::find_administrators(source, proposal);
+  if (sql) {
+    remarks.insert(remarks.begin(), {sql->columns,
+                                     "taken to mark administrators. The mirror lists them; only a confined app can "
+                                     "make them need a ticket"});
+  }
+  proposal.doubts.insert(proposal.doubts.end(), remarks.begin(), remarks.end());
+}
+
+std::string propose_staff_term(const DraftTarget& target, const std::string& document,
+                               const importer::draft::Source& source, importer::draft::Proposal& proposal) {
+  const agreement::Workload* const workload = target.plan->workload_of(target.plan->find_party(target.app).value_or(0));
+  if (!workload) {
+    note_administrators(source, proposal);
+    return document;
+  }
+  auto [sql, remarks] = importer::draft::find_administrators(source, proposal);
+  const std::string term = sql && !workload->staff ? choose_staff_term(target, document, workload->name) : "";
+  if (sql) {
+    std::string what = "taken to mark administrators; review 'staff' in the mapping";
+    if (!term.empty()) {
+      what += fmt::format(
+          ". Once the mirror runs, 'holdfast mirror status' lists them. To take their rights, and give rights only by "
+          "ticket, then put this in force under workloads.{}: {}",
+          workload->name, term);
+    }
+    remarks.insert(remarks.begin(), {sql->columns, std::move(what)});
+  } else if (!workload->staff || workload->staff->has_rights) {
+    remarks.push_back({"administrators", fmt::format("no column certainly marks them, so write 'staff' under 'people' "
+                                                     "in the mapping. Without it, {}",
+                                                     workload->staff ? "'rights: mirror' keeps the ports closed"
+                                                                     : "they cannot be made to need a ticket")});
+  }
+  proposal.doubts.insert(proposal.doubts.end(), remarks.begin(), remarks.end());
+  if (term.empty() || document.find("# staff:") != std::string::npos) return document;
+  return importer::draft::with_workload_term(document, workload->name, term, true);
+}
+
+}  // namespace holdfast::cli
