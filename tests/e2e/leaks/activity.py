@@ -40,6 +40,12 @@ class Activity:
             "log ticket": ticket,
             "start": json.dumps({"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": self.gateway.machine})})
 
+    def open_staff_ticket(self):
+        """The mirror and the auditors then get the account's id."""
+        wanted = {"flow": WORKLOAD, "purpose": "spam", "engineer": "employee 1", "account": self.search.world.id("plain")}
+        ticket = self.search.must(LOG_READER, "POST", "/v1/tickets", json.dumps(wanted), JSON).json()["ticket"]
+        self.search.order("ticket", "approve", str(ticket), signer=OVERSEER)
+
     def note(self, party, received):
         found = (name for name, spelled in self.spellings.items() if any(each in received for each in spelled))
         self.sightings.update((party, name, self.search.operation, self.search.state) for name in found)

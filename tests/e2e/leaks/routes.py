@@ -9,7 +9,7 @@ from media import TUS
 
 from . import linked
 from .files import CHUNK, LINK_CHANNEL
-from .world import CHILDREN, FIELDS, FILES, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
+from .world import CHILDREN, FIELDS, FILES, KEYS, MODULE, PEOPLE, SPARE, TRUSTEE, USE, WORKLOAD
 
 JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", "application/x-ndjson", "text/plain"))
 #: The people whom the routes read. The leaver is left out because each erasure also ends their history.
@@ -24,7 +24,7 @@ NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBund
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
                  "reserveBytes", "reportActivity", "stopInstance", "workloadRollout", "workloadManifests", "readWorkloadOutput",
-                 "deliverWorkloadOutput", "recordWorkloadCheck", "recordWorkloadAccess"}
+                 "deliverWorkloadOutput", "recordWorkloadCheck", "recordWorkloadAccess", "reportRights"}
 
 
 class Request(NamedTuple):
@@ -221,6 +221,13 @@ def report_mirror(search, party):
     yield Request({}, json.dumps({"pauses": {}, "failing": False, "pause": "returned", "count": 1}), JSON)
 
 
+@route("reportRights", channel="mirror")
+def report_rights(search, party):
+    """The first response names the account that is to get rights. The last report stays in the server's status."""
+    for holders in ([], ids_to_read(search.world)):
+        yield Request({}, json.dumps({"holders": holders}), JSON)
+
+
 @route("syncBasis")
 def sync_basis(search, party):
     for collection in FIELDS:
@@ -386,6 +393,9 @@ def ask_ticket(search, party):
     yield Request({}, json.dumps({"flow": "desk", "purpose": "a lost login"}), JSON)
     if search.answer.status < 300:
         search.known["spare ticket"] = search.answer.json()["ticket"]
+    for account in (search.world.marker(person) for person in READ):
+        wanted = {"flow": WORKLOAD, "purpose": "spam", "engineer": "employee 1", "account": account.text}
+        yield Request({}, json.dumps(wanted), JSON, confirms=(201, account), channel="workload-staff")
 
 
 @route("endTicket")
@@ -471,9 +481,15 @@ def read_module_log(search, party):
 
 
 # ---- confined workloads; activity.py checks who receives their markers
-@route("listWorkloads", "listSnapshots", "askForSnapshot", "workloadActivity", "workloadRollout", "workloadManifests")
+@route("listWorkloads", "listSnapshots", "askForSnapshot", "workloadRollout", "workloadManifests")
 def name_workload(search, party):
     yield Request({"workload": WORKLOAD, "hash": search.known.get("release", "0")})
+
+
+@route("workloadActivity")
+def read_activity(search, party):
+    """It names the accounts of staff tickets."""
+    yield Request({"workload": WORKLOAD}, channel="custody" if party == TRUSTEE else "workload-audit")
 
 
 @route("readWorkloadOutput")

@@ -136,6 +136,8 @@ class Search:
         if CHILDREN in world.collections:
             child = json.dumps({"invite": world.key("plain", "invites").text})
             self.must(TRUSTEE, "PUT", f"/v1/collections/{CHILDREN}/subjects/scratch/records/scratch", child, JSON)
+        if self.activity:
+            self.activity.open_staff_ticket()
         self.files.begin_upload()
         self.known["file"] = re.search(r'"id": "([0-9a-f]{16,})", "name"', json.dumps(self.export("plain")))[1]
         refused = self.clients[TRUSTEE].call("POST", "/v1/agreement", self.known["retyping version"], TEXT)
@@ -301,12 +303,13 @@ class Search:
     def check_coverage(self):
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
-        excused |= {"registerSubjects", "reportMirror", "confirmMirrorPause"}  # These agreements have no mirror; those of the two-world test do.
+        excused |= {"registerSubjects", "reportMirror", "confirmMirrorPause"}  # Few of these agreements have a mirror; see the two-world test.
         excused |= set() if "escrow" in self.world.document else {*NEED_ESCROW, "lineage"}
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"
         carrying = CARRYING | ({"missing-parent"} if CHILDREN in self.world.collections else set())
+        carrying |= {"workload-staff", "workload-audit", "mirror"} if self.activity else set()
         for channel in carrying - {each.channel for each in self.sightings}:
             yield f"coverage: no marker was seen on the channel {channel}, which must carry some"
         for field in linked.FIELDS["messages"].keys() - {each.marker.field for each in self.sightings if each.flow}:

@@ -109,7 +109,11 @@ class World:
         # In some seeds the trustee operates the reader of the logs, and cannot approve its tickets.
         logs = {"to": [LOG_READER], "use": USE, "approved-by": "overseer", "for-at-most": "4h"}
         document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "runs-on": "kubernetes", "collects": [COLLECTED],
-                                            "destinations": {"mail": mail}, "logs": logs}}
+                                            "destinations": {"mail": mail}, "logs": logs, "staff": {**logs, "to": LOG_READER, "rights": "mirror"}}}
+        # The trustee has custody anyway, so as the mirror it hides no gap in another channel.
+        subjects = document["subjects"]
+        subjects["served-by"] += [TRUSTEE] * (TRUSTEE not in subjects["served-by"])
+        subjects["mirrored-by"] = {"party": TRUSTEE, "erase-within": "7d"}
 
     def add_linked_records(self):
         chance = self.chance

@@ -23,6 +23,8 @@ INDEXES = {"profile": {"by-age": {"by": ["age"]}, "by-friend": {"by": ["friend"]
 FORMS = {"text": ("clear", "token", "first 3", "redacted"), "integer": ("clear", "token", "range of 10", "redacted"),
          "date": ("clear", "token", "year", "redacted"), "file": ("clear", "redacted")}
 TICKET_FLOW = "desk"
+#: Only `add_staff` adds it.
+WORKLOAD = "site"
 #: Only `extend` adds these.
 CHILDREN = "stamps"
 SEARCHES = {"profile": {"by-prefix": {"prefixes": ["name"]}}, "messages": {"by-word": {"words": ["topic"]}},
@@ -156,6 +158,16 @@ def extend(chance, versions, turn):
             indexes.append(f"{CHILDREN}.by-label")
         document["flows"]["explore"] = {"to": PARTY, "use": USE, "gives": gives, chance.choice(("queries", "counts")): indexes,
                                         "links": "1h", "limit": "1000 misses per hour"}
+
+
+def add_staff(versions):
+    """The party may ask for rights in a workload that holds nothing of the vault."""
+    for document in versions:
+        document["parties"]["site-us"] = {"role": "recipient", "country": "US"}
+        document.setdefault("auditors", [OVERSEER])
+        document["subjects"].setdefault("mirrored-by", {"party": TRUSTEE, "erase-within": "7d"})
+        staff = {"to": PARTY, "use": USE, "approved-by": OVERSEER, "for-at-most": "4h", "rights": "mirror"}
+        document["workloads"] = {WORKLOAD: {"runs-as": "site-us", "collects": ["user.biometric"], "staff": staff}}
 
 
 def text_of(document):

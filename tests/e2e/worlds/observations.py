@@ -72,6 +72,8 @@ class Normaliser:
             value = self.in_known_order(value.split(", ") if isinstance(value, str) else value)
         if name == "links" and isinstance(value, dict):  # Its keys are the random ids of files.
             value = [list(each) for each in value.items()]
+        if name == "round":
+            return self.number(value)
         if name == "digests":
             return {field: f"<digest, number {self.number(each)}>" if field in FILE_FIELDS else each for field, each in value.items()}
         if isinstance(value, dict):

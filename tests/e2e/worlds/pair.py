@@ -12,7 +12,7 @@ from holdfast import BINARY, ROOT, SIGNERS, run
 from leaks.routes import documented_operations
 from reconnecting import ReconnectingClient
 
-from .agreement import DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, extend, make_versions, text_of
+from .agreement import DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, add_staff, extend, make_versions, text_of
 from .observations import Normaliser, count_refusals, describe, find_difference
 from .requests import JSON, Requests
 from .secrets import BYSTANDERS, ERASED, RESTRICTED, VICTIMS, WAVERER, Record, Secrets, ordinary_record
@@ -124,6 +124,8 @@ class Pair:
         self.versions = make_versions(self.chance, installation.agreement(), self.state)
         if seed % 3 == 2:  # More channels leave fewer secrets, so most seeds go without these.
             extend(self.chance, self.versions, seed // 3)
+        if seed % 5 == 1:
+            add_staff(self.versions)
         self.is_ben_restricted = self.chance.random() < 0.5
         # The frozen clock is ahead of the real one, because a timed wait for a moment in the past would spin.
         self.start_ms = (int(time.time()) // 86_400 + 2) * 86_400 * SECOND_MS

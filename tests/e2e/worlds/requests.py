@@ -1,7 +1,7 @@
 """What the party sends. Both worlds get the same seed, and later requests use the ETags, cursors and ids of earlier responses."""
 import json
 
-from .agreement import CHILDREN, FIELDS, KEY, KEYED, OWN, OWN_FIELDS, PARTY, REFERENCES, USE, kind_of
+from .agreement import CHILDREN, FIELDS, KEY, KEYED, OWN, OWN_FIELDS, PARTY, REFERENCES, USE, WORKLOAD, kind_of
 from .secrets import BYSTANDERS, LARGEST, PEOPLE, PLAIN, VICTIMS, ordinary_value
 
 JSON, NDJSON = {"Content-Type": "application/json"}, {"Content-Type": "application/x-ndjson"}
@@ -44,6 +44,7 @@ class Requests:
         for step, *arguments in steps:
             step(*arguments)
         self.write_many()
+        self.name_accounts()
         for flow in self.flows:  # The limits have been spent by now, and the party's own writes can be read.
             self.read_batch(flow)
         # The cleanup after an erasure runs in the background, so no request for records follows these.
@@ -229,6 +230,14 @@ class Requests:
             writes.append({"subject": person, "op": op, "collection": collection, **({"key": key} if key else {}), **condition,
                            **({} if op == "remove" else {"fields": self.fields(collection, person)})})
         self.call("writeMany", {}, lines(writes), NDJSON)
+
+    # ---- staff
+    def name_accounts(self):
+        for person in PEOPLE:
+            self.call("askTicket", {}, json.dumps({"flow": WORKLOAD, "purpose": "spam", "engineer": "employee 1", "account": person}), JSON)
+        report = {}
+        for holders in (PEOPLE, (), ()):  # The last report confirms the revocations, which are then logged.
+            report = self.call("reportRights", {}, json.dumps({"holders": holders, "round": report.get("round", "")}), JSON).json()
 
     # ---- people's rights
     def act_for(self, person):

@@ -26,7 +26,7 @@ class Knowledge:
     """What `ask` says that the party can learn about one person, in the party's state."""
 
     def __init__(self, ways, state, person):
-        items = [item for way in ways if not (state == SPENT and way["needs_ticket"]) for item in way["carries"]]
+        items = [item for way in ways if not (state == SPENT and way["needs_ticket"] and way["flow"]) for item in way["carries"]]
         if state == SUSPENDED:
             items = [item for item in items if item["while_suspended"]]
         if person in (RESTRICTED, ERASED):
