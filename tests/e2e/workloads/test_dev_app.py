@@ -169,6 +169,25 @@ def test_origins_that_a_browser_blocks_become_lines_for_the_agreement(project):
         wait_until(arrives)
 
 
+def test_one_command_opens_a_staff_port(project):
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        desk = f"--publish=desk=127.0.0.1:{free.getsockname()[1]}"
+    (project / "agreement.yaml").write_text(
+        f"{AGREEMENT}      desk: {{port: 8000, to: staff, limit: 1GiB per address and hour, https: {{hosts: [desk.localhost]}}}}\n"
+        "    staff: {to: company, use: essential.service, approved-by: trustee, for-at-most: 1h, rights: none}\n")
+    with DevApp(project, "workload.yaml", "--keep", "hf", own_port(), desk) as dev:
+        words = shlex.split(dev.line("staff link").partition("sudo ")[2])[1:]
+        dev.line("ready: site version 1")
+        ticket = json.loads(run(*words, "--json", cwd=project).stdout)
+        assert (ticket["state"], ticket["party"], ticket["signed-by"]) == ("open", "company", ["custodian"])
+        assert [each["url"].split(":")[1] for each in ticket["links"]] == ["//desk.localhost"]
+        for wrong, advice in (("site", "--account", "1"), "omit --account"), (("shop",), "no such workload"):
+            assert advice in run("ticket", "ask", *wrong, "--approve", "--dir", project / "hf", check=False).stderr
+        (project / "hf/ONLY-FOR-TRYING-OUT").unlink()
+        assert "cli.dev.folder" in run(*words, cwd=project, check=False).stderr
+        assert len(json.loads(run("ticket", "list", "--dir", project / "hf", "--json").stdout)["tickets"]) == 1
+
+
 def test_a_first_start_that_cannot_work_ends_with_its_reason(project):
     (project / "workload.yaml").write_text(WORKLOAD + "    command: [absent]\n")
     for option, code in ("--publish=web=0.0.0.0:1", "cli.dev.loopback"), (own_port(), "workload.container"):
@@ -250,7 +269,7 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
         drafts = [folder / "workload.yaml", folder / "agreement.yaml"]
         assert {each.stat().st_uid for each in [*drafts, *folder.glob("holdfast-images/**/*")]} == {1234}
         assert b"password" in subprocess.run(["psql", "-w", database.split("?")[0], "-c", ""], capture_output=True).stderr
-        table = "create table users (id int primary key, email text); insert into users values (7, 'ana@example.org')"
+        table = "create table users (id int primary key, email text, is_admin boolean); insert into users values (7, 'ana@example.org', true)"
         subprocess.run(["psql", "-w", database, "-c", table], check=True)
 
         compose.write_text(compose.read_text().replace("GREETING: one", "GREETING: two"))
@@ -266,6 +285,23 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
         assert "coverage of db: 1 table mapped, 1 possibly personal (mails)" in dev.log.read_text()
         assert execute(my_data.removesuffix("ID") + "7").startswith("http")
         assert "ana@example.org" in run("export", "7", "--dir", directory, "--as", "custodian").stdout
+
+        def is_administrator():
+            return subprocess.check_output(["psql", "-wAt", database, "-c", "select is_admin from users"]) == b"t\n"
+
+        mapping = folder / "mirror.yaml"
+        drafted = mapping.read_text()
+        mapping.write_text(drafted.partition("      staff:")[0])
+        dev.line("ready: site version 4")
+        assert is_administrator()
+        drafts[1].write_text(drafts[1].read_text().replace("# staff: ", "staff: "))
+        assert "under 'people' in the mirror's mapping" in dev.line("the ports stay closed")
+        mapping.write_text(drafted)
+        ask = dev.line("--account ID")
+        dev.line("ready: site version 5")
+        assert not is_administrator() and page(url, directory) == "hello\n"
+        assert "the account is an administrator until" in execute(ask.removesuffix("ID") + "7") and is_administrator()
+
         shown = run("workload", "show", "site", "--dir", directory, "--as", "auditor").stdout
         assert "up-password" not in shown + "".join(each.read_text() for each in [*drafts, dev.log])
     assert dev.process.returncode == 0 and not list(dev.temporary.iterdir())

@@ -31,6 +31,7 @@
 #include "cli/commands/dev/dev_lines.h"
 #include "cli/commands/dev/dev_modules.h"
 #include "cli/commands/dev/dev_server.h"
+#include "cli/commands/dev/dev_ticket.h"
 #include "cli/commands/dev/own_process.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
@@ -201,6 +202,7 @@ class Trial {
       in_force_ = plan;
       if (agreement::trial_copy(document, folder_.keys(), version_) == note.text) {
         HF_CHECK(folder_.fit_certificates(*plan));
+        HF_CHECK(record_dev_staff(folder_.dir(), *plan));
         return false;
       }
       ++version_;
@@ -214,6 +216,7 @@ class Trial {
     for (const std::string& each : told) as_json_ ? void(notes_.emplace_back(each)) : print_line(each);
     in_force_ = plan;
     HF_CHECK(folder_.fit_certificates(*plan));
+    HF_CHECK(record_dev_staff(folder_.dir(), *plan));
     return true;
   }
 

@@ -92,6 +92,7 @@ Result<void> DevApp::arrange_gateway() {
   if (has_changes) {
     HF_TRY(const agreement::Workload* const declared, find_dev_workload(*plan_, released_.name));
     HF_TRY(layout_, addresses_.assign(folder_.dir(), *declared, released_));
+    explain_missing_staff_mapping();
     wanted_words_ = {"workload", "run", released_.name, "--json", "--machine=dev"};
     const auto add = [this](const char* option, const std::vector<std::string>& values) {
       for (const std::string& each : values) wanted_words_.push_back(option + each);

@@ -52,6 +52,8 @@ class DevApp {
 
   // ---- dev_summary.cc
   void print_ready();
+  /// Says so if the agreement needs a mirror's confirmation that the release cannot give.
+  void explain_missing_staff_mapping() const;
   /// Prints the addresses and commands that are new.
   void print_summary();
 

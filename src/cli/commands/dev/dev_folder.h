@@ -23,6 +23,10 @@ inline constexpr const char* kTrialOrigin = "holdfast-dev.example/evidence";
 bool is_dev_folder(const WorkDir& dir);
 /// The --state of the app that `dev` runs.
 inline std::string dev_state_folder(const WorkDir& dir) { return dir.path() + "/state"; }
+/// The file of a party's private key.
+inline std::string dev_key_file(const WorkDir& dir, const std::string& party) {
+  return dir.path() + "/parties/" + party + ".key";
+}
 
 /// A working directory that holds the keys of all parties, which no real one may: for trying out on one machine.
 class DevFolder {
@@ -44,7 +48,7 @@ class DevFolder {
   /// server accepts only the one that fits.
   Result<void> fit_certificates(const agreement::Plan& plan) const;
   /// The file of a party's private key.
-  std::string key_of(const std::string& party) const { return dir_.path() + "/parties/" + party + ".key"; }
+  std::string key_of(const std::string& party) const { return dev_key_file(dir_, party); }
   /// The files of all parties' public keys. They include parties of earlier versions, which may have signed the first.
   std::set<std::string> public_key_files() const;
   /// The folder that `holdfast witness` runs in.

@@ -7,6 +7,7 @@
 #include "base/plain.h"
 #include "cli/commands/dev/dev_app.h"
 #include "cli/commands/dev/dev_lines.h"
+#include "workload/client/released_mapping.h"
 #include "workload/client/responses.h"
 
 namespace holdfast::cli {
@@ -25,6 +26,19 @@ std::string address_with_hint(const std::string& url) {
 }
 
 }  // namespace
+
+void DevApp::explain_missing_staff_mapping() const {
+  const agreement::Workload* const declared = plan_->workload_with_rights();
+  if (!declared || declared->name != released_.name) return;
+  const std::optional<ReleasedMapping> released = find_released_mapping(released_.spec);
+  if (released && released->mapping.has_staff()) return;
+  output_.say(fmt::format(
+      "With 'rights: mirror' in {}, the ports stay closed until a mirror confirms that nobody is an administrator. {}",
+      project_.agreement,
+      released ? "Add 'staff: {when: SQL, grant: SQL, revoke: SQL}' under 'people' in the mirror's mapping"
+               : fmt::format("Add 'mirror: mirror.yaml' to {}, with 'staff' under 'people' in that mapping",
+                             project_.workload)));
+}
 
 void DevApp::print_summary() {
   if (as_json_) return;
@@ -49,6 +63,11 @@ void DevApp::print_summary() {
   }
   row("output", fmt::format("{} workload logs {} {}", program, released_.name, trustee));
   row("run a command", fmt::format("{} workload exec {} {} CONTAINER -- COMMAND", program, released_.name, trustee));
+  if (const agreement::Workload* const declared = plan_->find_workload(released_.name); declared && declared->staff) {
+    const std::string ask = fmt::format("{} ticket ask {} --approve {}", program, released_.name, dir);
+    if (declared->staff->has_rights) row("administrator", ask + " --account ID");
+    if (declared->has_staff_port()) row("staff link", ask);
+  }
   for (const auto& [name, url] : layout_.databases) {
     row("database " + name, url);
     if (plan_->collections.empty())

@@ -556,6 +556,18 @@ void add_rehearsal_order(CLI::App& group, Session& session) {
   until->needs(party);
 }
 
+Result<void> approve_as_asked(Counter& counter, std::uint64_t ticket, const SigningKey& key) {
+  OrderOptions options;
+  options.name = std::to_string(ticket);
+  HF_TRY(const json::object standing, counter.standing());
+  HF_TRY(Order approval, answer_to(options, Order::Does::approve, standing, SystemClock().now()));
+  approval.agreement = json_string(standing, "agreement");
+  HF_TRY(Note note, Note::create(approval.text()));
+  note.sign(key);
+  HF_CHECK(counter.give(note.encode(), ""));
+  return {};
+}
+
 void add_ticket_answers(CLI::App& group, Session& session) {
   const auto approving = std::make_shared<OrderOptions>(), refusing = std::make_shared<OrderOptions>();
   CLI::App* approve = add_command(

@@ -3,6 +3,7 @@
 #include <boost/json/object.hpp>
 #include <string>
 
+#include "base/note.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 
@@ -43,5 +44,8 @@ class Counter {
   fetch::HttpClient http_;
   std::string url_, authority_;
 };
+
+/// Signs and submits the approval of a waiting ticket (order.cc).
+Result<void> approve_as_asked(Counter& counter, std::uint64_t ticket, const SigningKey& key);
 
 }  // namespace holdfast::cli

@@ -6,6 +6,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "cli/commands/dev/dev_ticket.h"
 #include "cli/commands/orders/order.h"
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/client.h"
@@ -19,13 +20,32 @@ namespace json = boost::json;
 struct TicketOptions {
   std::string flow, purpose, lasts, engineer;
   std::optional<std::string> account;
-  bool is_for_staff = false;
+  bool is_for_staff = false, approves = false;
   std::uint64_t ticket = 0;
   std::optional<std::uint64_t> subjects;
   ClientOptions client;
 };
 
-Result<int> ask(const TicketOptions& options, bool as_json) {
+/// Only `dev` has all parties' keys in one folder.
+Result<void> add_dev_defaults(TicketOptions& options) {
+  HF_TRY(const std::string party, dev_staff_party(WorkDir(options.client.dir), options.flow));
+  if (options.purpose.empty()) options.purpose = "local testing";
+  if (party.empty() && options.client.as.empty()) {
+    return fail(Code::invalid, "cli.dev.workload", options.flow,
+                "the agreement in force has no such workload with the term 'staff'; add the term, or for another kind "
+                "of ticket name its party with --as");
+  }
+  if (party.empty()) return {};
+  if (options.client.as.empty()) options.client.as = party;
+  if (options.engineer.empty()) {
+    options.engineer = "the developer";
+    options.is_for_staff = true;
+  }
+  return {};
+}
+
+Result<int> ask(TicketOptions options, bool as_json) {
+  if (options.approves) HF_CHECK(add_dev_defaults(options));
   HF_TRY(Client client, Client::create(options.client));
   json::object wanted{{"flow", options.flow}, {"purpose", options.purpose}};
   if (options.subjects) wanted["subjects"] = *options.subjects;
@@ -35,6 +55,7 @@ Result<int> ask(const TicketOptions& options, bool as_json) {
   if (!options.lasts.empty()) wanted["for"] = options.lasts;
   HF_TRY(const auto answer,
          client.call("POST", "/v1/tickets", json::serialize(wanted), {{"Content-Type", "application/json"}}));
+  if (options.approves) return approve_dev_ticket(options.client, answer.body, as_json);
   if (as_json) {
     print_body(answer.body);
     return exit_ok;
@@ -125,8 +146,14 @@ void add_ticket(CLI::App& program, Session& session) {
   asks->add_option("--account", asking->account, "For a workload: the id of the account that becomes an administrator");
   asks->add_flag("--staff", asking->is_for_staff,
                  "For a workload that also has 'logs': ask for its staff port instead of its output");
-  asks->add_option("--purpose", asking->purpose, "Purpose, on one line; publicly visible in the evidence log")
-      ->required();
+  CLI::Option* const purpose =
+      asks->add_option("--purpose", asking->purpose, "Purpose, on one line; publicly visible in the evidence log")
+          ->required();
+  asks->add_flag("--approve", asking->approves,
+                 "Under 'holdfast dev': also approve it, and wait for the rights. It needs no --purpose, and for staff "
+                 "no --engineer or --as")
+      ->trigger_on_parse()
+      ->each([purpose](const std::string&) { purpose->required(false); });
   asks->add_option("--for", asking->lasts,
                    "Duration, such as 2h or 90m (default: the maximum that the agreement allows)");
   asks->add_option("--subjects", asking->subjects, "Maximum number of subjects (default: 1)");
