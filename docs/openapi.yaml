@@ -1152,6 +1152,12 @@ paths:
             `destinations` that may have received the subject's data. If the agreement gives them, `parties` has each party's `legal-name`
             and `contact`, and a recipient has the `legal-name` of the time.
 
+            `staff-access` says when the administrators of a `workload` could see the subject's data. It is the same for every subject, and
+            absent if empty. Each item has `by`, and days in UTC such as `2027-01-04`:
+            `ticket`: staff of the party `to` (with `countries` and `abroad`) had an approved ticket on each day from `first-day` to `last-day`;
+            `unticketed`: an account was found with rights but no ticket on those days;
+            `unrecorded`: administrators needed no ticket, until `last-day` if that has ended.
+
             A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
             It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. The `channel` of a link is `file-link`. `channels`
             lists that kind too, without `to`, because anybody who holds a link can use it, and with `link-cache-seconds` if browsers may cache.

@@ -35,6 +35,13 @@ groups:
         annotations:
           summary: "{{ $labels.log }} has a critical finding"
           action: "read the watcher's messages"
+      - alert: HoldfastWatchStaffUnwatched
+        expr: holdfast_watch_open_staff_findings{kind="staff.unwatched"} > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.log }}: the mirror does not report on the app's administrators, so rights without a ticket go unnoticed"
+          action: "the trustee checks the mirror (holdfast mirror status)"
       - alert: HoldfastWatchNotCurrent
         expr: holdfast_watch_freshness{state="current"} == 0
         for: 30m

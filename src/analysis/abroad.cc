@@ -29,6 +29,10 @@ Exposure::Names onward_countries(const agreement::Plan& plan, const agreement::S
 
 }  // namespace
 
+bool has_uncounted_administrators(const agreement::Workload& workload) {
+  return !workload.staff && std::ranges::any_of(workload.ports, &agreement::PublishedPort::is_for_subjects);
+}
+
 void Exposure::add(const agreement::Plan& plan) {
   using Kind = agreement::Channel::Kind;
   const agreement::Spread spread(plan.parties);
@@ -57,6 +61,8 @@ void Exposure::add(const agreement::Plan& plan) {
                             describe(plan, channel)));
   }
   for (const agreement::Workload& workload : plan.workloads) {
+    if (has_uncounted_administrators(workload))
+      administered[workload.name] = std::max(administered[workload.name], plan.version);
     for (const agreement::PublishedPort& port : workload.ports) {
       for (const std::string& way : open_ways(port))
         standing.insert(fmt::format("port '{}' of workload '{}' {}", port.name, workload.name, way));

@@ -10,6 +10,9 @@
 
 namespace holdfast::analysis {
 
+/// True if the app's administrators can sign in on a public port, from any country and without a ticket.
+bool has_uncounted_administrators(const agreement::Workload& workload);
+
 /// What any of some versions of an agreement allows.
 struct Exposure {
   using Names = std::set<std::string>;
@@ -20,6 +23,8 @@ struct Exposure {
   std::map<std::string, Names> onward;  ///< by party, the further foreign countries that its data can reach
   Names linking_flows;                  ///< their links to files work in any country
   Names release_countries;              ///< the foreign countries that a logged release can reach
+  /// The workloads whose administrators could read data without a ticket, each with the last version that let them.
+  std::map<std::string, std::uint32_t> administered;
 
   void add(const agreement::Plan& plan);
 };

@@ -188,6 +188,7 @@ json::array export_workload_rows(const json::object& held) {
       const json::object& said = each.as_object();
       destinations.push_back(json::object{{"to", said.at("to")},
                                           {"is_logs", member_text(said, "channel") == "workload-logs"},
+                                          {"is_staff", member_text(said, "channel") == "workload-staff"},
                                           {"is_origin", member_text(said, "channel") == "browser-origin"},
                                           {"legal_name", member_text(said, "legal-name")},
                                           {"countries", member_text(said, "countries")},
@@ -202,6 +203,25 @@ json::array export_workload_rows(const json::object& held) {
                                {"has_destinations", !destinations.empty()},
                                {"destinations", std::move(destinations)}});
   }
+  return out;
+}
+
+std::string staff_access_text(const json::object& said) {
+  const std::string by = member_text(said, "by"), first = member_text(said, "first-day"), last = member_text(said, "last-day");
+  if (by == "unrecorded") {
+    return fmt::format("{} read your data from any country, without approval or a record.",
+                       last.empty() ? "The app's administrators can" : "Until " + last + ", the app's administrators could");
+  }
+  const std::string days = first == last ? "on " + first : fmt::format("from {} to {}", first, last);
+  if (by == "unticketed")
+    return fmt::format("An account was found with administrator's rights but no approval {}. It could see your data.", days);
+  return fmt::format("Staff of {} ({}{}) could see your data {}.", member_text(said, "to"), member_text(said, "countries"),
+                     json_member(said, "abroad") == true ? ", abroad" : "", days);
+}
+
+json::array staff_access_rows(const json::object& held) {
+  json::array out;
+  for (const json::value& each : json_items(held, "staff-access")) out.emplace_back(staff_access_text(each.as_object()));
   return out;
 }
 
@@ -331,6 +351,8 @@ json::object view_of(const json::object& held) {
           {"has_channels", held.contains("channels")},
           {"channels", standing_rows(held)},
           {"workloads", export_workload_rows(held)},
+          {"has_staff_access", held.contains("staff-access")},
+          {"staff_access", staff_access_rows(held)},
           {"has_workloads", held.contains("workloads")}};
 }
 

@@ -390,6 +390,23 @@ TEST(WorkloadPage, NamesDestinationsAsRecipientsAndKeepsAttemptsText) {
   }
 }
 
+TEST(WorkloadPage, NamesAdministratorsAndKeepsTheirTextAsText) {
+  const verify::TemporaryDirectory dir;
+  const std::string changes = R"(change: first {"document":{"file":"admins.yaml","with":{"support: {role: recipient, country: US":"support: {role: recipient, country: IE"}}}
+change: asked {"engineer":"<b>Ana</b>"}
+leave out: revoked
+add: found {"like":"granted","result":"unticketed","ticket":null,"at":"+1h"})";
+  const std::string page =
+      report_page(report::make(report::workload_history(HOLDFAST_SOURCE_DIR, dir, changes, "admins")).value());
+  keep("report-staff.html", page);
+  expect_sound(page);
+  for (const char* text : {"&lt;b&gt;Ana&lt;/b&gt;", "▲ abroad: IE", "Approved by <b>oak</b> for 1 hour", "recipient abroad, of 1",
+                           "The end of the rights is not confirmed", "1 sign-in to the staff port", "rights but no ticket"}) {
+    EXPECT_TRUE(holds(page, text)) << text;
+  }
+  EXPECT_FALSE(holds(page, "whose data went abroad"));
+}
+
 TEST(WorkloadPage, ShowsNoZerosWithoutPrivateParts) {
   const verify::TemporaryDirectory dir;
   const std::string page =

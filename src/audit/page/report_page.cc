@@ -13,6 +13,7 @@
 #include "audit/page/channel_rows.h"
 #include "audit/page/chart.h"
 #include "audit/page/refusal_words.h"
+#include "audit/page/report_staff.h"
 #include "audit/page/report_workloads.h"
 #include "audit/page/template.h"
 #include "audit/report/countries.h"
@@ -199,6 +200,8 @@ class Page {
       out["workloads"] =
           workloads_view(report_, [this](json::object& row, const Trace& trace) { sources_.name(row, trace); });
     }
+    if (json::object staff = staff_view(report_); !staff.empty()) out["staff"] = std::move(staff);
+    out["had_staff"] = !report_.staff.periods.empty();
     put_refusals(out);
     put_limits(out);
     out["changes"] = changes();
@@ -295,6 +298,7 @@ class Page {
     out["emergencies"] = std::move(emergencies);
     json::array tickets;
     for (const Ticket& each : report_.tickets) {
+      if (each.staff) continue;  // They have a table of their own.
       tickets.push_back(json::object{{"number", each.number},
                                      {"flow", each.flow},
                                      {"party", each.party},
@@ -351,6 +355,10 @@ class Page {
       recipients.insert(each.party->name);
       if (each.party->abroad) abroad.insert(each.party->name);
       has_workload_abroad = has_workload_abroad || each.party->abroad;
+    }
+    for (const ledger::StaffRights::Period& each : report_.staff.periods) {
+      if (!each.party.empty()) recipients.insert(each.party);
+      if (each.is_abroad) abroad.insert(each.party);
     }
     for (const Refusal& refusal : report_.refusals) refused += refusal.requests;
     for (const Adoption& adoption : report_.adoptions) changed += adoption.within && adoption.in_force;

@@ -63,7 +63,7 @@ boost::json::object endpoint_row(const report::Endpoint& endpoint, std::size_t i
           {"declared", traffic.is_declared},
           {"address", breakable(traffic.address)},
           {"use", breakable(traffic.use)},
-          {"to", traffic.is_to_subjects() ? "subjects" : party.name},
+          {"to", traffic.audience()},
           {"place", fmt::format("{}", fmt::join(party.countries, ", "))},
           {"abroad", party.abroad},
           {"limit", traffic.limit.text},

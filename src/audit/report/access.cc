@@ -10,6 +10,7 @@
 #include "agreement/checks/shares.h"
 #include "agreement/party_names.h"
 #include "agreement/sections/mail_sign_in.h"
+#include "analysis/abroad.h"
 #include "base/json_access.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/subjects/mail_sign_in.h"
@@ -78,8 +79,8 @@ class AccessTracker final : public verify::Listener {
     catch_up(before, at);
     if (at < period_.until && before.plan() && is_one_of<EscrowFetched>(entry.event))
       out_.escrows.insert(describe_keyholders(*before.plan()));
-    if (is_one_of<AgreementAdopted, OrderGiven, EmergencyEnded, TicketEnded, ModuleReleased, ModuleWithdrawn>(
-            entry.event)) {
+    if (is_one_of<AgreementAdopted, OrderGiven, EmergencyEnded, TicketEnded, ModuleReleased, ModuleWithdrawn,
+                  ServerStarted>(entry.event)) {
       next_look_ = std::max(at, period_.from);
       if (before.admit(entry)) note_signatures(index, entry, before);
     }
@@ -102,6 +103,10 @@ class AccessTracker final : public verify::Listener {
   void on_end(const Ledger& ledger) override {
     catch_up(ledger, period_.until);
     if (!ledger.plan()) return;
+    for (const ledger::StaffRights::Period& each : ledger.staff().periods(ledger.time(period_.from))) {
+      if (each.party.empty() && each.from < period_.until && each.until >= period_.from)
+        out_.workloads[each.workload].had_unticketed_rights = true;
+    }
     note_custodians(ledger.custody());
     const boost::json::object custody = ledger::custody_json(ledger, period_.until);
     const auto& gaps = ledger.custody().gaps;
@@ -152,7 +157,7 @@ class AccessTracker final : public verify::Listener {
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
         const bool is_named_by_flow = way.workload.empty() && !way.is_sign_in;
-        const Key key{way.party, is_named_by_flow ? way.flow : endpoint_key(way.workload, way.endpoint + way.origin), way.ticket};
+        const Key key{way.party, is_named_by_flow ? way.flow : endpoint_key(way.workload, way.is_staff ? " staff" : way.endpoint + way.origin), way.ticket};
         if (const auto was = ended.find(key); was != ended.end() && out_.spans[was->second].way == way) {
           current_.insert(ended.extract(was));
         } else {
@@ -172,8 +177,9 @@ class AccessTracker final : public verify::Listener {
       for (const agreement::PartyIndex auditor : plan.auditors) access.auditors.insert(plan.parties[auditor].name);
       if (!ledger.released_module(workload.name) || !ledger.may_send(workload, std::nullopt, at)) continue;
       for (const agreement::PublishedPort& port : workload.ports) {
-        if (!port.party) access.subject_ports.insert(port.name);
+        if (port.is_for_subjects()) access.subject_ports.insert(port.name);
       }
+      access.has_uncounted_administrators |= analysis::has_uncounted_administrators(workload);
     }
   }
 
@@ -229,12 +235,16 @@ class AccessTracker final : public verify::Listener {
           out.back().origin = origin.origin;
         }
       }
-      if (!workload.logs) continue;
-      for (const agreement::PartyIndex reader : workload.logs->readers) {
-        AccessWay way = way_to(plan.parties[reader], ledger.may_send(workload, reader, at));
-        way.workload = workload.name;
-        add_log_reader(ledger, std::move(way), at, out);
-      }
+      const auto add_readers = [&](const agreement::LogAccess& terms, bool is_staff) {
+        for (const agreement::PartyIndex reader : terms.readers) {
+          AccessWay way = way_to(plan.parties[reader], ledger.may_send(workload, reader, at));
+          way.workload = workload.name;
+          way.is_staff = is_staff;
+          add_log_reader(ledger, std::move(way), at, out);
+        }
+      };
+      if (workload.logs) add_readers(*workload.logs, false);
+      if (workload.staff) add_readers(*workload.staff, true);
     }
     return out;
   }
@@ -253,8 +263,8 @@ class AccessTracker final : public verify::Listener {
   static void add_tickets(const Ledger& ledger, const AccessWay& way, UnixMillis at, std::vector<AccessWay>& out) {
     AccessWay all = way;
     for (const auto& each : ledger.tickets()) {
-      const bool is_its = way.is_logs() ? each.flow == way.workload && each.party == way.party : each.flow == way.flow;
-      if (!is_its || !each.stands(at) || !each.answer) continue;
+      const bool is_its = way.workload.empty() ? each.flow == way.flow : each.flow == way.workload && each.party == way.party;
+      if (!is_its || each.is_for_staff() != way.is_staff || !each.stands(at) || !each.answer) continue;
       out.push_back(way);
       out.back().ticket = each.number;
       out.back().grounds.push_back(ground_of(*each.answer, each.purpose));
@@ -308,12 +318,13 @@ Result<Access> find_access(verify::Options options, Period period) {
   options.listener = &tracker;
   HF_TRY(out.evidence, verify::verify(options));
   std::erase_if(out.spans, [&](const AccessSpan& span) {
-    // A read of logs names its ticket in public.
-    return out.evidence.partial && !span.way.is_logs() ? span.way.ticket.has_value() : span.way.all_tickets;
+    // An entry about a workload names its ticket in public.
+    return out.evidence.partial && span.way.workload.empty() ? span.way.ticket.has_value() : span.way.all_tickets;
   });
   std::erase_if(out.spans, [](const AccessSpan& span) { return span.from == span.until && span.releases == 0; });
   std::ranges::sort(out.spans, {}, [](const AccessSpan& span) {
     return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.origin, span.way.flow, span.way.is_sign_in,
+                    span.way.is_staff,
                     span.from, span.until, span.way.ticket);
   });
   return out;

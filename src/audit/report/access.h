@@ -36,8 +36,9 @@ struct AccessWay {
   std::vector<std::string> besides{};
   bool is_sign_in = false;  ///< The party can obtain mailed codes. `flow` is then empty, and nothing is counted.
   std::string origin{};     ///< Set for an origin that the pages of the port `endpoint` may contact.
+  bool is_staff = false;    ///< The party's staff administer the workload under a ticket. Nothing is counted.
   /// True for a workload's output under a ticket. The span then counts reads.
-  bool is_logs() const { return !workload.empty() && endpoint.empty(); }
+  bool is_logs() const { return !workload.empty() && endpoint.empty() && !is_staff; }
   bool operator==(const AccessWay&) const = default;
 };
 
@@ -51,6 +52,8 @@ struct AccessSpan {
 struct WorkloadAccess {
   std::set<std::string> subject_ports;  ///< ports to subjects that were open at some time in the period
   std::set<std::string> auditors;
+  bool has_uncounted_administrators = false;  ///< at some time in the period
+  bool had_unticketed_rights = false;
   bool is_kubernetes = false;  ///< at some time in the period
 };
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "audit/report/counter.h"
+#include "audit/report/staff.h"
 #include "base/json_access.h"
 #include "ledger/findings/findings.h"
 #include "ledger/governance/custody_json.h"
@@ -54,6 +55,8 @@ void Counter::add_custody(const ledger::Ledger& ledger, UnixMillis at) {
   if (last >= options_.period.from)
     report_.attention = findings::to_json(findings::list(ledger, last, options_.period.from));
   report_.custody = ledger::custody_json(ledger, at);
+  // A ticket that is open at the log's last entry lasts beyond it.
+  add_staff_history(report_, ledger, std::max(last, options_.period.from));
   if (boost::json::value* const holders = report_.custody.if_contains("keyholders")) {
     for (boost::json::value& each : holders->as_array()) {
       const std::uint64_t fetched = backups_fetched_[json_string(each, "party")];

@@ -135,7 +135,9 @@ void Counter::add_channels(const agreement::Plan& plan) {
   if (newest_at_ < options_.period.from) {  // The earlier versions ended before the period.
     report_.channels.clear();
     channels_.clear();
-    report_.exposure = {};
+    // Administrators keep their access beyond their version, until the mirror confirms its end.
+    auto administered = std::exchange(report_.exposure, {}).administered;
+    report_.exposure.administered = std::move(administered);
   }
   report_.exposure.add(plan);
   for (StandingChannel& each : standing_channels(plan)) {
@@ -620,7 +622,9 @@ void Counter::follow_ticket(const ledger::Ledger& ledger) {
     row.reason = each->answer->says.reason;
   }
   const auto known = std::ranges::lower_bound(report_.tickets, row.number, {}, &Ticket::number);
-  if (known != report_.tickets.end() && known->number == row.number) {
+  const bool is_known = known != report_.tickets.end() && known->number == row.number;
+  if (each->is_for_staff()) row.staff = staff_ticket(*each, is_known ? &*known : nullptr);
+  if (is_known) {
     row.reads = known->reads;
     *known = std::move(row);
   } else if (report_.tickets.size() < kRowsMax) {

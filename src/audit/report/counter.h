@@ -128,6 +128,8 @@ class Counter final : public verify::Listener {
   void follow_emergencies(const ledger::Ledger& ledger);
   /// The same of the ticket that the newest entry was about.
   void follow_ticket(const ledger::Ledger& ledger);
+  /// `known` is the ticket's row so far, or null.
+  StaffTicket staff_ticket(const ledger::Ledger::Ticket& ticket, const Ticket* known) const;
 
   const Options& options_;
   Report& report_;

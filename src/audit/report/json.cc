@@ -5,6 +5,7 @@
 #include "audit/report/countries.h"
 #include "audit/report/possible_transfers.h"
 #include "audit/report/report.h"
+#include "audit/report/staff.h"
 #include "audit/verify/replaced_json.h"
 #include "audit/verify/skipped_checks.h"
 
@@ -276,6 +277,36 @@ json::array each(const List& list, const Make& make) {
   return out;
 }
 
+json::value time_or_null(UnixMillis at) { return at == 0 ? json::value() : json::value(to_rfc3339(at)); }
+
+json::object staff_ticket_json(const StaffTicket& staff) {
+  return {{"access", staff.has_rights ? "rights" : "port"},
+          {"engineer", unless_withheld(staff.engineer.empty(), json::string(staff.engineer))},
+          {"countries", strings(staff.party.countries)},
+          {"abroad", staff.party.abroad},
+          {"minutes", staff.lasts.count()},
+          {"approved", time_or_null(staff.approved)},
+          {"granted", time_or_null(staff.granted)},
+          {"rights_ended", time_or_null(staff.rights_ended)},
+          {"sign_ins", staff.sign_ins},
+          {"last_sign_in", time_or_null(staff.last_sign_in)}};
+}
+
+json::object rights_check_json(const RightsCheck& check) {
+  return {{"entry", check.entry},
+          {"at", to_rfc3339(check.at)},
+          {"workload", check.workload},
+          {"result", check.result},
+          {"right", check.is_valid}};
+}
+
+json::array uncounted_administrators_json(const Report& report) {
+  json::array out;
+  for (const auto& [workload, until] : uncounted_administrators(report, report.period.from))
+    out.push_back(json::object{{"workload", workload}, {"until", time_or_null(until.value_or(0))}});
+  return out;
+}
+
 json::object ticket_json(const Ticket& ticket, bool partial) {
   json::object out{{"ticket", ticket.number},
                    {"flow", ticket.flow},
@@ -291,7 +322,8 @@ json::object ticket_json(const Ticket& ticket, bool partial) {
                    {"releases", unless_withheld(partial, ticket.releases)}};
   if (ticket.is_for_workload()) {
     out["workload"] = ticket.flow;
-    out["reads"] = ticket.reads;
+    if (ticket.staff) out["staff"] = staff_ticket_json(*ticket.staff);
+    if (!ticket.staff) out["reads"] = ticket.reads;
     out["subjects"] = nullptr;  // The output can be about anybody.
   }
   return out;
@@ -477,6 +509,9 @@ std::string to_json(const Report& report) {
   if (const auto possible = possible_transfers(report, report.period.from); !possible.empty())
     out["possible_transfers"] = json::value_from(possible);
   if (report.has_workloads()) out["workloads"] = workloads_json(report);
+  if (json::array uncounted = uncounted_administrators_json(report); !uncounted.empty())
+    out["uncounted_administrators"] = std::move(uncounted);
+  if (!report.staff.checks.empty()) out["rights_checks"] = each(report.staff.checks, rights_check_json);
   return json::serialize(out);
 }
 

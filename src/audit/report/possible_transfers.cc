@@ -5,13 +5,36 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "audit/report/staff.h"
 #include "base/json_access.h"
 
 namespace holdfast::report {
+namespace {
+
+/// The sentences have no days, so that a digest lists each of them once.
+void add_staff_access(const Report& report, UnixMillis since, std::set<std::string>& out) {
+  for (const auto& [workload, until] : uncounted_administrators(report, since))
+    out.insert(uncounted_administrators_text(workload, until));
+  for (const ledger::StaffRights::Period& each : report.staff.periods) {
+    if (each.until < since) continue;
+    if (each.party.empty()) {
+      out.insert(fmt::format(
+          "an account had administrator's rights in workload '{}' without a ticket, and could read anybody's data "
+          "from any country",
+          each.workload));
+    } else if (each.is_abroad) {
+      out.insert(fmt::format("staff of {} ({}) had a ticket to administer workload '{}', and could read anybody's data",
+                             each.party, fmt::join(each.countries, ", "), each.workload));
+    }
+  }
+}
+
+}  // namespace
 
 std::set<std::string> possible_transfers(const Report& report, UnixMillis since) {
   const analysis::Exposure& exposure = report.exposure;
   std::set<std::string> out = exposure.standing;
+  add_staff_access(report, since, out);
   const auto add_onward = [&](const Party& party) {
     if (const auto found = exposure.onward.find(party.name); found != exposure.onward.end())
       out.insert(fmt::format("{} received data, and may pass it on to {}", party.name, fmt::join(found->second, ", ")));

@@ -19,6 +19,7 @@
 #include "audit/report/subjects.h"
 #include "audit/verify/verify.h"
 #include "audit/verify/workload_traffic.h"
+#include "ledger/governance/staff_rights.h"
 
 namespace holdfast::report {
 
@@ -198,6 +199,16 @@ struct Emergency {
   std::string review;
 };
 
+/// What a ticket for administering a workload gave. A time is 0 if the log has no such event.
+struct StaffTicket {
+  bool has_rights = false;  ///< false: it only opens the staff ports
+  Party party;
+  std::string engineer;  ///< empty without the private parts
+  std::chrono::minutes lasts{};
+  UnixMillis approved = 0, granted = 0, rights_ended = 0, last_sign_in = 0;
+  std::uint64_t sign_ins = 0;
+};
+
 /// What a party asked for by a flow that gives by request alone. How it stands is as of the evidence's end.
 struct Ticket {
   std::uint64_t number = 0;  ///< its entry
@@ -208,8 +219,9 @@ struct Ticket {
   std::string reason;
   std::uint64_t subjects = 0, subjects_most = 0, releases = 0;
   std::uint64_t reads = 0;  ///< of a workload's output
+  std::optional<StaffTicket> staff{};
 
-  /// True if `flow` names a workload, whose output the ticket is for.
+  /// True if `flow` names a workload, whose output or administration the ticket is for.
   bool is_for_workload() const { return subjects_most == 0; }
 };
 
@@ -249,7 +261,7 @@ struct WorkloadStart {
 struct Endpoint {
   Trace trace;
   verify::EndpointTraffic traffic;
-  std::optional<Party> party;                           ///< nothing for a port to subjects
+  std::optional<Party> party;                           ///< nothing for a port to subjects or to staff
   std::set<std::pair<std::string, std::string>> holds;  ///< the categories and forms that the workload could send
 };
 
@@ -277,6 +289,22 @@ struct WorkloadAssurance {
   bool is_enforced = false;
   std::string text;
   std::set<std::uint32_t> agreements;  ///< the versions that give it
+};
+
+/// A workload.rights entry that no ticket explains: the mirror's check of all administrators, or a violation.
+struct RightsCheck {
+  std::uint64_t entry = 0;
+  UnixMillis at = 0;
+  std::string workload, result;
+  bool is_valid = false;
+};
+
+/// Who could administer the workloads' apps. Their tickets are in Report::tickets.
+struct Staff {
+  std::vector<ledger::StaffRights::Period> periods;  ///< those that reach into the report's period
+  std::vector<RightsCheck> checks;
+  /// For the workloads of Exposure::administered whose administrators have lost that access, when they did.
+  std::map<std::string, UnixMillis> uncounted_until;
 };
 
 /// Their releases are in Report::modules.
@@ -382,6 +410,7 @@ struct Report {
   std::vector<Ticket> tickets;         ///< likewise, or waited
   std::vector<ModuleChange> modules;
   Workloads workloads;
+  Staff staff;
   std::vector<Upkeep> upkeep;
   std::vector<Deposit> deposits;
   std::vector<Deposit> handled;  ///< what else depositors did

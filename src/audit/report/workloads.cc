@@ -104,7 +104,7 @@ void Counter::count_traffic(const Heard& heard) {
     row.trace = traced(fmt::format("{}:{}:{}@{}{}", traffic.kind(), traffic.workload,
                                    traffic.is_logs ? traffic.to : traffic.name, traffic.agreement,
                                    traffic.is_declared ? "" : "#" + traffic.to));
-    if (!traffic.is_to_subjects()) row.party = party_of(traffic.to);
+    if (!traffic.is_to_no_party()) row.party = party_of(traffic.to);
     if (plan_ && traffic.is_declared) row.holds = holdings_of(*plan_, traffic.workload);
   }
   note(rows[*place].trace, heard);
@@ -173,10 +173,6 @@ void Counter::count(const Heard& heard, const evidence::WorkloadAccessed& access
   const bool is_load = accessed.operation == evidence::WorkloadAccessed::kLoad;
   upkeep(heard, verify::bounded_text(fmt::format("{}: {} {} on {}", accessed.workload, heard.entry.party,
                                                  is_load ? "began to load data" : "ran a command", accessed.machine)));
-}
-
-void Counter::count(const Heard& heard, const evidence::WorkloadRights& rights) {
-  upkeep(heard, verify::bounded_text(fmt::format("{}: administrator's rights {}", rights.workload, rights.result)));
 }
 
 void Counter::add_traffic() {

@@ -30,6 +30,7 @@ EndpointTraffic describe_endpoint(const agreement::Plan* plan, std::string_view 
     out.limit = destination->limit;
   } else if (const agreement::PublishedPort* port = declared->find_port(name); port && !to) {
     out.is_declared = out.is_port = true;
+    out.is_staff_port = port->is_staff;
     if (port->party) out.to = plan->parties[*port->party].name;
     out.address = std::to_string(port->port);
     out.use = port->use;
@@ -133,7 +134,7 @@ boost::json::object traffic_json(const EndpointTraffic& traffic) {
                           {traffic.kind(), traffic.name},
                           {"agreement", traffic.agreement},
                           {"declared", traffic.is_declared},
-                          {"to", traffic.is_to_subjects() ? "subjects" : traffic.to},
+                          {"to", traffic.audience()},
                           {"address", traffic.address},
                           {"use", traffic.use},
                           {"limit", traffic.limit.text},

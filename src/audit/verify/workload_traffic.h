@@ -20,9 +20,10 @@ struct EndpointTraffic {
   std::string workload, name;
   std::uint32_t agreement = 0;
   bool is_port = false;
+  bool is_staff_port = false;
   bool is_logs = false;      ///< reads of the output under tickets, which `connections` and `sent` then count
   bool is_declared = false;  ///< false: the agreement has no such endpoint for this party, which is a violation
-  std::string to;            ///< a party; empty for a port to subjects, or if no entry names one
+  std::string to;            ///< a party; empty for a port to subjects or staff, or if no entry names one
   std::string address, use;
   agreement::ByteLimit limit;
 
@@ -33,7 +34,9 @@ struct EndpointTraffic {
 
   /// Each outbound connection has a public entry. The connections of a port are counted in private parts.
   bool knows_connections() const { return !is_withheld || !is_port; }
-  bool is_to_subjects() const { return is_port && to.empty(); }
+  bool is_to_no_party() const { return is_port && to.empty(); }
+  /// `to`, or "subjects" or "staff".
+  std::string audience() const { return !is_to_no_party() ? to : is_staff_port ? "staff" : "subjects"; }
   bool is_destination() const { return !is_port && !is_logs; }
   std::string_view kind() const { return is_logs ? "logs" : is_port ? "port" : "destination"; }
 };

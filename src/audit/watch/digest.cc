@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "audit/report/possible_transfers.h"
+#include "audit/report/staff.h"
 #include "audit/watch/message.h"
 #include "base/plain.h"
 #include "ledger/governance/custody_json.h"
@@ -86,6 +87,7 @@ void add_to_digest(Digest& digest, const report::Report& counted, const ledger::
   report::Report idle;
   idle.exposure.add(*ledger.plan());
   idle.custody = ledger::custody_json(ledger, digest.since);
+  report::add_staff_history(idle, ledger, ledger.time(digest.since));
   add_uncounted(digest, idle);
 }
 

@@ -28,6 +28,11 @@ std::string metrics_text(const State& state, double round_seconds) {
   const std::vector<Finding> open = state.open_findings();
   for (const Severity each : {Severity::critical, Severity::warning, Severity::info})
     out.sample(std::ranges::count(open, each, &Finding::severity), metric_label("severity", findings::to_string(each)));
+  out.family("open_staff_findings", "Open findings about the administrators of confined apps.");
+  for (const std::string_view kind : {"staff.admitted", "staff.unticketed", "staff.unconfirmed", "staff.unwatched"}) {
+    const auto is_open = [kind](const Finding& each) { return each.kind == kind && !each.values.contains("resolved"); };
+    out.sample(std::ranges::count_if(open, is_open), metric_label("kind", kind));
+  }
   out.family("findings_total", "Findings that were reported.");
   for (const auto& [kind, count] : state.findings_total) out.sample(count, metric_label("kind", kind));
   out.family("waiting_messages", "Messages that the channel has not accepted yet.");

@@ -245,10 +245,13 @@ TEST_F(Watching, TheDigestAllowsForSharingOpenPortsAndCustody) {
   EXPECT_THAT(digest_if([](auto& plan) { plan.parties[3].shares_with = {0}; }),
               AllOf(HasSubstr("data may have gone abroad"), HasSubstr("app received data, and may pass it on to CN")));
   EXPECT_THAT(digest_if([](auto& plan) { plan.parties[1].countries = {"FR"}; }), HasSubstr("data went abroad"));
-  for (const std::string_view opening : {"", "is report-only", "lacks 'isolated'", "redirects to apps"}) {
+  for (const std::string_view opening :
+       {"", "is report-only", "lacks 'isolated'", "redirects to apps", "lacks 'staff'"}) {
     const bool is_open = !opening.empty();
     const auto publish_port = [&](agreement::Plan& plan) {
-      agreement::HttpsTerms& https = plan.workloads.emplace_back().ports.emplace_back().https.emplace();
+      agreement::Workload& workload = plan.workloads.emplace_back();
+      if (opening != "lacks 'staff'") workload.staff.emplace();
+      agreement::HttpsTerms& https = workload.ports.emplace_back().https.emplace();
       https.is_report_only = opening == "is report-only";
       https.is_isolated = opening != "lacks 'isolated'";
       if (opening == "redirects to apps") https.app_redirects = {"loopback"};

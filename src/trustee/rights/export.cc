@@ -9,6 +9,7 @@
 #include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
 #include "trustee/rights/export_records.h"
+#include "trustee/rights/export_staff.h"
 #include "trustee/rights/rights.h"
 #include "trustee/rights/subject_history.h"
 #include "vault/lifecycle/lifecycle.h"
@@ -126,6 +127,9 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, E
     if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
       out.payload += ",\"workloads\":" + json::serialize(workloads);
     }
+    const json::array staff =
+        impl_->state->ledger([&](const auto& l) { return list_staff_access(*declared, l, impl_->clock.now()); });
+    if (!staff.empty()) out.payload += ",\"staff-access\":" + json::serialize(staff);
     if (const json::array parties = list_parties(*declared, plan.version); !parties.empty()) {
       out.payload += ",\"parties\":" + json::serialize(parties);
     }

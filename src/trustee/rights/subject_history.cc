@@ -171,7 +171,7 @@ void add_snapshot_terms(const agreement::Workload& workload, bool in_force, json
 }
 
 /// One item of `destinations`: a server that the workload or its pages connect to, a party that connects to the
-/// workload, or a party that can read its logs.
+/// workload, or a party that can read its logs or administer it.
 json::object describe_destination(const Plan& plan, const agreement::Channel& channel,
                                   const agreement::Workload& workload, agreement::PartyIndex to) {
   json::object out{{"channel", to_string(channel.kind)}};
@@ -180,6 +180,8 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
     out["address"] = workload.destinations[channel.endpoint].address();
   } else if (channel.kind == agreement::Channel::Kind::workload_logs) {
     out["name"] = "logs";
+  } else if (channel.kind == agreement::Channel::Kind::workload_staff) {
+    out["name"] = "staff";
   } else {
     out["name"] = workload.ports[channel.endpoint].name;
     if (const agreement::BrowserOrigin* origin = browser_origin_of(plan, channel)) out["address"] = origin->origin;
@@ -287,7 +289,7 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
     }
     for (const agreement::Channel& channel : plan.channels) {
       const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port ||
-                             channel.kind == Kind::workload_logs || channel.kind == Kind::browser_origin;
+                             needs_workload_ticket(channel) || channel.kind == Kind::browser_origin;
       if (!is_outlet || !channel.workload || !channel.to) continue;
       const agreement::Workload& workload = plan.workloads[*channel.workload];
       json::object item = describe_destination(plan, channel, workload, *channel.to);

@@ -62,10 +62,11 @@ json::object span_json(const report::AccessSpan& span) {
   if (!way.besides.empty()) out["besides"] = json::value_from(way.besides);
   if (!way.workload.empty()) {
     out["workload"] = way.workload;
-    if (!way.is_logs()) out[way.is_port ? "port" : "destination"] = way.endpoint;
+    if (way.is_staff) out["channel"] = "workload-staff";
+    if (!way.endpoint.empty()) out[way.is_port ? "port" : "destination"] = way.endpoint;
     if (!way.origin.empty()) out["origin"] = way.origin;
     out["releases"] = 0;
-    if (!way.is_port) out[way.is_logs() ? "reads" : "connections"] = span.releases;
+    if (!way.is_port && !way.is_staff) out[way.is_logs() ? "reads" : "connections"] = span.releases;
   }
   if (!way.shut.empty()) out["shut"] = way.shut;
   return out;
@@ -73,6 +74,7 @@ json::object span_json(const report::AccessSpan& span) {
 
 std::string way_text(const report::AccessWay& way) {
   if (way.is_sign_in) return "can sign in as a person with a mailed code: all their data";
+  if (way.is_staff) return fmt::format("by its staff, who administer workload {}: everything that it holds", way.workload);
   if (way.is_logs()) {
     return fmt::format("by the output of workload {}: everything that the workload holds", way.workload);
   }
@@ -88,7 +90,7 @@ std::string way_text(const report::AccessWay& way) {
 }
 
 std::string open_text(const report::AccessWay& way, std::uint64_t count) {
-  if (way.is_port || way.is_sign_in) return "OPEN";
+  if (way.is_port || way.is_sign_in || way.is_staff) return "OPEN";
   if (way.is_logs()) return "OPEN, " + counted(count, "read", "reads");
   return "OPEN, " +
          (way.workload.empty() ? counted(count, "release", "releases") : counted(count, "connection", "connections"));
@@ -124,6 +126,10 @@ void add_workload_notes(const report::Access& access, std::vector<std::string>& 
                       "response can carry anything that the workload holds",
                       port, name));
     }
+    if (workload.has_uncounted_administrators)
+      notes.push_back(fmt::format("the administrators of the app in workload {} needed no ticket to read its data", name));
+    if (workload.had_unticketed_rights)
+      notes.push_back(fmt::format("an account had administrator's rights in workload {} without a ticket", name));
     notes.push_back(fmt::format("the trustee, {}, hosts workload {} and can read its memory, volumes and output",
                                 access.trustee, name));
     if (workload.is_kubernetes) {

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "agreement/checks/workload_channels.h"
+#include "analysis/abroad.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
@@ -14,7 +15,7 @@ namespace holdfast::cli {
 namespace {
 
 void print_endpoint_traffic(const verify::EndpointTraffic& row) {
-  const std::string to = row.is_to_subjects() ? "subjects" : row.to.empty() ? "an unknown party" : row.to;
+  const std::string to = row.audience().empty() ? "an unknown party" : row.audience();
   if (row.is_logs) {
     print_line(fmt::format("    {}, logs by ticket{} to {} under version {}", row.workload,
                            row.is_declared ? "" : " (not agreed)", to, row.agreement));
@@ -42,12 +43,31 @@ void WorkloadSummary::note_origins(const ledger::Ledger& ledger) {
   }
 }
 
+void WorkloadSummary::print_staff() const {
+  for (const std::string& workload : uncounted_)
+    print_line(fmt::format("    {}, administrators: they need no ticket, and what they read is not counted", workload));
+  if (!has_staff_ && rights_.empty()) return;
+  using Rights = evidence::WorkloadRights;
+  const std::uint64_t unticketed = rights(Rights::kUnticketed);
+  print_line(fmt::format("    staff: {} of rights, {} to a staff port; {} found with rights but no ticket",
+                         counted(rights(Rights::kGranted), "grant", "grants"),
+                         counted(rights(Rights::kSignedIn), "sign-in", "sign-ins"),
+                         unticketed == 0 ? "no account" : counted(unticketed, "account", "accounts")));
+}
+
+std::uint64_t WorkloadSummary::rights(std::string_view result) const {
+  const auto found = rights_.find(result);
+  return found == rights_.end() ? 0 : found->second;
+}
+
 void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& entry, const ledger::Ledger& before) {
   if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) note_origins(before);
   if (!ledger::is_about_workload(entry.event)) return;
   has_workloads_ = true;
   if (verify::TrafficCounter::counts(entry) && !traffic_.add(entry, before)) ++not_listed_;
   if (std::holds_alternative<evidence::WorkloadAccessed>(entry.event)) ++accesses_;
+  if (const auto* const event = std::get_if<evidence::WorkloadRights>(&entry.event); event && before.admit(entry))
+    ++rights_[event->result];
   if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
     ++checks_;
     if (checked->result != "passed") ++failed_checks_;
@@ -62,6 +82,11 @@ void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& e
 void WorkloadSummary::on_end(const ledger::Ledger& ledger) {
   note_origins(ledger);
   has_workloads_ = has_workloads_ || !ledger.workloads().empty();
+  if (!ledger.plan()) return;
+  for (const agreement::Workload& workload : ledger.plan()->workloads) {
+    has_staff_ = has_staff_ || workload.staff;
+    if (analysis::has_uncounted_administrators(workload)) uncounted_.insert(workload.name);
+  }
 }
 
 boost::json::object WorkloadSummary::to_json() const {
@@ -79,6 +104,12 @@ boost::json::object WorkloadSummary::to_json() const {
       {"blocked_entries", blocked_entries_},
       {"not_listed", not_listed_}};
   if (accesses_ > 0) out["accesses"] = accesses_;
+  if (!uncounted_.empty()) out["uncounted_administrators"] = boost::json::value_from(uncounted_);
+  if (has_staff_ || !rights_.empty()) {
+    out["staff"] = boost::json::object{{"grants", rights(evidence::WorkloadRights::kGranted)},
+                                       {"sign_ins", rights(evidence::WorkloadRights::kSignedIn)},
+                                       {"unticketed", rights(evidence::WorkloadRights::kUnticketed)}};
+  }
   boost::json::array origins;
   for (const auto& [workload, origin, to] : origins_)
     origins.push_back(boost::json::object{{"workload", workload}, {"origin", origin}, {"to", to}});
@@ -99,6 +130,7 @@ void WorkloadSummary::print() const {
   print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
                                                   counted(blocked_entries_, "entry", "entries"))
                                     : "    " + counted(blocked_attempts_, "blocked attempt", "blocked attempts"));
+  print_staff();
   if (accesses_ > 0)
     print_line("    " + counted(accesses_, "command or data load", "commands or data loads") + " by the trustee");
   if (checks_ > 0) {

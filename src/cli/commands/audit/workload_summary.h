@@ -2,6 +2,7 @@
 
 #include <boost/json/object.hpp>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <tuple>
@@ -25,11 +26,16 @@ class WorkloadSummary final : public verify::Listener {
 
  private:
   void note_origins(const ledger::Ledger& ledger);
+  void print_staff() const;
+  std::uint64_t rights(std::string_view result) const;
 
   std::set<std::tuple<std::string, std::string, std::string>> origins_;  ///< workload, origin and party
   verify::TrafficCounter traffic_;
   std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0, checks_ = 0, failed_checks_ = 0;
   std::uint64_t accesses_ = 0;
+  std::map<std::string, std::uint64_t, std::less<>> rights_;  ///< valid workload.rights entries, by result
+  std::set<std::string> uncounted_;  ///< workloads of the agreement in force whose administrators need no ticket
+  bool has_staff_ = false;
   bool has_workloads_ = false, are_attempts_withheld_ = false;
 };
 
