@@ -85,7 +85,7 @@ test("statistics, jobs and a flow to the person that needs consent each offer a 
 test("whether data went abroad covers control, onward sharing and the channels without an entry for each person", async () => {
   const [{ judgeAbroad }, { readPlan }] = await Promise.all([load("/src/pages/my-data/abroad.ts"), load("/src/agreement/plan.ts")]);
   const plan = ({ trustee = "", app = "", port = "" } = {}) => readPlan(`{
-    ${port && `workloads: {site: {party: app, ports: {web: {to: subjects, ${port}}}}},`} subjects: {country: DE, region: EU}, parties: {
+    ${port && `workloads: {site: {party: app, staff: {rights: none}, ports: {web: {to: subjects, ${port}}}}},`} subjects: {country: DE, region: EU}, parties: {
     keeper: {role: trustee, country: FR, ${trustee}}, app: {role: recipient, country: DE, ${app}}, maker: {role: operator, country: CN}}}`);
   const app = { to: "app", countries: ["DE"], abroad: false }, maker = { to: "maker", countries: ["CN"], abroad: true };
   const by = (channel) => ({ channels: [{ ...maker, channel }] });

@@ -33,7 +33,7 @@ const SLUGS_OF_FINDING = {
   "job-running": ["job.running"], "job-unknown": ["job.unknown", "job.ended"], "job-agreement": ["job.agreement"], "job-product": ["job.product"],
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],
-  "workload-access": ["workload.access"],
+  "workload-access": ["workload.access"], "workload-rights": ["workload.rights"],
   "workload-check": ["workload.check"], "workload-snapshot": ["workload.snapshot.undeclared", "workload.snapshot.result", "workload.snapshot.unlogged"],
   rehearsal: ["escrow.rehearsal.order", "escrow.rehearsal.result"], "rehearsal-quorum": ["agreement.rehearsal.quorum"], "rehearsal-prohibited": ["agreement.rehearsal.prohibited"],
   "staff-power": ["staff.power"], "staff-name": ["staff.name"], "staff-delegation": ["staff.signer", "staff.key", "staff.undeclared", "staff.unknown"],

@@ -18,3 +18,12 @@ export const check = (name, options, run) =>
       assert.deepEqual(said, []);
     }, options),
   );
+
+/** With HOLDFAST_SHOTS=FOLDER, saves the page at the widths of a phone and a desktop. */
+export async function picture(page, name) {
+  for (const width of process.env.HOLDFAST_SHOTS ? [390, 1280] : []) {
+    await page.setViewportSize({ width, height: 900 });
+    const fullPage = (await page.getByRole("dialog").count()) === 0;
+    await page.screenshot({ path: join(process.env.HOLDFAST_SHOTS, `${name}-${width}.png`), fullPage });
+  }
+}

@@ -16,6 +16,8 @@ export const mayWithdraw = (plan: Plan, name: string | undefined, party: string)
   (plan.workloads.some((one) => one.name === name) && plan.workloadSeenBy.includes(party)) ||
   isSignerOf(plan, releaseQuorumOf(plan, name), party);
 
-/** The terms for tickets of the flow or workload `name`. */
-export const ticketTermsOf = ({ workloads, flows }: Plan, name: string): TicketTerms | undefined =>
-  [...workloads, ...flows].find((one) => one.name === name && one.request)?.request;
+/** The terms for tickets of the flow or workload `name`, or with `isStaff` for administering that workload. */
+export const ticketTermsOf = ({ workloads, flows }: Plan, name: string, isStaff = false): TicketTerms | undefined =>
+  isStaff
+    ? workloads.find((one) => one.name === name)?.staff?.request
+    : [...workloads, ...flows].find((one) => one.name === name && one.request)?.request;

@@ -122,7 +122,7 @@ function sourcesOfWorkloads(plan: Plan, at: number): Source[] {
     return workload.endpoints.filter(({ party }) => party).flatMap((endpoint) => holdings.map(({ category, form }): Source => {
       const mark = markOf(form) ?? "clear";
       return { isExpired: hasEnded(plan.until, at), to: endpoint.party, flow: "", use: endpoint.use, category, mark, form, line: endpoint.line, level: levelOf(mark),
-               passedOn: "", log: false, finds: false, by: endpoint.kind === "logs" ? "request" : "", endpoint };
+               passedOn: "", log: false, finds: false, by: endpoint.kind === "logs" || endpoint.kind === "staff" ? "request" : "", endpoint };
     }));
   });
 }

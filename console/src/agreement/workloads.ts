@@ -1,19 +1,21 @@
-import { hoursOf } from "./span";
+import { hoursOf, linkSecondsOf } from "./span";
 import { at, listAt, membersAt, type Node, textAt } from "./yaml";
 
-/** A destination that a workload may connect to, a port that it publishes, an origin of its pages, or a reader of its output. */
+/** A destination that a workload may connect to, a port that it publishes, an origin of its pages, a reader of its output, or a party of its staff. */
 export interface Endpoint {
-  kind: "destination" | "port" | "origin" | "logs";
+  kind: "destination" | "port" | "origin" | "logs" | "staff";
   workload: string;
   /** An origin has the name of its port. */
   name: string;
   line: number;
-  /** "mail.example:587" for a destination, "8000" for a port, "https://cdn.example" for an origin, "" for logs. */
+  /** "mail.example:587" for a destination, "8000" for a port, "https://cdn.example" for an origin, "" otherwise. */
   address: string;
   /** Only a destination has one. */
   protocol: string;
-  /** "" for a port that is published to subjects. */
+  /** "" for a port that is published to subjects or to staff. */
   party: string;
+  /** True for a port that admits only staff with a ticket. */
+  isStaffPort?: boolean;
   use: string;
   /** The address ranges that may connect to a port. Empty if any address may. */
   from: string[];
@@ -21,7 +23,7 @@ export interface Endpoint {
   /** True if a port tells the workload each client's address. */
   hasProxyProtocol: boolean;
   /** Set for an HTTPS port and its origins. */
-  https?: { hosts: string[]; isReportOnly: boolean; isIsolated: boolean; appRedirects: string[] };
+  https?: { hosts: string[]; isReportOnly: boolean; isIsolated: boolean; appRedirects: string[]; staffPaths: string[] };
 }
 
 /** Who approves a ticket, and for how much at most. `subjects` is 0 for a workload's output, which can be about anybody. */
@@ -45,14 +47,16 @@ export interface Workload {
   snapshots?: { everyHours: number; keepHours: number; testEveryHours: number };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
-  /** Destinations first, then each port with its origins, then log readers. */
+  /** Set if its app is administered only under a ticket. `except` has the ids of service accounts, which need none. */
+  staff?: { request: TicketTerms; hasRights: boolean; except: string[]; confirmSeconds: number };
+  /** Destinations first, then each port with its origins, then log readers, then the staff's parties. */
   endpoints: Endpoint[];
 }
 
 /** Spells a valid origin as src/agreement/sections/https.cc does. */
 const normaliseOrigin = (text: string): string => text.toLowerCase().replace(/\/$/, "").replace(/:0+/, ":").replace(/:443$/, "");
 
-function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: boolean): Endpoint[] {
+function readEndpoints(workload: string, node: Node, isParty: (name: string) => boolean): Endpoint[] {
   const common = ({ name, line, value }: ReturnType<typeof membersAt>[number]) => ({
     workload,
     name,
@@ -80,7 +84,8 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
       kind: "port",
       address: textAt(member.value, "port"),
       protocol: "",
-      party: to === "subjects" && !hasPartyNamedSubjects ? "" : to,
+      party: ["subjects", "staff"].includes(to) && !isParty(to) ? "" : to,
+      ...(to === "staff" && !isParty(to) && { isStaffPort: true }),
     };
     const terms = at(member.value, "https");
     if (!terms) return [port];
@@ -90,6 +95,7 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
       isReportOnly: textAt(terms, "report-only") === "true",
       isIsolated: textAt(terms, "isolated") === "true",
       appRedirects: names("app-redirects").map((target) => target.replace(/:\/?$/, "://")),
+      staffPaths: names("staff-paths").map((path) => path.replace(/\/+$/, "")),
     };
     const origins = membersAt(terms, "origins").map((origin): Endpoint => ({
       ...common(origin),
@@ -102,16 +108,12 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
     }));
     return [{ ...port, https }, ...origins];
   });
-  const logs = at(node, "logs");
-  const readers = logs
-    ? listAt(logs, "to").map(({ text: party = "" }): Endpoint => ({
-        ...common({ name: "logs", line: logs.line, value: logs }),
-        kind: "logs",
-        address: "",
-        protocol: "",
-        party,
-      }))
-    : [];
+  const readers = (["logs", "staff"] as const).flatMap((kind) => {
+    const term = at(node, kind);
+    if (!term) return [];
+    const shared = { ...common({ name: kind, line: term.line, value: term }), kind, address: "", protocol: "" };
+    return listAt(term, "to").map(({ text: party = "" }): Endpoint => ({ ...shared, party }));
+  });
   return [...destinations, ...ports, ...readers];
 }
 
@@ -119,6 +121,11 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
 export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined) => string): Workload[] {
   return membersAt(root, "workloads").map(({ name, line, value }) => {
     const isCollectionDeclared = at(value, "collects") !== undefined;
+    const termsOf = (term: string): TicketTerms => ({
+      approver: partyOf(at(value, term, "approved-by")),
+      minutes: hoursOf(textAt(value, term, "for-at-most")) * 60,
+      subjects: 0,
+    });
     const declared = textAt(value, "collects") === "nothing" ? [] : listAt(value, "collects").map(({ text = "" }) => text);
     return {
       name,
@@ -128,8 +135,14 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
       isCollectionDeclared,
       isKubernetes: textAt(value, "runs-on") === "kubernetes",
       hasReleaseStatus: textAt(value, "release-status") === "operator",
-      ...(at(value, "logs") && {
-        request: { approver: partyOf(at(value, "logs", "approved-by")), minutes: hoursOf(textAt(value, "logs", "for-at-most")) * 60, subjects: 0 },
+      ...(at(value, "logs") && { request: termsOf("logs") }),
+      ...(at(value, "staff") && {
+        staff: {
+          request: termsOf("staff"),
+          hasRights: textAt(value, "staff", "rights") === "mirror",
+          except: listAt(value, "staff", "except").map(({ text = "" }) => text),
+          confirmSeconds: linkSecondsOf(textAt(value, "staff", "confirm-within")) || 60,
+        },
       }),
       ...(at(value, "snapshots") && {
         snapshots: {
@@ -138,7 +151,7 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
           testEveryHours: hoursOf(textAt(value, "snapshots", "test-every") || "0h"),
         },
       }),
-      endpoints: readEndpoints(name, value, at(root, "parties", "subjects") !== undefined),
+      endpoints: readEndpoints(name, value, (party) => at(root, "parties", party) !== undefined),
     };
   });
 }
@@ -155,3 +168,12 @@ export const originsOf = (workloads: Workload[]): Endpoint[] =>
   workloads.flatMap(({ endpoints }) => endpoints).filter(({ kind }) => kind === "origin");
 
 export const logReadersOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "logs").map(({ party }) => party);
+
+export const staffPartiesOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "staff").map(({ party }) => party);
+
+export const isForSubjects = ({ kind, party, isStaffPort }: Endpoint): boolean => kind === "port" && party === "" && !isStaffPort;
+
+export const hasStaffPort = ({ endpoints }: Workload): boolean => endpoints.some(({ isStaffPort }) => isStaffPort);
+
+/** True if the app's administrators can sign in on a public port, from any country and without a ticket (src/analysis/abroad.h). */
+export const hasUncountedAdministrators = ({ staff, endpoints }: Workload): boolean => !staff && endpoints.some(isForSubjects);

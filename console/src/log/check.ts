@@ -133,6 +133,7 @@ export class Checker {
       const gapCode = before && (await this.custody.adopt(index, entry, before, plan));
       if (gapCode) this.find(index, gapCode);
       if (before) this.rules.staff.adopt(before, plan);
+      this.rules.rights.apply(index, entry, plan);
       this.accepted.push(adoption);
     } catch (fault) {
       this.find(index, codeOfFault(fault));

@@ -44,7 +44,7 @@ export interface Entry {
   purpose?: string;
   ticket?: number;
   minutes?: number;
-  /** Of a ticket for a workload's output. `flow` then names the workload, and `subjects` is 0. */
+  /** Of a ticket for a workload. `flow` then names the workload, and `subjects` is 0. */
   engineer?: string;
   notices?: number;
   /** Of `notices.reported`. */
@@ -61,7 +61,7 @@ export interface Entry {
   how?: string;
   /** Of a sign-in by staff: the person's key. */
   key?: string;
-  /** Private: the name of who signed in, or the names of those who signed an order or to whom it delegates. */
+  /** Private: the name of who signed in, or the names of those who signed an order or to whom it delegates. Of `ticket.asked`, public: "rights" or "port". */
   staff?: string | string[];
   name_salt?: string;
   rules?: number;

@@ -62,6 +62,7 @@ export const KINDS = [
   "sign-in.mailed",
   "workload.tested",
   "workload.accessed",
+  "workload.rights",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -102,7 +103,7 @@ export const MEMBERS: Record<Kind, string> = {
   "session.opened": "how key? staff? subject? until private? salt?",
   "order.given": "document name_salt? order signed_by staff? private? salt?",
   "emergency.ended": "document flow",
-  "ticket.asked": "engineer? flow minutes purpose subjects ticket? private? salt?",
+  "ticket.asked": "engineer? flow minutes purpose staff? subject? subjects ticket? private? salt?",
   "ticket.ended": "ticket",
   "notices.acknowledged": "notices through private? salt?",
   "workload.started": "hash images machine version workload",
@@ -128,6 +129,7 @@ export const MEMBERS: Record<Kind, string> = {
   "sign-in.mailed": "subject to private? salt?",
   "workload.tested": "instance proven? result snapshot untested workload",
   "workload.accessed": "digest machine operation workload",
+  "workload.rights": "result subject? ticket? workload private? salt?",
 };
 
 /** The members that a split entry of each kind has in its private part. */
@@ -148,7 +150,7 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["choice.withdrawn", ["subject", "use", "salt"]],
   ["session.opened", ["staff", "subject", "salt"]],
   ["order.given", ["name_salt", "staff", "salt"]],
-  ["ticket.asked", ["engineer", "salt"]],
+  ["ticket.asked", ["engineer", "subject", "salt"]],
   ["notices.acknowledged", ["notices", "through", "salt"]],
   ["workload.connected", ["bytes", "salt"]],
   ["workload.reserved", ["bytes", "salt"]],
@@ -160,6 +162,7 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["notices.reported", ["erasures", "salt"]],
   ["workload.saved", ["size", "salt"]],
   ["sign-in.mailed", ["subject", "salt"]],
+  ["workload.rights", ["subject", "salt"]],
 ]);
 
 /** The kinds that have private members although they name no subject. */

@@ -15,6 +15,7 @@ import type { Log } from "./log";
 import { Passages } from "./passages";
 import { isAboutPerson, isWithheld } from "./private";
 import { partyOfStaff } from "./staff";
+import { findUncountedAdministrators, type RightsCheck, type StaffAccess, StaffReport, type UncountedAdministrators } from "./staff-report";
 import { replacedKeys } from "./replaced-keys";
 import { answersTicket, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
 
@@ -183,6 +184,8 @@ export interface Told {
   refusals: RefusalTold[];
   emergencies: EmergencyTold[];
   tickets: TicketTold[];
+  uncounted_administrators?: UncountedAdministrators[];
+  rights_checks?: RightsCheck[];
   /** As they stand at the end of the period, or of the evidence if that comes first. */
   ends: End[];
   /** Of the whole log, whatever the period. */
@@ -639,6 +642,7 @@ export interface Made {
   holders: { party: string; countries: string[] }[];
   /** The traffic of workloads, by destination and port. */
   traffic: Passage[];
+  staffAccess: StaffAccess[];
 }
 
 async function holdersNamedBy(log: Log, index: number, entry: Entry, adoptions: Adoption[]): Promise<Made["holders"]> {
@@ -655,6 +659,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const tickets = new Tickets(until), reporter = new Reporter(adoptions, tickets), forged: number[] = [], restores: Restore[] = [];
   const gaps: DeclaredGap[] = gapsOfVersions(all).filter((gap) => from <= gap.from && gap.from <= to);
   const holders: Made["holders"] = [];
+  const staff = new StaffReport(all.map(({ plan }) => plan), since, until);
   const traffic = new Passages(since, until);
   traffic.plans = adoptions.map(({ plan }) => plan);
   const begun = adoptions.find(({ at }) => Date.parse(at) < since);
@@ -662,10 +667,16 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   if (begun && line) reporter.begin(begun.index, JSON.parse(line) as Entry);
   // An emergency or a ticket may have begun before the period.
   const hours = Math.max(...adoptions.flatMap(({ plan }) =>
-    plan.flows.map(({ by, request }) => (request ? WAITS_HOURS + request.minutes / 60 : by === "emergency" ? plan.emergencyHours : 0))), 0);
+    plan.flows.map(({ by, request }) => (request ? WAITS_HOURS + request.minutes / 60 : by === "emergency" ? plan.emergencyHours : 0))),
+    ...adoptions.flatMap(({ plan }) => plan.workloads).flatMap(({ request, staff: terms }) =>
+      [request ? WAITS_HOURS + request.minutes / 60 : 0, terms ? WAITS_HOURS + terms.request.minutes / 60 + terms.confirmSeconds / 3600 : 0]), 0);
   const early = hours ? await log.firstWhere((entry) => Date.parse(entry.at) >= since - hours * 3_600_000) : from;
   for await (const { first, entries } of log.bundles(early, from)) {
-    entries.forEach((entry, i) => { if (entry !== null && first + i >= early && first + i < from) reporter.follow(first + i, JSON.parse(entry) as Entry); });
+    for (const [i, entry] of entries.entries()) {
+      if (entry === null || first + i < early || first + i >= from) continue;
+      reporter.follow(first + i, JSON.parse(entry) as Entry);
+      staff.add(first + i, entry);
+    }
   }
   for await (const { first, entries } of log.bundles(from, log.size)) {
     if (first > to && !reporter.awaits) break;
@@ -679,6 +690,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
       if (gap) gaps.push({ from: gap.from, to: gap.to, at: given.at });
       if (index < to && entry?.includes('"kind":"workload.')) traffic.add(JSON.parse(entry) as Entry);
       if (index < to && entry && /"kind":"handover\.|"rehearse party /.test(entry)) holders.push(...(await holdersNamedBy(log, index, JSON.parse(entry) as Entry, all)));
+      if (entry !== null) staff.add(index, entry);
       if (entry === null) forged.push(index);
       else if (index < to) reporter.add(index, JSON.parse(entry) as Entry);
       else if (reporter.awaits) reporter.finish(index, JSON.parse(entry) as Entry);
@@ -690,6 +702,10 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const newest = await log.newest();
   const ends = adoptions[0] && newest ? endsOf(adoptions[0].plan, Math.min(until, Date.parse(newest.at))) : [];
   const replaced = await Promise.all(all.slice(1).map((before, i) => replacedKeys(log, before.plan, all[i]!)));
-  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores, gaps, holders,
+  const now = newest ? Date.parse(newest.at) : 0, uncounted = await findUncountedAdministrators(log, adoptions, since, to);
+  const ofStaff = { tickets: staff.describe(await tickets.after(since, reasonOf), now), ...(uncounted.length > 0 && { uncounted_administrators: uncounted }),
+                    ...(staff.checks.length > 0 && { rights_checks: staff.checks }) };
+  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), ...ofStaff }, forged, restores, gaps, holders,
+           staffAccess: staff.access(uncounted, now),
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

@@ -3,11 +3,12 @@ import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import { findGivenFile } from "../agreement/files";
 import type { Flow, Plan } from "../agreement/plan";
-import { logReadersOf } from "../agreement/workloads";
+import { logReadersOf, staffPartiesOf } from "../agreement/workloads";
 import { grantOf } from "./disclosed";
 import { type Entry, isRestore, type Kind } from "./entry";
 import { isAboutPerson, isWithheld } from "./private";
 import { partyOfStaff, StaffRules } from "./staff";
+import { StaffRights } from "./staff-rights";
 import { Subjects } from "./subjects";
 import { WorkloadRules } from "./workload-rules";
 
@@ -99,18 +100,19 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
 function judgeTicketRequest(plan: Plan, entry: Entry): Code {
   const flow = flowNamed(plan, entry.flow);
   if (flow) return flow.to === entry.party ? judgeTerm(plan, flow, entry) : "recipient";
-  if (!plan.workloads.some((one) => one.name === entry.flow && logReadersOf(one).includes(entry.party))) return "recipient";
+  if (!plan.workloads.some((one) => one.name === entry.flow && (entry.staff ? staffPartiesOf : logReadersOf)(one).includes(entry.party))) return "recipient";
   return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
 }
 
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */
 export class Rules {
   readonly staff = new StaffRules();
+  readonly rights = new StaffRights();
   private readonly subjects = new Subjects();
   private readonly workloads = new WorkloadRules();
   /** The jobs that run, by the index of the entry that started them. */
   private readonly jobs = new Map<number, { flow: string; product: string; version: number }>();
-  private readonly tickets = new Map<number, { flow: string; party: string }>();
+  private readonly tickets = new Map<number, { flow: string; party: string; isStaff: boolean }>();
   /** False once a private part or an entry was not read. Rules that need it could then accuse an honest entry. */
   private knowsSubjects = true;
   private knowsEntries = true;
@@ -132,6 +134,7 @@ export class Rules {
       (this.knowsSubjects ? this.subjects.judge(entry, flowNamed(plan, entry.flow)) : undefined);
     this.apply(index, entry, plan);
     if (!code) this.workloads.apply(index, entry);
+    if (!code) this.rights.apply(index, entry, plan);
     return code;
   }
 
@@ -140,7 +143,7 @@ export class Rules {
     if (isRestore(entry)) this.staff.endAll();
     if (kind === "job.started") this.jobs.set(index, { flow, product: flowNamed(plan, flow)?.makes ?? "", version: entry.agreement });
     else if (started !== undefined) this.jobs.delete(started);
-    else if (kind === "ticket.asked") this.tickets.set(ticket ?? index, { flow, party });
+    else if (kind === "ticket.asked") this.tickets.set(ticket ?? index, { flow, party, isStaff: entry.staff !== undefined });
     else if (this.knowsSubjects) this.subjects.apply(entry);
   }
 
@@ -196,7 +199,7 @@ export class Rules {
         return party !== undefined && (party.key === entry.signed_by?.[0] || partyOfStaff(entry.signed_by?.[0] ?? "") === name);
       case "ticket.ended": {
         const asked = this.tickets.get(entry.ticket ?? -1);
-        return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow)?.approver === name;
+        return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow, asked.isStaff)?.approver === name;
       }
       case "workload.log-read": {
         const asked = this.tickets.get(entry.ticket ?? -1);
@@ -227,6 +230,9 @@ export class Rules {
       case "workload.tested":
       case "workload.accessed":
         return true;
+      // StaffRights checks it.
+      case "workload.rights":
+        return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":
       case "notices.acknowledged":
@@ -242,6 +248,7 @@ export class Rules {
     if (kind === "order.given" || kind === "session.opened") return this.knowsEntries ? this.staff.judge(entry, plan) : undefined;
     if (kind === "hold.placed") return judgeHold(plan, entry);
     if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);
+    if (kind === "workload.rights") return this.rights.judge(entry, plan, this.knowsEntries);
     if (kind.startsWith("workload.")) return this.workloads.judge(entry, plan);
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
     if (kind === "job.started") return this.judgeStartOfJob(entry, plan);

@@ -17,6 +17,8 @@ export class Subjects {
   /** The code of the finding, if the entry goes against what its subject asked for. `flow` is the one that the entry names. */
   judge({ kind, subject, reference }: Entry, flow: Flow | undefined): string | undefined {
     if (subject === undefined || kind === "subject.unrestricted" || kind === "hold.placed") return undefined;
+    // An account's rights must be granted and revoked on record, also if it is erased during its ticket.
+    if (kind === "ticket.asked" || kind === "workload.rights") return undefined;
     const erasure = this.erasures.get(subject);
     if (kind === "erasure.done") return erasure === "asked" ? undefined : "erasure-unasked";
     if (kind === "erasure.asked") return erasure === "done" ? "erased" : undefined;

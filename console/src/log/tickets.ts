@@ -4,6 +4,21 @@ import { isWithheld } from "./private";
 
 export type TicketState = "waiting" | "open" | "refused" | "ended";
 
+/** What a ticket for administering a workload gave. */
+export interface StaffTold {
+  access: "rights" | "port";
+  /** Null if the private part is not known. */
+  engineer: string | null;
+  countries: string[];
+  abroad: boolean;
+  minutes: number;
+  approved: string | null;
+  granted: string | null;
+  rights_ended: string | null;
+  sign_ins: number;
+  last_sign_in: string | null;
+}
+
 /** A ticket as it stands at the end of the evidence, in the members of `holdfast report --json`. */
 export interface TicketTold {
   ticket: number;
@@ -19,9 +34,10 @@ export interface TicketTold {
   subjects: number | null;
   subjects_at_most: number;
   releases: number | null;
-  /** Only a ticket for a workload's output has these two. Its `subjects` is null. */
+  /** Only a ticket for a workload has it, with one of the next two. Its `subjects` is null. */
   workload?: string;
   reads?: number;
+  staff?: StaffTold;
 }
 
 interface Followed {
@@ -63,7 +79,7 @@ export class Tickets {
       const number = ticket < 0 ? index : ticket; // a restored log states the number
       this.all.set(number, { people: new Set(), answer: "",
                              told: { ticket: number, flow, party, purpose, state: "waiting", asked: at, until, signed_by: [], subjects_at_most: subjects, releases: 0,
-                                     ...(subjects === 0 && { workload: flow, reads: 0 }) } });
+                                     ...(subjects === 0 && { workload: flow, ...(!entry.staff && { reads: 0 }) }) } });
     } else if (kind === "agreement.adopted") {
       this.all.forEach(end);
     } else if (kind === "ticket.ended" && named) {
@@ -80,7 +96,7 @@ export class Tickets {
 
   /** Takes in an order that approves or refuses a ticket; others change nothing. */
   answer({ at, order = "" }: Entry, hash: string, signers: string[]): void {
-    const [, number, subjects = 0, lasts] = /^(?:approve|refuse) ticket (\d+) of (?:flow|workload) \S+(?: with (\d+) subjects)?(?: for (\w+))?$/.exec(order) ?? [];
+    const [, number, subjects = 0, lasts] = /^(?:approve|refuse) ticket (\d+) (?:of flow|of workload|to administer) \S+(?: with (\d+) subjects)?(?: for (\w+))?$/.exec(order) ?? [];
     const one = this.all.get(Number(number));
     if (!one) return;
     one.answer = hash;

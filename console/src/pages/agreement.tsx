@@ -52,6 +52,7 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       {cell.mark === "asked" && !cell.signIn && <p>{because.asked}</p>}
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
       {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {cell.endpoint?.kind === "staff" && <p>{t.admins.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {cell.endpoint?.kind === "origin" && <p>{t.workloads.browser.because(plain(cell.endpoint.address), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {(cell.endpoint?.kind === "destination" || cell.endpoint?.kind === "port") && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {lastDay && <p><LastDay until={lastDay} /></p>}

@@ -102,7 +102,7 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
     const { passage, refused } = lane;
     if (isOfWorkload(lane)) {
       const traffic = passage.connections === 0 ? t.workloads.someTraffic : (lane.endpoint?.kind === "logs" ? t.workloads.logs.reads : t.workloads.connections)(number(passage.connections ?? 0));
-      return [lane.endpoint?.kind === "origin" ? t.workloads.browser.uncounted : traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
+      return [lane.endpoint?.kind === "origin" || lane.endpoint?.kind === "staff" ? t.workloads.browser.uncounted : traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
     }
     if (isHeld(lane) && !passage.releases) return [t.orders.mark];
     return [

@@ -150,6 +150,7 @@ function Crossing({ log }: { log: Open }): VNode {
   const [plan = log.adoptions.at(-1)!.plan, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
   const link = ({ flow, party, isInForce, passage, endpoint }: Lane): string => (isOfWorkload(passage)
     ? linkTo("evidence", endpoint?.kind === "port" || endpoint?.kind === "origin" ? { kind: "workload.traffic", since, until }
+      : endpoint?.kind === "staff" ? { kind: "workload.rights", since, until }
       : { kind: endpoint?.kind === "logs" ? "workload.log-read" : "workload.connected", party, since, until })
     : flow.startsWith(HANDOVER_MARK)
     ? linkTo("evidence", { ...(flow.endsWith("mail") ? { kind: "sign-in.mailed" } : { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party }), since, until })
@@ -184,7 +185,7 @@ function Crossing({ log }: { log: Open }): VNode {
       )}
       {recipients && (
         <>
-          {counted.done === counted.all && counted.passages.length > 0 && <ClearAbroad recipients={recipients} link={link} />}
+          {counted.done === counted.all && counted.passages.length > 0 && <ClearAbroad recipients={recipients} link={link} plan={plan} />}
           <CountryTotals totals={counted.countries} plans={plans} link={linkFor} />
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />
           <Legend marks={recipients.flatMap(({ lanes }) => lanes.flatMap(({ marks }) => marks))} />

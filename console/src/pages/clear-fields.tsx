@@ -1,5 +1,7 @@
 import type { VNode } from "preact";
 
+import type { Plan } from "../agreement/plan";
+import { hasUncountedAdministrators } from "../agreement/workloads";
 import { HANDOVER_MARK } from "../log/api";
 import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
@@ -15,7 +17,7 @@ export function ClearFields({ lane: { flow, passage } }: { lane: Lane }): VNode 
 }
 
 /** Names the fields that went abroad unmasked. `recipients` must cover the whole period. */
-export function ClearAbroad({ recipients, link }: { recipients: Recipient[]; link: (lane: Lane) => string }): VNode {
+export function ClearAbroad({ recipients, link, plan }: { recipients: Recipient[]; link: (lane: Lane) => string; plan: Plan }): VNode {
   const { t, party, channel, countries } = useWords();
   const abroad = recipients.filter((one) => one.abroad).flatMap(({ lanes }) => lanes);
   const clear = abroad.filter(({ passage }) => passage.clear.length > 0);
@@ -43,6 +45,7 @@ export function ClearAbroad({ recipients, link }: { recipients: Recipient[]; lin
         </ul>
       )}
       {abroad.some(isOfWorkload) && <p class="soft small">{t.clear.workloads}</p>}
+      {plan.workloads.some(hasUncountedAdministrators) && <p class="small">{t.admins.report.uncounted("")}</p>}
     </section>
   );
 }

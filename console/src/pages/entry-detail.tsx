@@ -29,7 +29,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [t.files.entries.file, entry.file && plain(entry.file)],
     [t.files.links.label, entry.linked && words.list(entry.linked.map(plain))],
     [t.files.entries.link, entry.link !== undefined && <>{duration(entry.link)}<small>{t.files.entries.linkText}</small></>],
-    [isHold ? own.hold : facts.person, entry.subject && <><code>{plain(entry.subject)}</code>{isHold && <small>{own.holdText}</small>}</>],
+    [isHold ? own.hold : entry.kind === "ticket.asked" || entry.kind === "workload.rights" ? t.admins.pseudonym : facts.person, entry.subject && <><code>{plain(entry.subject)}</code>{isHold && <small>{own.holdText}</small>}</>],
     [own.reference, entry.reference && <>{plain(entry.reference)}<small>{own.referenceText}</small></>],
     [own.until, isHold && moment(entry.until ?? "")],
     [facts.records, entry.records !== undefined && !entry.reference && number(entry.records)],

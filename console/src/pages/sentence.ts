@@ -74,6 +74,10 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
       return says.logRead(workload, plain(entry.party), plain(String(entry.ticket ?? "")));
     case "workload.accessed":
       return says[entry.operation === "load" ? "loaded" : "executed"](workload, plain(entry.party));
+    case "workload.rights":
+      return entry.ticket === undefined
+        ? t.admins.checks[entry.result ?? ""]?.(workload)
+        : t.admins.says[entry.result ?? ""]?.(workload, plain(String(entry.ticket)));
     case "workload.saved":
       return t.custody.says[entry.result === "failed" ? "unsaved" : entry.result === "final" ? "final" : "saved"](workload);
     case "workload.restored":
@@ -139,6 +143,7 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
     case "emergency.ended":
       return t.says.emergency.ended(flow);
     case "ticket.asked":
+      if (entry.staff) return t.admins.asked[entry.staff === "port" ? "port" : "rights"](party, flow, plain(entry.purpose ?? ""));
       if (entry.subjects === 0) return t.workloads.logs.asked(party, flow, plain(entry.purpose ?? ""));
       return t.says.asked(party, flow, entry.subjects ?? 0, number(entry.subjects ?? 0), plain(entry.purpose ?? ""));
     case "ticket.ended":

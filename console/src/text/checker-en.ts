@@ -70,6 +70,7 @@ export const ruleFindings = {
   "workload-release": "The workload ran a release that was not in force.",
   "workload-instance": "It names an instance that was not started, or that a later start replaced.",
   "workload-stopped": "It names an instance that was already stopped.",
+  "workload-rights": "No approved ticket covers this access of an administrator at this time, for this account.",
   "workload-access": "The access has an unknown operation, or an invalid machine name.",
   "workload-check": "The checked workload is not a cluster, or the result contradicts the findings.",
   "workload-machine": "Its machine name is invalid.",

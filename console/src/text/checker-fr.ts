@@ -70,6 +70,7 @@ export const ruleFindings: typeof english.ruleFindings = {
   "workload-release": "Le service a exécuté une version qui n’était pas en vigueur.",
   "workload-instance": "Elle nomme une instance qui n’a pas été démarrée, ou qu’un démarrage ultérieur a remplacée.",
   "workload-stopped": "Elle nomme une instance déjà arrêtée.",
+  "workload-rights": "Aucun ticket approuvé ne couvre cet accès d’administrateur à ce moment, pour ce compte.",
   "workload-access": "L’intervention a une opération inconnue ou un nom de machine invalide.",
   "workload-check": "Le service contrôlé n’est pas un cluster, ou le résultat contredit les constats.",
   "workload-machine": "Son nom de machine n’est pas valide.",

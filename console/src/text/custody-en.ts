@@ -55,6 +55,7 @@ export const custody = {
       codes: "can obtain people’s sign-in codes",
       traffic: "can receive data from a workload or its pages",
       output: "can read a workload’s output",
+      staff: "can administer the app under a ticket",
       onward: "received data, and may pass it on",
     },
   },

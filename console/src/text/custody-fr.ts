@@ -57,6 +57,7 @@ export const custody: typeof english.custody = {
       codes: "peut obtenir les codes de connexion",
       traffic: "peut recevoir des données d’un service confiné ou de ses pages",
       output: "peut lire la sortie d’un service confiné",
+      staff: "peut administrer l’application sur ticket",
       onward: "a reçu des données et peut les transmettre",
     },
   },

@@ -1,4 +1,5 @@
 import type { Wish } from "../pages/orders/order";
+import { admins } from "./admins-en";
 import { notChecked, ruleFindings } from "./checker-en";
 import { custody } from "./custody-en";
 import { dataModel } from "./data-model-en";
@@ -131,6 +132,8 @@ export const en = {
     "session.party": "The current agreement lists no key for this party. Ask your technical staff for a sign-in link.",
     "session.stale": "The agreement has changed since you signed in. Sign in again.",
     "subject.erased": "The trustee has deleted this data, or is deleting it.",
+    "ticket.account": "Enter the ID of the engineer’s own account. A service account cannot have a ticket.",
+    "ticket.account.unknown": "Enter the account’s ID in the app, and not its user name. A new account is known once the mirror has copied it.",
     "ticket.answered": "This ticket has already been answered or ended.",
     "ticket.approver": "The agreement names a different approver for this ticket.",
     "ticket.engineer": "Shorten the engineer’s name, and use plain text.",
@@ -589,6 +592,7 @@ export const en = {
     "certificate.used": "Certificate first used",
     "escrow.rehearsed": "Recovery rehearsed", "sign-in.mailed": "Sign-in code requested", "recovery.settled": "Recovery settled", "workload.saved": "Workload snapshot", "workload.restored": "Snapshot restored",
     "workload.accessed": "Workload accessed",
+    "workload.rights": "Administrator’s access",
     "workload.tested": "Snapshot tested",
     "escrow.fetched": "Keyholder’s backup fetched", "escrow.stored": "Keyholder’s backup stored", "handover.started": "Handover started", "handover.stopped": "Stopped for a handover",
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
@@ -758,6 +762,7 @@ export const en = {
   },
 
   workloads,
+  admins,
   dataModel,
   files,
   custody,
@@ -869,6 +874,7 @@ export const en = {
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
         "browser-origin": "Can receive your IP address and any of the app’s data from browsers",
+        "workload-staff": "Can administer the app with approval, and then see your data",
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
         "missing-parent": "Can tell whether one of your records exists when it attaches another record to it",

@@ -1,3 +1,4 @@
+import { admins } from "./admins-fr";
 import { notChecked, ruleFindings } from "./checker-fr";
 import { custody } from "./custody-fr";
 import { dataModel } from "./data-model-fr";
@@ -131,6 +132,8 @@ const texts: Texts = {
     "session.party": "L’accord en vigueur ne désigne aucune clé pour cette partie. Demandez un lien de connexion à votre équipe technique.",
     "session.stale": "L’accord a changé depuis votre connexion. Reconnectez-vous.",
     "subject.erased": "Le tiers de confiance a supprimé ces données, ou est en train de le faire.",
+    "ticket.account": "Saisissez l’identifiant du compte de l’ingénieur. Un compte de service ne peut pas avoir de ticket.",
+    "ticket.account.unknown": "Saisissez l’identifiant du compte dans l’application, et non son nom d’utilisateur. Un nouveau compte est connu une fois copié par le miroir.",
     "ticket.answered": "Ce ticket a reçu une réponse ou a pris fin entre-temps.",
     "ticket.approver": "Selon l’accord, c’est à une autre partie de répondre à ce ticket.",
     "ticket.engineer": "Raccourcissez le nom de l’ingénieur, en texte simple.",
@@ -581,6 +584,7 @@ const texts: Texts = {
     "certificate.used": "Première utilisation d’un certificat",
     "escrow.rehearsed": "Exercice de reprise", "sign-in.mailed": "Code de connexion demandé", "recovery.settled": "Reprise régularisée", "workload.saved": "Instantané d’un service", "workload.restored": "Instantané restauré",
     "workload.accessed": "Intervention dans un service",
+    "workload.rights": "Accès d’un administrateur",
     "workload.tested": "Instantané testé",
     "escrow.fetched": "Sauvegarde récupérée", "escrow.stored": "Sauvegarde conservée", "handover.started": "Transfert commencé", "handover.stopped": "Arrêt pour un transfert",
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
@@ -746,6 +750,7 @@ const texts: Texts = {
   },
 
   workloads,
+  admins,
   dataModel,
   files,
   custody,
@@ -855,6 +860,7 @@ const texts: Texts = {
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
         "browser-origin": "Peut recevoir des navigateurs votre adresse IP et toute donnée de l’application",
+        "workload-staff": "Peut administrer l’application sur approbation, et voir alors vos données",
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
         "missing-parent": "Voit si l’une de vos fiches existe lorsqu’il y rattache une autre fiche",

@@ -16,12 +16,16 @@ export const mySummary = {
     ways: {
       held: (countries: string) => `The trustee itself counts as abroad: ${countries}.`,
       released: (countries: string) => `Recipients abroad: ${countries}.`,
+      staff: (countries: string) => `The app’s staff could see your data from: ${countries}.`,
       reachable: (countries: string) => `Unrecorded access is or was possible from: ${countries}.`,
       lost: (countries: string) => `Releases that are not listed here may have gone to: ${countries}.`,
       statistics: (countries: string) => `Statistics about many people can go to: ${countries}.`,
       facts: (countries: string) => `Some facts, such as whether you have data here, can be learned from: ${countries}.`,
     },
     links: "Links to your files could be opened in any country.",
+    administrators: (lastDay: string) =>
+      `${lastDay ? `Until ${lastDay}, the app’s administrators could` : "The app’s administrators can"} read your data from any country, unrecorded.`,
+    unticketed: "An administrator without approval could see your data from any country.",
     pages: "The app’s pages can or could send data to any country.",
     restored: (day: string) => `The service was restored from a backup on ${day}, so earlier releases may be missing here.`,
     app: "This does not cover the app’s own copy.",

@@ -17,12 +17,16 @@ export const mySummary: typeof english = {
     ways: {
       held: (countries) => `Le tiers de confiance relève lui-même de l’étranger : ${countries}.`,
       released: (countries) => `Destinataires à l’étranger : ${countries}.`,
+      staff: (countries) => `Le personnel de l’application a pu voir vos données depuis : ${countries}.`,
       reachable: (countries) => `Un accès non enregistré est ou était possible depuis : ${countries}.`,
       lost: (countries) => `Des remises absentes de cette page ont pu partir vers : ${countries}.`,
       statistics: (countries) => `Des statistiques collectives peuvent partir vers : ${countries}.`,
       facts: (countries) => `Certains faits, comme l’existence de vos données, sont visibles depuis : ${countries}.`,
     },
     links: "Des liens vers vos fichiers ont pu être ouverts dans tout pays.",
+    administrators: (lastDay) =>
+      `${lastDay ? `Jusqu’au ${lastDay}, les administrateurs de l’application pouvaient` : "Les administrateurs de l’application peuvent"} lire vos données depuis tout pays, sans trace.`,
+    unticketed: "Un administrateur sans autorisation a pu voir vos données depuis tout pays.",
     pages: "Les pages de l’application peuvent ou pouvaient envoyer des données vers tout pays.",
     restored: (day) => `Le service a été restauré depuis une sauvegarde le ${day}. Des remises antérieures peuvent donc manquer ici.`,
     app: "Cela ne couvre pas la copie de l’application.",

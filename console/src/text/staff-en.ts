@@ -3,7 +3,7 @@ export const staff = {
   lead: "A party can delegate routine work to named people, each with a key of their own. The log records whose key acted.",
   notAllowed: "The current agreement does not let any party delegate to its staff.",
   notDelegable: "Only the holder of your party’s key can sign agreements, or open and approve releases.",
-  engineerHidden: "This ticket names the engineer who will read the output. You need the power to read to see who that is.",
+  engineerHidden: "This ticket names the engineer who will use it. You need the power to read to see who that is.",
   signIn: "Staff use their personal key.",
   delegable: "What parties can delegate to staff",
   inForce: "Delegations in force",

@@ -4,7 +4,7 @@ export const staff: typeof english.staff = {
   lead: "Une partie peut déléguer les tâches courantes à des personnes nommées, chacune avec sa propre clé. Le journal indique quelle clé a agi.",
   notAllowed: "L’accord en vigueur ne permet à aucune partie de déléguer à son personnel.",
   notDelegable: "Seul le détenteur de la clé de votre partie peut signer des accords, ou ouvrir et approuver des versions.",
-  engineerHidden: "Ce ticket nomme la personne qui lira la sortie. Pour voir son nom, il vous faut le pouvoir de consulter.",
+  engineerHidden: "Ce ticket nomme la personne qui l’utilisera. Pour voir son nom, il vous faut le pouvoir de consulter.",
   signIn: "Les membres du personnel utilisent leur propre clé.",
   delegable: "Ce que les parties peuvent déléguer",
   inForce: "Délégations en vigueur",

@@ -18,7 +18,7 @@ export const workloads = {
   holds: "Can hold",
   holdsText: "All of this counts as given to each party below.",
 
-  endpoints: "Destinations, ports and log readers",
+  endpoints: "Destinations, ports, log readers and staff",
   noEndpoints: "The agreement lists no destinations, published ports or log readers.",
   columns: {
     endpoint: "Channel",
@@ -44,7 +44,7 @@ export const workloads = {
   because: (endpoint: string, workload: string, use: string) =>
     `The workload “${workload}” can hold this data and send it through “${endpoint}”, for ${use}. Holdfast limits the bytes, and does not inspect their content.`,
   matrixText:
-    "Whatever a workload can hold counts as given to the party behind each of its destinations, ports and origins, and to each party that may read its logs.",
+    "Whatever a workload can hold counts as given to the party behind each of its destinations, ports and origins, and to each party that may read its logs or administer it.",
   matrixOwn: (party: string, workload: string) =>
     `The column of ${party} shows only what it receives from Holdfast and other parties. Its workload “${workload}” also collects data from users directly, even where the column shows “–”.`,
   matrixAuditors: (auditors: string) =>
@@ -182,7 +182,7 @@ export const workloads = {
     reads: (written: string) => n(written, "read"),
     because: (workload: string, use: string) =>
       `The workload “${workload}” can hold this data and write it to its logs. They can be read under an approved ticket, for ${use}.`,
-    tickets: "Tickets for logs",
+    name: "logs",
     source: "Access to",
     engineer: "Engineer",
     engineerText: "Only auditors and the trustee see this name. Holdfast does not verify it.",
@@ -345,7 +345,7 @@ export const workloads = {
     passed: (workload: string, party: string) => `The cluster of “${workload}” passed a border check by ${party}`,
     failed: (workload: string, party: string) => `The cluster of “${workload}” failed a border check by ${party}`,
   },
-  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too. It cannot read a workload’s logs.",
+  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too. It cannot read a workload’s logs, and its staff’s tickets end.",
 
   /** Simple words, for My data. */
   mine: {

@@ -19,7 +19,7 @@ export const workloads: typeof english.workloads = {
   holds: "Peut détenir",
   holdsText: "Tout cela compte comme remis à chaque partie ci-dessous.",
 
-  endpoints: "Destinations, ports et lecteurs des logs",
+  endpoints: "Destinations, ports, lecteurs des logs et personnel",
   noEndpoints: "L’accord ne prévoit ni destination, ni port publié, ni lecteur des logs.",
   columns: {
     endpoint: "Canal",
@@ -45,7 +45,7 @@ export const workloads: typeof english.workloads = {
   because: (endpoint, workload, use) =>
     `Le service confiné « ${workload} » peut détenir ces données et les envoyer par « ${endpoint} ». Finalité : ${use}. Holdfast limite les octets, sans en examiner le contenu.`,
   matrixText:
-    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et origines et chacun de ses ports, et à chaque partie qui peut lire ses logs.",
+    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et origines et chacun de ses ports, et à chaque partie qui peut lire ses logs ou l’administrer.",
   matrixOwn: (party: string, workload: string) =>
     `La colonne de ${party} ne montre que ce que cette partie reçoit de Holdfast et des autres parties. Son service confiné « ${workload} » collecte aussi des données directement auprès des utilisateurs, même là où la colonne indique « – ».`,
   matrixAuditors: (auditors: string) =>
@@ -186,7 +186,7 @@ export const workloads: typeof english.workloads = {
     reads: (written) => n(written, "lecture"),
     because: (workload, use) =>
       `Le service confiné « ${workload} » peut détenir ces données et les écrire dans ses logs, lisibles avec un ticket approuvé. Finalité : ${use}.`,
-    tickets: "Tickets pour les logs",
+    name: "logs",
     source: "Accès demandé",
     engineer: "Ingénieur",
     engineerText: "Seuls les auditeurs et le tiers de confiance voient ce nom. Holdfast ne le vérifie pas.",
@@ -347,7 +347,7 @@ export const workloads: typeof english.workloads = {
     failed: (workload, party) => `Le cluster de « ${workload} » a échoué à un contrôle de la frontière par ${party}`,
   },
   suspension:
-    "Les services confinés qui agissent en son nom, ainsi que les destinations et les ports qui mènent à elle, sont aussi fermés. Elle ne peut plus lire les logs d’un service.",
+    "Les services confinés qui agissent en son nom, ainsi que les destinations et les ports qui mènent à elle, sont aussi fermés. Elle ne peut plus lire les logs d’un service, et les tickets de son personnel prennent fin.",
 
   mine: {
     title: "Qui a pu recevoir vos données de l’application",

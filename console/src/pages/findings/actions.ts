@@ -12,7 +12,7 @@ export type Action = [label: string, link: string];
 type Labels = Texts["findings"]["actions"];
 
 const SUSPENDS_PARTY = ["erasure.overdue", "erasure.incomplete", "erasure.residue", "refusals.burst", "limit.refused"];
-const SUSPENDS_WORKLOAD = ["workload.blocked", "border.failed"];
+const SUSPENDS_WORKLOAD = ["workload.blocked", "border.failed", "staff.unticketed"];
 
 /** The orders that `who` can sign about the finding. Each link opens the order's form. */
 function ordersOf(t: Labels, { kind, values, parties }: Finding, plan: Plan, who: Who): Action[] {
@@ -39,6 +39,9 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
   if (/\.end(ing|ed)$/.test(kind)) return [t.extend, linkTo("proposals", { write: 1 })];
   if (kind === "refusals.burst" || kind === "limit.refused") return [t.refusals, linkTo("evidence", { kind: "refused", party, flow })];
   if (kind === "erasure.unfinished" || kind === "certificate.expiring") return [t.health, linkTo("health")];
+  if (kind === "staff.admitted") return [t.tickets, linkTo("border")];
+  if (kind === "staff.unticketed") return [t.rights, linkTo("evidence", { kind: "workload.rights" })];
+  if (kind === "staff.unconfirmed" || kind === "staff.unwatched") return [t.workload, linkTo("workloads")];
   switch (kind.split(".")[0]) {
     case "emergency":
       return [t.releases, linkTo("evidence", { kind: "released", flow })];

@@ -1,10 +1,11 @@
 // Whether a person's data went abroad, as far as their export and the agreement show. src/analysis/abroad.h has the same rule.
 import { findSpread } from "../../agreement/control";
 import type { Plan } from "../../agreement/plan";
+import { hasUncountedAdministrators } from "../../agreement/workloads";
 import type { Held, Received } from "./held";
 
 /** From the most certain and complete to the least. Only the first two are known of this person. */
-const WAYS = ["held", "released", "reachable", "lost", "statistics", "facts"] as const;
+const WAYS = ["held", "released", "staff", "reachable", "lost", "statistics", "facts"] as const;
 type Way = (typeof WAYS)[number];
 
 const STATISTICS = ["aggregate", "count"];
@@ -21,9 +22,13 @@ export interface Abroad {
   hasLinks: boolean;
   /** A workload's pages could give data to any site, or to an app on the person's device. */
   hasOpenPort: boolean;
+  /** Set if an app's administrators could read data without a ticket. `lastDay` is "" if they still can. */
+  administrators?: { lastDay: string };
+  /** An account was found with administrator's rights but no ticket. */
+  hasUnticketed: boolean;
 }
 
-type Evidence = Pick<Held, "channels" | "holders" | "restored"> & {
+type Evidence = Pick<Held, "channels" | "holders" | "restored" | "staff-access"> & {
   recipients: Pick<Received, "to" | "countries" | "abroad" | "channel" | "linked">[];
 };
 
@@ -50,8 +55,19 @@ export function onwardCountries(plan: Plan): Map<string, string[]> {
   );
 }
 
+/** The agreements say whether administrators needed a ticket, and only the log says until when. */
+function judgeAdministrators({ "staff-access": access = [] }: Evidence, plans: Plan[]): Pick<Abroad, "administrators" | "hasUnticketed"> {
+  const days = access.filter(({ by }) => by === "unrecorded").map((one) => one["last-day"] ?? "");
+  const isOpen = days.length > 0 || plans.some(({ workloads }) => workloads.some(hasUncountedAdministrators));
+  return {
+    ...(isOpen && { administrators: { lastDay: days.includes("") ? "" : (days.sort().at(-1) ?? "") } }),
+    hasUnticketed: access.some(({ by }) => by === "unticketed"),
+  };
+}
+
 /** `plans` has every version of the agreement, newest first. */
-export function judgeAbroad({ recipients, channels = [], holders = [], restored }: Evidence, plans: Plan[]): Abroad {
+export function judgeAbroad(evidence: Evidence, plans: Plan[]): Abroad {
+  const { recipients, channels = [], holders = [], restored, "staff-access": access = [] } = evidence;
   const plan = plans[0]!;
   const spreads = plans.map(onwardCountries);
   const onward = (party = ""): string[] => spreads.flatMap((spread) => spread.get(party) ?? []);
@@ -59,6 +75,7 @@ export function judgeAbroad({ recipients, channels = [], holders = [], restored 
   const found: Record<Way, string[]> = {
     held: plan.parties.filter(({ role }) => role === "trustee").flatMap(foreign),
     released: recipients.flatMap(foreign),
+    staff: access.flatMap(foreign),
     reachable: [...recipients.flatMap(({ to }) => onward(to)), ...holders.flatMap(foreign)],
     lost: restored?.countries ?? [],
     statistics: [],
@@ -71,6 +88,7 @@ export function judgeAbroad({ recipients, channels = [], holders = [], restored 
   const implied: Record<Way, string[]> = {
     held: [],
     released: [],
+    staff: [],
     reachable: found.held,
     lost: [...whole, ...found.released],
     statistics: whole,
@@ -82,11 +100,14 @@ export function judgeAbroad({ recipients, channels = [], holders = [], restored 
   const hasOpenPort = endpoints.some(
     ({ kind, https }) => kind === "port" && (!https?.isIsolated || https.isReportOnly || https.appRedirects.length > 0),
   );
-  const isPossible = hasLinks || hasOpenPort || found.reachable.length + found.lost.length > 0;
+  const staff = judgeAdministrators(evidence, plans);
+  const isAnywhere = hasLinks || hasOpenPort || staff.hasUnticketed || staff.administrators !== undefined;
+  const isPossible = isAnywhere || found.staff.length + found.reachable.length + found.lost.length > 0;
   return {
     verdict: found.held.length + found.released.length > 0 ? "yes" : isPossible ? "possible" : "unrecorded",
     ways: ways.filter(({ countries }) => countries.length > 0),
     hasLinks,
     hasOpenPort,
+    ...staff,
   };
 }

@@ -28,6 +28,7 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
                       {all.myData.got.for} {term(one.use)} ({countries(one.countries)})
                     </p>
                     {one.channel === "workload-logs" && <p>{t.logs}</p>}
+                    {one.channel === "workload-staff" && <p>{all.admins.mine.may}</p>}
                     {one.channel === "browser-origin" && <p>{t.origin}</p>}
                     {one.address && <code>{plain(one.address)}</code>}
                     {!one["in-force"] && <p class="soft small">{all.myData.channels.earlier}</p>}

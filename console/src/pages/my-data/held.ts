@@ -5,6 +5,7 @@ import { collectionNamed } from "../../agreement/data-model";
 import type { Role } from "../../agreement/party";
 import type { Plan } from "../../agreement/plan";
 import { markOf } from "../../agreement/sheet";
+import type { StaffAccess } from "../../log/staff-report";
 import type { Holder } from "../custody/history";
 
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
@@ -120,6 +121,7 @@ export interface Held {
   channels?: Standing[];
   holders?: Holder[];
   workloads?: HeldWorkload[];
+  "staff-access"?: StaffAccess[];
   parties?: HeldParty[];
   /** The private parts of this person's split entries. */
   entries?: { index: number; private: string }[];

@@ -23,6 +23,7 @@ import { MissingFiles } from "./missing-files";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { Recipients } from "./recipients";
 import { PauseExceptions, Says } from "./says";
+import { StaffDays } from "./staff-days";
 import { Summary } from "./summary";
 
 /** As the server wrote it: the evidence has the digest of these very bytes. */
@@ -53,6 +54,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <ShowAll />
       <Recipients held={held} plan={plan} own={own.value} />
       <OwnVerdict own={own} />
+      <StaffDays access={held["staff-access"] ?? []} />
       <Destinations workloads={workloads} />
       <Kinds held={held} plan={plan} />
       <MissingFiles held={held} />

@@ -13,7 +13,7 @@ export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
   const t = all.mySummary;
   const plan = plans[0]!;
   const trustee = trusteeOf(plan);
-  const { verdict, ways, hasLinks, hasOpenPort } = judgeAbroad(held, plans);
+  const { verdict, ways, hasLinks, hasOpenPort, administrators, hasUnticketed } = judgeAbroad(held, plans);
   const mayHaveCopy = Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
   return (
     <>
@@ -29,6 +29,8 @@ export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
             <li key={one.way}>{t.abroad.ways[one.way](countries(one.countries))}</li>
           ))}
           {hasLinks && verdict === "yes" && <li>{t.abroad.links}</li>}
+          {administrators && <li>{t.abroad.administrators(administrators.lastDay && day(`${administrators.lastDay}T12:00`))}</li>}
+          {hasUnticketed && <li>{t.abroad.unticketed}</li>}
           {hasOpenPort && <li>{t.abroad.pages}</li>}
           {held.restored && <li>{t.abroad.restored(day(held.restored.at))}</li>}
           {mayHaveCopy && verdict === "unrecorded" && <li>{t.abroad.app}</li>}

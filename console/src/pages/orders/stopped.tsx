@@ -67,7 +67,7 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
           {task && who && <Give plan={plan} who={who} task={task} standing={stands.standing} close={() => setTask(undefined)} done={stands.again} />}
         </section>
       )}
-      {[...plan.flows, ...plan.workloads].some(({ request }) => request) && <Tickets log={log} who={who} />}
+      {([...plan.flows, ...plan.workloads].some(({ request }) => request) || plan.workloads.some(({ staff }) => staff)) && <Tickets log={log} who={who} />}
     </>
   );
 }

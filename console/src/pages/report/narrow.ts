@@ -16,7 +16,10 @@ export function narrowTo(country: string, made: Made): Made {
       flows: told.flows.filter(({ from }) => figures.has(from.figure)),
       disclosures: told.disclosures.filter(isOfCountry),
       refusals: told.refusals.filter(isOfCountry),
+      tickets: told.tickets.filter(({ staff }) => !staff || countsTowards(country, staff.countries)),
     },
+    // Rights without a ticket can be used from any country.
+    staffAccess: made.staffAccess.filter(({ countries }) => !countries || countsTowards(country, countries)),
     // A port for subjects has no place, and its users can be in any country.
     traffic: traffic.filter(({ place }) => !place || countsTowards(country, place.countries)),
   };

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import type { Plan } from "../../agreement/plan";
+import type { Made } from "../../log/report";
 import { useCurrent } from "../../parts/current";
 import { plain } from "../../parts/plain";
 import { useSession } from "../../session/session";
@@ -10,7 +11,7 @@ import { judgeAbroad } from "../my-data/abroad";
 import { findUncounted } from "./uncounted";
 
 interface Properties {
-  made: Parameters<typeof findUncounted>[0];
+  made: Parameters<typeof findUncounted>[0] & Pick<Made, "staffAccess">;
   /** The period's versions, newest first. */
   plans: Plan[];
   /** The report shows only the parties that count towards it. */
@@ -20,13 +21,19 @@ interface Properties {
 }
 
 function Ways({ made, plans, country }: Properties): VNode | null {
-  const { t: all, countries } = useWords();
+  const { t: all, countries, day } = useWords();
   const t = all.custody.possible;
   const { ways, lost, hasLinks } = findUncounted(made, plans);
   const shown = ways.filter((one) => !country || one.countries.includes(country));
+  const abroad = judgeAbroad({ recipients: [], "staff-access": made.staffAccess }, plans);
+  const { administrators } = abroad;
+  const admitted = made.staffAccess.filter((one) => one.abroad && (!country || one.countries?.includes(country)));
   const lines = [
+    administrators && all.admins.report.uncounted(administrators.lastDay && day(`${administrators.lastDay}T12:00`)),
+    abroad.hasUnticketed && all.admins.report.unticketed,
+    ...new Set(admitted.map((one) => all.admins.report.admitted(plain(one.to ?? ""), countries(one.countries ?? [])))),
     ...shown.map((one) => `${plain(one.party)} ${t.ways[one.way]} (${countries(one.countries)}).`),
-    judgeAbroad({ recipients: [] }, plans).hasOpenPort && all.mySummary.abroad.pages,
+    abroad.hasOpenPort && all.mySummary.abroad.pages,
     hasLinks && t.links,
     lost.length > 0 && all.mySummary.abroad.ways.lost(countries(lost)),
   ].filter(Boolean);

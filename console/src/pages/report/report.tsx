@@ -26,6 +26,7 @@ import { kindOf, sentence } from "../sentence";
 import { ErasureOutcomes } from "../erasure-outcomes";
 import { MirrorNotice } from "../mirror-notice";
 import { WorkloadTraffic } from "../workloads/endpoints";
+import { Administrators } from "./administrators";
 import { Bars } from "./bars";
 import { narrowTo } from "./narrow";
 import { PossibleTransfers } from "./possible-transfers";
@@ -174,7 +175,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 /** A party is listed once for each place in which an agreement had it. */
 const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
   const t = common.report, country = useCountry();
   const { rights } = told, erasures = rights.erasures ?? [];
@@ -197,9 +198,11 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log
   };
   const [plan = first, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
   const changes = log.adoptions.filter(({ at }) => Date.parse(at) >= since && Date.parse(at) < until).length;
+  const inPeriod = [plan, ...earlier.slice(0, changes)], tickets = told.tickets.filter(({ staff }) => !staff);
   const reached = [
     ...told.recipients.map(({ party: { name }, abroad }) => ({ name, abroad })),
     ...traffic.filter((passage) => passage.party).map((passage) => ({ name: passage.party, abroad: passage.place?.abroad })),
+    ...staffAccess.flatMap(({ to, abroad }) => (to ? [{ name: to, abroad }] : [])),
   ];
   const tiles: [string, string][] = [
     [t.tiles.releases, number(told.recipients.reduce((sum, { releases }) => sum + releases, 0))], [t.tiles.recipients, number(countParties(reached))],
@@ -221,7 +224,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
-      <PossibleTransfers country={country} made={{ told, restores, gaps, holders }} since={since} until={until} plans={[plan, ...earlier.slice(0, changes)]} />
+      <PossibleTransfers country={country} made={{ told, restores, gaps, holders, staffAccess }} since={since} until={until} plans={inPeriod} />
       <Bars since={since} until={until} days={days} />
       <ErasureOutcomes log={log} />
 
@@ -230,6 +233,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log
       {told.recipients.length === 0 && <p>{country ? common.parties.countries.reportNone : t.nothing}{traffic.length > 0 && ` ${common.workloads.trafficBelow}`}</p>}
       {told.recipients.map((recipient) => <Recipient key={recipient.figures[0]} of={recipient} told={told} sources={sources} />)}
       <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} country={country} />
+      <Administrators told={told} hasTerm={inPeriod.some(({ workloads }) => workloads.some(({ staff }) => staff))} />
 
       <h2>{t.refusals}</h2>
       {told.refusals.length === 0 ? <p>{t.none}</p> : (
@@ -249,7 +253,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, log
         <h2>{t.emergencies.title}</h2>
         {told.emergencies.length === 0 ? <p>{t.emergencies.none}</p> : <Emergencies emergencies={told.emergencies} />}
 
-        {told.tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={told.tickets} /></>}
+        {tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={tickets} /></>}
 
         <h2>{t.changes}</h2>
         {told.changes.length === 0 ? <p>{t.none}</p> : <Changes changes={told.changes} log={log} />}

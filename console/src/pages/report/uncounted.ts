@@ -1,5 +1,6 @@
 // How data may have gone abroad beyond a report's figures (src/audit/report/possible_transfers.cc).
 import type { Plan } from "../../agreement/plan";
+import { staffPartiesOf } from "../../agreement/workloads";
 import type { Made } from "../../log/report";
 import { foreignCountries, onwardCountries } from "../my-data/abroad";
 
@@ -16,7 +17,8 @@ function standingWays({ parties, collections, flows, workloads, auditors, served
     exports: hasReferences ? servedBy.map(({ party }) => party) : [],
     modules: flows.some(({ kind }) => kind === "run") ? inRole("overseer") : [],
     codes: mailSignIn?.parties ?? [],
-    traffic: endpoints.filter(({ kind }) => kind !== "logs").map(({ party }) => party),
+    traffic: endpoints.filter(({ kind }) => kind !== "logs" && kind !== "staff").map(({ party }) => party),
+    staff: workloads.flatMap(staffPartiesOf),
     output: [...endpoints.filter(({ kind }) => kind === "logs").map(({ party }) => party), ...(workloads.length > 0 ? auditors : [])],
   };
 }

@@ -29,15 +29,21 @@ interface Properties {
 
 /** The public list of tickets has no engineers. An approver is the trustee or an auditor, and so can read the workload's activity. */
 function Engineer({ ticket }: { ticket: Ticket }): VNode {
-  const { workloads: { logs }, colon } = useWords().t;
+  const { workloads: { logs }, admins, colon } = useWords().t;
   const { value, refusal, again } = useCall(() => fetchActivity(ticket.flow), [ticket.ticket]);
   if (refusal) return <RefusalPanel refusal={refusal} again={again} />;
-  return <p>{logs.engineer}{colon}<b>{plain(value?.tickets.find((one) => one.ticket === ticket.ticket)?.engineer ?? "…")}</b><small>{logs.engineerText}</small></p>;
+  const named = value?.tickets.find((one) => one.ticket === ticket.ticket);
+  return (
+    <>
+      <p>{logs.engineer}{colon}<b>{plain(named?.engineer ?? "…")}</b><small>{logs.engineerText}</small></p>
+      {ticket.staff === "rights" && <p>{admins.account}{colon}<b>{named ? plain(named.account ?? "") || admins.accountGone : "…"}</b><small>{admins.accountCheck}</small></p>}
+    </>
+  );
 }
 
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
-  const { t: { tickets: t, orders, says, staff, dataModel, workloads: { logs } }, number } = useWords();
+  const { t: { tickets: t, orders, says, staff, dataModel, admins, workloads: { logs } }, number, countries } = useWords();
   const session = useSession();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
@@ -46,7 +52,7 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
   const text = useMemo(() => {
     if (approves ? !isWithin(extent, most) : !toReason(reason)) return "";
     const granted = approves ? `${ticket.workload ? "" : ` with ${Number(extent.subjects)} subjects`} for ${toLasts(extent.minutes)}` : "";
-    return textAround(plan.name, `${does} ticket ${ticket.ticket} of ${ticket.workload ? "workload" : "flow"} ${ticket.flow}${granted}`, Date.now(), toReason(reason));
+    return textAround(plan.name, `${does} ticket ${ticket.ticket} ${ticket.staff ? "to administer" : ticket.workload ? "of workload" : "of flow"} ${ticket.flow}${granted}`, Date.now(), toReason(reason));
   }, [extent, reason]);
   const flow = plan.flows.find(({ name }) => name === ticket.flow), finds = flow?.finds ?? [];
   const notFound = flow?.fields.filter((given) => !finds.some(({ collection, field }) => collection === given.collection && field === given.field)) ?? [];
@@ -60,12 +66,14 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
   };
   return (
     <Dialog title={t.answer[does](ticket.ticket)} close={close} isWide>
-      <p><b>{ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
+      <p><b>{ticket.staff ? admins.asked[ticket.staff](plain(ticket.party), plain(ticket.flow), plain(ticket.purpose))
+        : ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
         : says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
       {ticket.workload && ("who" in session && may(session.who, "read") ? <Engineer ticket={ticket} /> : <p class="verdict open">{staff.engineerHidden}</p>)}
       {approves && (
         <>
-          {ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
+          {ticket.staff ? <p>{admins.gives(plain(ticket.party), countries(plan.parties.find(({ name }) => name === ticket.party)?.countries ?? []))}</p>
+            : ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
           {finds.length > 0 && <><p>{t.finds(plain(ticket.party))}</p><Gives fields={finds} /></>}
           {indexed.length > 0 && <><p>{dataModel.entries.revealed}</p><Gives fields={indexed} /></>}
           <ExtentFields extent={extent} most={most} change={setExtent} />

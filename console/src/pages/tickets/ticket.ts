@@ -5,8 +5,12 @@ export interface Ticket {
   /** The index of the entry that asked for it. */
   ticket: number;
   flow: string;
-  /** Set if the ticket is for this workload's output. `flow` then has the same name, and `subjects` is 0. */
+  /** Set if the ticket is for this workload's output or staff. `flow` then has the same name, and `subjects` is 0. */
   workload?: string;
+  /** Set if it is for administering the workload: with an account's rights, or only by the staff ports. */
+  staff?: "rights" | "port";
+  /** What the mirror has reported of an approved ticket's rights. */
+  rights?: "pending" | "granted" | "ending" | "ended";
   party: string;
   state: TicketState;
   purpose: string;

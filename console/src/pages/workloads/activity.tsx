@@ -28,7 +28,7 @@ export interface WorkloadActivity {
   destinations: Usage[];
   ports: Usage[];
   blocked: { attempt: string; count: number; first: string; last: string }[];
-  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open" }[];
+  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open"; staff?: true; account?: string }[];
 }
 
 export const fetchActivity = (workload: string): Promise<WorkloadActivity> => callJson(`v1/workloads/${encodeURIComponent(workload)}/activity`);
@@ -128,18 +128,18 @@ function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
 
 /** A workload's engineers, byte counts and blocked attempts. Only auditors and the trustee get them. */
 export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
-  const { workloads: t, tickets, colon } = useWords().t;
+  const { workloads: t, tickets, admins, colon } = useWords().t;
   return (
     <>
       {activity.tickets.length > 0 && (
         <>
-          <h3>{t.logs.tickets}</h3>
+          <h3>{tickets.title}</h3>
           <ul class="rules">
-            {activity.tickets.map(({ ticket, party, engineer, state }) => (
+            {activity.tickets.map(({ ticket, party, engineer, state, staff, account }) => (
               <li key={ticket}>
                 <a href={linkTo("border")}>{tickets.name(ticket)}</a>
                 {colon}
-                {plain(engineer)} ({plain(party)}) · {tickets.states[state]}
+                {plain(engineer)} ({plain(party)}) · {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : t.logs.name} · {tickets.states[state]}
               </li>
             ))}
           </ul>

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { ticketTermsOf } from "../../agreement/approvals";
 import { hasEnded } from "../../agreement/ends";
 import type { Plan } from "../../agreement/plan";
-import { type Endpoint, labelOf, type TicketTerms } from "../../agreement/workloads";
+import { type Endpoint, isForSubjects, labelOf, type TicketTerms } from "../../agreement/workloads";
 import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { keyOf, type Place, placeOf } from "../../log/disclosed";
 import { countsTowards } from "../../parts/country-filter";
@@ -34,8 +34,9 @@ interface Row {
   place: Place | undefined;
   passage: Passage | undefined;
   isInForce: boolean;
-  /** Set for a log reader. */
+  /** Set for a log reader and for staff. */
   request: TicketTerms | undefined;
+  hasUncountedAdministrators: boolean;
 }
 
 /** The endpoints of `plan`, then those of earlier versions that had traffic. The log cannot rule that out for an origin. */
@@ -55,7 +56,8 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
           place,
           passage,
           isInForce: version === plan,
-          request: endpoint.kind === "logs" ? ticketTermsOf(version, endpoint.workload) : undefined,
+          request: ["logs", "staff"].includes(endpoint.kind) ? ticketTermsOf(version, endpoint.workload, endpoint.kind === "staff") : undefined,
+          hasUncountedAdministrators: isForSubjects(endpoint) && !ticketTermsOf(version, endpoint.workload, true),
         });
     }
   }
@@ -71,7 +73,7 @@ function Usage({ row: { endpoint, passage, request }, traffic: { since, until } 
     number,
     binaryBytes,
   } = useWords();
-  if (endpoint.kind === "origin")
+  if (endpoint.kind === "origin" || endpoint.kind === "staff")
     return (
       <>
         {[columns.connections, columns.sent].map((label) => (
@@ -143,6 +145,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
             const address = plain(endpoint.address);
             const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
             const apps = endpoint.https?.appRedirects ?? [];
+            const staffPaths = endpoint.https?.staffPaths ?? [];
             return (
               <tr key={i}>
                 <th scope="row">
@@ -150,7 +153,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   {plain(endpoint.name)}
                   <small>
                     {request
-                      ? t.logs.access
+                      ? (endpoint.kind === "staff" ? common.admins.endpoint : t.logs.access)
                       : endpoint.kind === "port"
                         ? t.port(address)
                         : endpoint.kind === "origin"
@@ -161,20 +164,22 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
                   {hosts && !endpoint.https?.isReportOnly && <small>{endpoint.https?.isIsolated ? t.browser.isolated : t.browser.notIsolated}</small>}
                   {hosts && apps.length > 0 && <small>{t.browser.apps(list(apps.map(plain)))}</small>}
+                  {hosts && staffPaths.length > 0 && <small>{common.admins.paths(list(staffPaths.map(plain)))}</small>}
                   {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
                   {endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
+                  {row.hasUncountedAdministrators && <small class="refused">{common.admins.uncountedPort}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}
                   {!isInForce && <small>{common.border.earlier}</small>}
                 </th>
                 <td data-label={columns.party}>
-                  {plain(endpoint.party) || t.subjects}
+                  {plain(endpoint.party) || (endpoint.isStaffPort ? common.admins.port : t.subjects)}
                   {place ? (
                     <small class={place.abroad ? "abroad" : ""}>
                       {countries(place.countries)}
                       {place.abroad && `, ${common.agreement.abroad}`}
                     </small>
                   ) : (
-                    <small>{t.subjectsText}</small>
+                    <small>{endpoint.isStaffPort ? common.admins.portText : t.subjectsText}</small>
                   )}
                 </td>
                 <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>

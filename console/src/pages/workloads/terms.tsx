@@ -3,12 +3,33 @@ import type { VNode } from "preact";
 import { holdingsOf } from "../../agreement/holdings";
 import type { Plan } from "../../agreement/plan";
 import { markOf, MARKS } from "../../agreement/sheet";
-import type { Workload } from "../../agreement/workloads";
+import { hasStaffPort, hasUncountedAdministrators, isForSubjects, staffPartiesOf, type Workload } from "../../agreement/workloads";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { Standing } from "../orders/order";
 import { Endpoints } from "./endpoints";
+
+function StaffTerms({ workload }: { workload: Workload }): VNode | null {
+  const { t: all, duration, list } = useWords();
+  const t = all.admins.terms;
+  const { staff } = workload;
+  if (!staff && !hasUncountedAdministrators(workload)) return null;
+  return (
+    <div>
+      <dt>{t.title}</dt>
+      {staff ? (
+        <dd>
+          {t.who(list(staffPartiesOf(workload).map(plain)), plain(staff.request.approver), duration(staff.request.minutes * 60))}
+          <small>{staff.hasRights ? t.mirror(duration(staff.confirmSeconds)) : t.noRights}</small>
+          {staff.except.length > 0 && <small>{t.except(list(staff.except.map(plain)))}</small>}
+        </dd>
+      ) : (
+        <dd class="refused">{t.missing}</dd>
+      )}
+    </div>
+  );
+}
 
 /** What the agreement lets one workload hold and reach. */
 export function Terms({ plan, workload, standing }: { plan: Plan; workload: Workload; standing?: Standing[] | undefined }): VNode {
@@ -60,6 +81,7 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
             {groups.length === 0 ? none : <small>{t.holdsText}</small>}
           </dd>
         </div>
+        <StaffTerms workload={workload} />
         <div>
           <dt>{custody.snapshots.title}</dt>
           <dd>
@@ -77,7 +99,9 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
 
 /** Says which assurances Holdfast enforces, which rest on a party's word, and what confinement does not cover. */
 export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
-  const { rests: t, browser } = useWords().t.workloads;
+  const { workloads: { rests: t, browser }, admins: { rests: admins } } = useWords().t;
+  const hasStaff = workloads.some(({ staff }) => staff);
+  const hasRights = workloads.some(({ staff }) => staff?.hasRights);
   const endpoints = workloads.flatMap((one) => one.endpoints);
   const hasCluster = workloads.some(({ isKubernetes }) => isKubernetes);
   const borders = endpoints.filter(({ kind }) => kind === "port").map(({ https }) => https?.isReportOnly === false);
@@ -89,17 +113,22 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
     hasBorder && browser.dns,
     endpoints.some(({ https }) => https?.appRedirects.length) && browser.appsWord,
     endpoints.some(({ kind, party }) => kind === "port" && party) && t.partyPort,
-    endpoints.some(({ party }) => !party) && t.subjectsPort,
+    endpoints.some(isForSubjects) && t.subjectsPort,
     workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
     workloads.some(({ request }) => request) && t.engineer,
+    hasStaff && admins.keyboard,
+    hasRights && admins.roles,
+    workloads.some(({ staff }) => staff?.hasRights === false) && admins.noRights,
   ].filter(Boolean);
   const groups = [
-    [t.enforced, [...t.enforcedItems, ...(hasBorder ? [browser.enforced] : [])]],
+    [t.enforced, [...t.enforcedItems, ...(hasBorder ? [browser.enforced] : []), ...(hasRights ? [admins.rights] : []), ...(workloads.some(hasStaffPort) ? [admins.port] : [])]],
     [t.word, words],
     [
       t.open,
       [
         ...t.openItems,
+        ...(workloads.some(hasUncountedAdministrators) ? [admins.uncounted] : []),
+        ...(hasStaff ? [admins.open] : []),
         ...(hasCluster ? t.openInCluster : []),
         ...(hasBorder ? [browser.gaps, browser.otherSites] : []),
         ...(borders.includes(false) ? [browser.none] : []),

@@ -1,0 +1,119 @@
+import type { VNode } from "preact";
+
+import type { Told } from "../../log/report";
+import type { RightsCheck } from "../../log/staff-report";
+import type { StaffTold, TicketTold } from "../../log/tickets";
+import { plain } from "../../parts/plain";
+import { linkTo, useWords } from "../../state";
+
+function Decision({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
+  const { t: all, moment, list, duration } = useWords();
+  const t = all.admins.report;
+  const signers = list(ticket.signed_by.map(plain));
+  const undecided = ticket.state === "ended" ? t.undecided : t.waiting;
+  return (
+    <>
+      {staff.approved ? t.approved(signers, duration(staff.minutes * 60)) : signers ? t.refused(signers) : undecided}
+      {staff.approved && <small>{t.from(moment(staff.approved))}</small>}
+      {staff.approved && <small>{(ticket.state === "open" ? t.openUntil : t.ended)(moment(ticket.until))}</small>}
+      {ticket.reason && <small>{plain(ticket.reason)}</small>}
+    </>
+  );
+}
+
+function Access({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
+  const { t: all, moment, number } = useWords();
+  const t = all.admins.report;
+  const hadRights = staff.approved !== null && staff.access === "rights";
+  return (
+    <>
+      {hadRights && <div>{staff.granted ? t.granted(moment(staff.granted)) : t.ungranted}</div>}
+      {staff.granted && staff.rights_ended && <div>{t.rightsEnded(moment(staff.rights_ended))}</div>}
+      {hadRights && ticket.state === "ended" && !staff.rights_ended && <div class="refused">{t.unconfirmed}</div>}
+      {staff.last_sign_in && <div>{t.signIns(number(staff.sign_ins), moment(staff.last_sign_in))}</div>}
+      {!hadRights && !staff.last_sign_in && t.unused}
+    </>
+  );
+}
+
+function TicketRow({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
+  const { t: all, moment, countries } = useWords();
+  const t = all.admins.report;
+  return (
+    <tr>
+      <th scope="row">
+        {staff.engineer === null ? <span class="soft">{t.unnamed}</span> : <bdi>{plain(staff.engineer)}</bdi>}
+        <small>{plain(ticket.party)}</small>
+        <small class={staff.abroad ? "abroad" : ""}>
+          {countries(staff.countries)}
+          {staff.abroad && `, ${all.agreement.abroad}`}
+        </small>
+      </th>
+      <td data-label={t.why} class="whole">
+        {plain(ticket.purpose)}
+        <small>{all.admins.access[staff.access](plain(ticket.flow))}</small>
+        <small>
+          <a href={linkTo("evidence", { entry: ticket.ticket })}>{all.tickets.name(ticket.ticket)}</a>, {moment(ticket.asked)}
+        </small>
+      </td>
+      <td data-label={t.decision} class="whole">
+        <Decision ticket={ticket} staff={staff} />
+      </td>
+      <td data-label={t.access} class="whole">
+        <Access ticket={ticket} staff={staff} />
+      </td>
+    </tr>
+  );
+}
+
+function Checks({ checks }: { checks: RightsCheck[] }): VNode {
+  const { t: all, moment } = useWords();
+  const t = all.admins;
+  return (
+    <>
+      <h3>{t.report.checks}</h3>
+      <ul class="rules">
+        {checks.map(({ entry, at, workload, result, right }) => (
+          <li key={entry}>
+            <span class={!right || result === "unticketed" ? "refused" : ""}>
+              {right ? t.checks[result]?.(plain(workload)) : t.report.violation(plain(workload), plain(result))}
+            </span>
+            <small>
+              <a href={linkTo("evidence", { entry })}>{moment(at)}</a>
+            </small>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+/** Who could administer the apps in a report's period. `hasTerm` says whether one of its agreements has `staff`. */
+export function Administrators({ told, hasTerm }: { told: Told; hasTerm: boolean }): VNode | null {
+  const t = useWords().t.admins.report;
+  const rows = told.tickets.flatMap((ticket) => (ticket.staff ? [<TicketRow key={ticket.ticket} ticket={ticket} staff={ticket.staff} />] : []));
+  if (!hasTerm && rows.length === 0 && !told.rights_checks) return null;
+  return (
+    <section class="administrators" aria-labelledby="administrators">
+      <h2 id="administrators">{t.title}</h2>
+      <p class={rows.length > 0 ? "soft" : ""}>{rows.length > 0 ? t.text : t.none}</p>
+      {rows.length > 0 && (
+        <div class="scroll" tabIndex={0} role="region" aria-label={t.tickets}>
+          <table class="stacked endpoints">
+            <thead>
+              <tr>
+                {[t.who, t.why, t.decision, t.access].map((head) => (
+                  <th key={head} scope="col">
+                    {head}
+                  </th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>{rows}</tbody>
+          </table>
+        </div>
+      )}
+      {told.rights_checks && <Checks checks={told.rights_checks} />}
+    </section>
+  );
+}
