@@ -10,11 +10,12 @@ from machine import free_port
 class Confined:
     """Releases and runs a workload with the published port `in`. `terms` are its terms in the agreement, besides `runs-as` and `ports`."""
 
-    def __init__(self, bench: Any, name: str, inside_port: int, terms: str = "", https_host: str = "") -> None:
+    def __init__(self, bench: Any, name: str, inside_port: int, terms: str = "", https_host: str = "", staff_paths: str = "") -> None:
         if os.geteuid() != 0:
             raise SystemExit("confined workloads need root")
         parties = "  confined-us: {role: recipient, country: US, operated-by: oracle}\n  sink: {role: recipient, country: US}\n"
-        https = f", https: {{hosts: [{https_host}]}}" if https_host else ""
+        closed = f", staff-paths: [{staff_paths}]" if staff_paths else ""
+        https = f", https: {{hosts: [{https_host}]{closed}}}" if https_host else ""
         # The agreement of the tests ends with the section `changes`.
         ending = ("  suspend: {signed-by: overseer}\nauditors: [treasury]\n"
                   f"workloads:\n  {name}:\n    runs-as: confined-us\n{terms}"

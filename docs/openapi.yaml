@@ -2505,6 +2505,35 @@ paths:
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/sign-ins:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [gateways]
+      operationId: recordStaffSignIn
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Use up a link to a staff port, and record the sign-in
+      description: Once the entry is on disk, the policy lists the session until the ticket ends or the server restarts.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [link, session]
+              properties:
+                link: {type: string, description: The link's secret}
+                session: {type: string, description: The SHA-256 of the new cookie's value in hex}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{workload}/instances:
     parameters: [{$ref: '#/components/parameters/workload'}]
     post:
@@ -2556,6 +2585,7 @@ paths:
         - {name: prepared, in: query, description: 'At most 9 of `HASH:IMAGES:SECRETS`, separated by commas, with the words of an instance''s `prepared`', schema: {type: string}}
         - {name: outcome, in: query, description: 'Under runc, the first result of the instance''s release', schema: {enum: [ready, failed]}}
         - {name: certificates, in: query, description: 'The validity of each HTTPS certificate in use, as START-END in Unix seconds, separated by commas', schema: {type: string}}
+        - {name: staff_ports, in: query, description: 'Where each staff port listens, as NAME:NUMBER, separated by commas. Links get that number', schema: {type: string}}
         - {name: unstartable, in: query, description: The hash of a newer release whose containers cannot be created, schema: {type: string}}
         - name: serving
           in: query
@@ -3116,6 +3146,40 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/tickets/{ticket}/links:
+    parameters: [{name: ticket, in: path, required: true, schema: {type: integer, minimum: 0}, example: 1041}]
+    post:
+      tags: [governing]
+      operationId: createStaffLinks
+      summary: Get a single-use link to each host of the workload's staff ports (requester only)
+      description: |
+        The ticket must be for staff, and open. Nothing is logged until a link is used. A conflict means that the ticket opens no port
+        (ticket.port), or that no gateway serves one (workload.staff.unserved). `holdfast ticket open` sends this request.
+      responses:
+        '201':
+          description: The links. A GET of one sets the staff cookie, and redirects to `/`.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ticket, workload, expires, until, links]
+                properties:
+                  ticket: {type: integer}
+                  workload: {type: string}
+                  expires: {type: string, format: date-time, description: When the unused links expire}
+                  until: {type: string, format: date-time, description: When the ticket ends}
+                  links:
+                    type: array
+                    items:
+                      type: object
+                      required: [port, host, url]
+                      properties: {port: {type: string}, host: {type: string}, url: {type: string}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/notices:
     get:
@@ -4407,7 +4471,9 @@ components:
         - type: object
           required: [to, from, proxy_protocol]
           properties:
-            to: {type: string, description: '`subjects`, or a party'}
+            to: {type: string, description: '`subjects`, `staff`, or a party'}
+            links: {type: array, items: {type: string}, description: "Of a staff port in a gateway's policy: the SHA-256 of each unused link's secret, for the open tickets"}
+            sessions: {type: array, items: {type: string}, description: Likewise of each cookie that the port admits}
             from: {type: array, items: {type: string}, description: The address ranges that may connect. Empty if any address may}
             proxy_protocol: {type: boolean, description: True if the workload gets each client's address}
             https:
@@ -4421,6 +4487,8 @@ components:
                 report_only: {type: boolean}
                 isolated: {type: boolean}
                 app_redirects: {type: array, items: {type: string}, description: 'Schemes such as `app.shop://`, and `loopback`'}
+                staff: {const: true, description: Only for a staff port}
+                staff_paths: {type: array, items: {type: string}, description: Only if the port closes any}
                 state:
                   type: object
                   description: |
@@ -4429,6 +4497,10 @@ components:
                   properties:
                     open: {type: boolean}
                     closed: {type: string}
+                    staff:
+                      type: object
+                      description: In the same way, the state of a staff port, or of a port with staff paths.
+                      properties: {open: {type: boolean}, closed: {type: string}}
                 open: {type: boolean, description: Only in a gateway's policy}
                 closed: {type: string}
                 origins:

@@ -1,4 +1,6 @@
-"""The Django site through an HTTPS port, and through the same nginx configuration without the gateway."""
+"""The Django site through an HTTPS port, and through the same nginx configuration without the gateway.
+
+HTTPS_AGAINST names a commit or a program, whose gateway is the baseline of a port with staff paths."""
 import concurrent.futures
 import contextlib
 import copy
@@ -15,20 +17,23 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+import against
 from confined import Confined
 from deployment import WAIT_SECONDS, stop_process, wait_for, write_site_secrets
 from django_session import LOGIN, Session
 from https_port import HttpsPort
 from images import HERE, IMAGES, build_images, build_web_image
-from machine import program
+from machine import cpu_seconds, program
 from oci_image import file_layer
-from workload_rig import descendants, program_of  # type: ignore[import]
+from workload_rig import Image, descendants, program_of  # type: ignore[import]
 
 NEEDS = ("nginx-light",)
 HOST, NGINX_FOLDER = "site.localhost", "/run/holdfast-sandbox"
 STATIC_FOLDER = "/usr/lib/python3/dist-packages/django/contrib/admin/static"
 SMALL_FILE, DOWNLOAD, DOWNLOAD_BYTES = "/static/admin/css/login.css", "/static/download", 40 << 20
 DOWNLOADERS = 8  # one for each of gunicorn's threads
+STAFF_PATHS, PUBLIC_PATH = "/admin, /-/admin, /api/v1/admin", "/api/v1/repos/ana/notes/issues?page=2"
+FAST_APP = "daemon off; master_process off; pid {0}/app.pid; events {{}} http {{ access_log off; server {{ listen 8000; return 200 ok; }} }}"
 
 
 def start_site(confined: Confined) -> tuple[HttpsPort, str]:
@@ -46,12 +51,17 @@ def start_site(confined: Confined) -> tuple[HttpsPort, str]:
     return port, password
 
 
+def nginx_master(confined: Confined) -> int:
+    master, = (pid for pid in descendants(confined.process.pid) if program_of(pid).startswith("nginx: master"))
+    return int(master)
+
+
 def start_baseline(confined: Confined, port: HttpsPort, cleanup: contextlib.ExitStack) -> HttpsPort:
     """Runs a copy of the port's nginx in the sandbox's network, where it reaches the same app. It inherits a TCP listener from outside."""
-    master, = (pid for pid in descendants(confined.process.pid) if program_of(pid).startswith("nginx: master"))
-    folder, direct = confined.folder / "baseline", copy.copy(port)
+    master, folder, direct = nginx_master(confined), confined.folder / "baseline", copy.copy(port)
+    # The gateway's sockets and its pipe cannot be copied.
     shutil.copytree(f"/proc/{master}/root{NGINX_FOLDER}", folder,
-                    ignore=lambda parent, names: [name for name in names if pathlib.Path(parent, name).is_socket()])
+                    ignore=lambda parent, names: [name for name in names if (path := pathlib.Path(parent, name)).is_socket() or path.is_fifo()])
     with socket.create_server(("127.0.0.1", 0)) as listener:
         listener.setblocking(False)
         direct.number = listener.getsockname()[1]
@@ -124,7 +134,47 @@ def compare(bench: Any, name: str, work: str, unit: str, sample: Callable[[Any],
     bench.table.row(name, work, unit, ours, peer, baseline, **target)
 
 
+def start_fast_site(bench: Any, host: str, staff_paths: str, gateway: str, cleanup: contextlib.ExitStack) -> tuple[Confined, HttpsPort]:
+    """Django would hide the port's cost, so the app is an nginx in the sandbox's network that returns two bytes."""
+    confined = Confined(bench, "site", 8000, https_host=host, staff_paths=staff_paths)
+    cleanup.callback(confined.stop)
+    folder, port = confined.folder, HttpsPort(confined.folder, host, confined.port)
+    Image(Cmd=["sleep", "3600"]).save(folder / "idle.tar")
+    (folder / "site.yaml").write_text("workload: site\nversion: 1\ncontainers:\n  idle: {image: idle.tar}\n")
+    (folder / "app.conf").write_text(FAST_APP.format(folder))
+    if gateway:
+        confined.deployment.binary = pathlib.Path(gateway).resolve()
+    confined.start(folder / "site.yaml", "--image", "idle.tar", *port.certificates.flags)
+    confined.deployment.wait_while_running("site", confined.process, lambda: "is served with" in (folder / "site.log").read_text(), "nginx")
+    app = ["nsenter", f"--net=/proc/{nginx_master(confined)}/ns/net", program("nginx"), "-e", folder / "errors", "-c", folder / "app.conf"]
+    cleanup.callback(stop_process, subprocess.Popen(app))
+    wait_for(lambda: port.responds(PUBLIC_PATH), "the app")
+    assert port.responds("/admin") != bool(staff_paths), "the port does not follow its staff paths"
+    return confined, port
+
+
+def requests_per_cpu_second(site: tuple[Confined, HttpsPort]) -> float:
+    """The time is that of the gateway and its nginx, during one second of load on 32 connections."""
+    confined, port = site
+    processes = [confined.process.pid, *descendants(nginx_master(confined))]
+    before = cpu_seconds(*processes)
+    report = subprocess.check_output(["wrk", "-t1", "-c32", "-d1s", "-H", f"Host: {port.host}", f"https://127.0.0.1:{port.number}{PUBLIC_PATH}"],
+                                     text=True, timeout=WAIT_SECONDS)
+    assert "Non-2xx" not in report, report
+    return int(re.findall(r"(\d+) requests in", report)[0]) / float(cpu_seconds(*processes) - before)
+
+
+def measure_staff_paths(bench: Any) -> None:
+    earlier = os.environ.get("HTTPS_AGAINST", "")
+    gateway = earlier if not earlier or os.path.isfile(earlier) else str(against.build_commit(against.resolve_commit(earlier)) / "bin/holdfast")
+    with contextlib.ExitStack() as cleanup:
+        sites = [start_fast_site(bench, "closed.localhost", STAFF_PATHS, "", cleanup), start_fast_site(bench, "open.localhost", "", gateway, cleanup)]
+        compare(bench, "https_staff_paths", "small requests on a public port with three staff paths", "requests/CPU s", requests_per_cpu_second,
+                sites, f"a port without them, on the gateway of {earlier or 'this build'}", reach=0.95)
+
+
 def measure(bench: Any) -> None:
+    measure_staff_paths(bench)
     with contextlib.ExitStack() as cleanup:
         confined = Confined(bench, "site", 8000, https_host=HOST)
         cleanup.callback(confined.stop)

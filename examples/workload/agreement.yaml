@@ -1,4 +1,5 @@
 # The operator's Django site runs at the trustee. It serves its users, and may reach one mail server.
+# Its admin pages are open only to a domestic help desk, under a ticket.
 # The vault mirrors the site's accounts, and the operator gets a token of each address. `holdfast dev` fills in the keys.
 holdfast: 1
 agreement: django-site
@@ -14,6 +15,7 @@ parties:
   treasury:  {role: overseer,  country: US}
   site-us:   {role: recipient, country: US, operated-by: oracle}  # the confined site
   mailer:    {role: recipient, country: US}                       # a mail provider
+  help-us:   {role: recipient, country: US}                       # its staff administer the site
 
 auditors: [treasury]                                              # sees byte counts and blocked attempts
 
@@ -33,8 +35,11 @@ workloads:
     collects: [user.name, user.contact.email, user.account.username, user.authorization.password]
     destinations:
       mail: {host: mail.example, port: 2525, protocol: smtp, party: mailer, use: essential.service.notifications.email, limit: 10MiB per day}
+    # Django's superuser has powers only below /admin, which the public port closes. That makes `rights: none` true.
+    staff: {to: [help-us], use: essential.service.operations.support, approved-by: trustee, for-at-most: 8h, rights: none}
     ports:
-      web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
+      web:  {port: 8000, to: subjects, limit: 100MiB per address and hour, https: {hosts: [site.localhost], staff-paths: [/admin]}}
+      desk: {port: 8000, to: staff,    limit: 100MiB per address and hour, https: {hosts: [desk.localhost]}}
 
 flows:
   support:

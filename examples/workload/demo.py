@@ -11,18 +11,23 @@ import time
 from typing import Any
 
 import mocks
-from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, responds, stop_process, wait_for
+from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, stop_process, wait_for
+from https_port import HttpsPort
 from images import HERE, IMAGES
-from site_demo import NEW_ADDRESS, USER_IDS, SiteDemo, erase_in_my_data, expect, heading, main, webdriver
+from site_demo import NEW_ADDRESS, USER_IDS, SiteDemo, erase_in_my_data, expect, heading, main
 
 MIRRORED_ADDRESS = "mira@lind.example"
 MIRROR_STATE = "state/workloads/site/volumes/mirror"
 EXIT_NOT_FOUND = 5
+SITE_HOST, DESK_HOST, STAFF = "site.localhost", "desk.localhost", "help-us"
+PUBLIC_PAGE = "/accounts/password_reset/"
 
 
 class Demo(SiteDemo):
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         super().__init__(binary, folder, cleanup, folder / "secrets", mocks.TELEMETRY_ADDRESS)
+        self.public, self.desk_port = HttpsPort(folder, SITE_HOST, self.port, DESK_HOST), mocks.available_port("127.0.0.1", 8443)
+        self.url, self.ticket = self.public.url, ""
         (folder / "images").symlink_to(IMAGES)
         # The mocks use other ports if theirs are taken.
         replacements = {str(mocks.MAIL_PORT): str(self.mail.port), str(mocks.TELEMETRY_PORT): str(self.telemetry.port),
@@ -31,6 +36,10 @@ class Demo(SiteDemo):
             text = re.sub("|".join(map(re.escape, replacements)), lambda found: replacements[found[0]], (HERE / name).read_text())
             (folder / name).write_text(text)
 
+    @property
+    def admin_url(self) -> str:
+        return f"https://{DESK_HOST}:{self.desk_port}"
+
     def start_site(self) -> None:
         heading("3. The operator submits the first release, all three sign it, and the trustee runs it")
         self.deployment.release("site", "site-1.yaml")
@@ -38,7 +47,8 @@ class Demo(SiteDemo):
         network = [word for host, address in ((mocks.MAIL_HOST, mocks.MAIL_ADDRESS), (mocks.TELEMETRY_HOST, mocks.TELEMETRY_ADDRESS))
                    for word in ("--resolve", f"{host}={address}", "--allow-address", address)]
         images = [word for name in ("database", "web-1", "web-2", "mirror") for word in ("--image", f"images/{name}")]
-        self.site = self.deployment.start("site", "site-us", *images, "--secrets", "secrets", "--publish", f"web=127.0.0.1:{self.port}", *network)
+        ports = ["--publish", f"web=127.0.0.1:{self.port}", "--publish", f"desk=127.0.0.1:{self.desk_port}", *self.public.certificates.flags]
+        self.site = self.deployment.start("site", "site-us", *images, "--secrets", "secrets", *ports, *network)
         self.cleanup.callback(stop_process, self.site)
         self.wait_for_site(1)
 
@@ -46,14 +56,42 @@ class Demo(SiteDemo):
         def is_serving() -> bool:
             # The earlier version still serves after the gateway has announced this one.
             instances = self.deployment.status("site")["instances"]
-            return any(each["version"] == version for each in instances) and responds(self.port, "/admin/login/")
+            return any(each["version"] == version for each in instances) and self.public.responds(PUBLIC_PAGE)
         self.deployment.wait_while_running("site", self.site, is_serving, f"version {version} of the site")
         print(f"Version {version} serves {self.url}")
 
     def edit_user(self, browser: Any) -> None:
-        heading("4. A browser logs in and edits a user")
+        heading("4. Django's admin is closed until the trustee approves a ticket. An engineer then logs in and edits a user")
+        browser.open(self.url + "/admin/")
+        browser.shows("404 Not Found")
+        print(f"Chromium got 404 at {self.url}/admin/.")
+        self.expect_no_admin(browser)
+        self.approve_ticket()
         self.log_in(browser)
         self.change_address(browser, NEW_ADDRESS)
+
+    def expect_no_admin(self, browser: Any) -> None:
+        def is_refused() -> bool:
+            browser.open(self.admin_url + "/admin/auth/user/")
+            return "staff with an open ticket" in browser.text()
+        wait_for(is_refused, "the staff port to ask for a ticket")
+        print(f"Chromium was asked for a ticket at {self.admin_url}.")
+
+    def approve_ticket(self) -> None:
+        asked = self.deployment.holdfast("ticket", "ask", "site", "--engineer", "employee 4711", "--purpose", "correct an address", "--as", STAFF)
+        self.ticket = asked.split()[1].rstrip(":")
+        self.deployment.holdfast("ticket", "approve", self.ticket, "--key", self.deployment.key(TRUSTEE))
+
+    def open_login_page(self, browser: Any) -> None:
+        browser.open(self.admin_url)
+        browser.call("DELETE", "/cookie")
+        browser.open(self.deployment.holdfast("ticket", "open", self.ticket, "--as", STAFF).strip())
+
+    def end_ticket(self, browser: Any) -> None:
+        heading("14. The ticket ends. The browser keeps its cookies, and is refused")
+        expect(self.list_users(browser) == ["admin"], "Django's admin to be open until the ticket ends")
+        self.deployment.holdfast("ticket", "end", self.ticket, "--as", STAFF)
+        self.expect_no_admin(browser)
 
     def delete_users(self, browser: Any, *names: str) -> None:
         self.list_users(browser)
@@ -152,7 +190,7 @@ class Demo(SiteDemo):
 
     def erase_from_my_data(self, browser: Any) -> None:
         def is_in_admin_log() -> bool:
-            browser.open(self.url + "/admin/")
+            browser.open(self.admin_url + "/admin/")
             return "mira" in browser.run("return document.querySelector('#recent-actions-module').innerText")
 
         heading("13. A person who erases themselves in My data disappears from Django's tables")
@@ -173,7 +211,7 @@ class Demo(SiteDemo):
         heading("2. The parties agree that the site serves its users and reaches one mail server, and that the operator gets only tokens")
         self.start_holdfast()
         self.start_site()
-        with contextlib.closing(webdriver.Browser(self.folder, 1280, 900)) as browser:
+        with contextlib.closing(self.public.open_browser(self.folder, 1280, 900)) as browser:
             self.edit_user(browser)
             heading("5. A password-reset mail reaches the agreed mail server")
             self.reset_password(browser)
@@ -183,10 +221,14 @@ class Demo(SiteDemo):
             self.change_token(browser)
             self.erase_from_django(browser)
             self.erase_from_my_data(browser)
-        heading("14. The overseer verifies the evidence")
+            self.end_ticket(browser)
+        heading("15. The overseer verifies the evidence")
         self.verify()
         if os.environ.get("KEEP"):
-            self.keep_running(f"holdfast mirror status --state {MIRROR_STATE}")
+            self.approve_ticket()
+            self.deployment.holdfast("ticket", "open", self.ticket, "--as", STAFF)
+            self.keep_running(f"holdfast ticket open {self.ticket} --as {STAFF}   # a new link; the browser warns of the demo's certificate\n"
+                              f"           holdfast mirror status --state {MIRROR_STATE}")
 
 
 if __name__ == "__main__":

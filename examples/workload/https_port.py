@@ -14,10 +14,10 @@ https_rig: Any = importlib.import_module("https_rig")  # site_demo has put the t
 
 
 class HttpsPort:
-    def __init__(self, folder: pathlib.Path, host: str, number: int) -> None:
+    def __init__(self, folder: pathlib.Path, host: str, number: int, *other_hosts: str) -> None:
         self.host, self.number = host, number
         self.certificates = https_rig.Certificates(folder)
-        self.certificates.issue(host)
+        self.certificates.issue(host, *other_hosts)
 
     @property
     def url(self) -> str:

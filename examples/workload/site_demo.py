@@ -55,6 +55,10 @@ class SiteDemo:
         self.port = mocks.available_port("127.0.0.1", 8000)
         self.url = f"http://127.0.0.1:{self.port}"
 
+    @property
+    def admin_url(self) -> str:
+        return self.url
+
     def probe_telemetry(self) -> None:
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.telemetry_endpoint}/", timeout=WAIT_SECONDS).close()
         expect(self.telemetry.connections == 1, "the telemetry server to count a connection from outside the sandbox")
@@ -66,10 +70,13 @@ class SiteDemo:
         print(agreement[agreement.index("workloads:"):agreement.index("changes:")].rstrip())
         self.deployment.serve(port, self.cleanup)
 
-    def log_in(self, browser: Any) -> None:
+    def open_login_page(self, browser: Any) -> None:
         browser.open(self.url)
         browser.call("DELETE", "/cookie")
         browser.open(self.url)
+
+    def log_in(self, browser: Any) -> None:
+        self.open_login_page(browser)
         browser.type("Username:", "admin")
         browser.type("Password:", self.password)
         browser.click("input[type=submit]")
@@ -87,7 +94,7 @@ class SiteDemo:
         print(f"Chromium changed mira's address to {address}. Django says: {browser.run('return document.querySelector(`.success`).innerText')}")
 
     def list_users(self, browser: Any) -> list[str]:
-        browser.open(self.url + "/admin/auth/user/")
+        browser.open(self.admin_url + "/admin/auth/user/")
         return list(browser.run("return [...document.querySelectorAll('.field-username')].map(cell => cell.innerText)"))
 
     def fill_in_reset_form(self, browser: Any) -> None:
@@ -114,7 +121,7 @@ class SiteDemo:
     def keep_running(self, command: str) -> None:
         heading("Everything is still running")
         with contextlib.suppress(KeyboardInterrupt):
-            print(f"The site   {self.url}, as admin with the password {self.password}\n"
+            print(f"The site   {self.admin_url}, as admin with the password {self.password}\n"
                   f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
                   "           holdfast workload list --as treasury\n"
                   f"           {command}\n"

@@ -34,8 +34,8 @@ std::map<std::string, server::Endpoint> port_addresses(const Site& site, const a
       const bool is_given = given != site.published.end();
       const server::Endpoint endpoint =
           is_given ? given->second : server::Endpoint{"0.0.0.0", port.https ? kHttps : port.port};
-      // A party's port may rely on a private network, so it is never opened to all by default.
-      const bool is_placed = is_given || (!port.party && taken.insert(endpoint.port).second);
+      // A port for a party or for staff may rely on a private network, so it is never opened to all by default.
+      const bool is_placed = is_given || (port.is_for_subjects() && taken.insert(endpoint.port).second);
       if (is_placed && each.name == workload.name) out[port.name] = endpoint;
     }
   }

@@ -194,11 +194,12 @@ class Instance {
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
     const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_,
-                        certificates = gateway_.certificate_validities()] {
+                        certificates = gateway_.certificate_validities(), staff_ports = gateway_.staff_port_numbers()] {
       InstanceState reported = state();
       reported.outcome = outcome;
       reported.unstartable = unstartable;
       reported.certificates = certificates;
+      reported.staff_ports = staff_ports;
       return control_.policy(seen, reported);
     };
     const auto register_again = [this] { return log_start(); };

@@ -44,6 +44,12 @@ class Certificates:
                     "-addext", "subjectAltName=" + ",".join(f"DNS:{host}" for host in hosts), clock=("faketime", at) if at else ())
         return ssl.PEM_cert_to_DER_cert(self.cert.read_text())
 
+    def listener(self):
+        """The socket of a server that has the site's certificate, but is not its gateway."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.cert, self.key)
+        return context.wrap_socket(socket.socket(), server_side=True)
+
     def connect(self, port, host=HOST, source="127.0.0.1"):
         """A connection to 127.0.0.1, also when it reconnects."""
         connection = http.client.HTTPSConnection(host, port, context=self.context)

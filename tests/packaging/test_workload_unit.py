@@ -1,5 +1,6 @@
 """The packaged holdfast-workload@.service under a real systemd: it outlasts an upgrade, restarts after a crash, and stays stopped when told to."""
 import pathlib
+import re
 import shutil
 import sys
 
@@ -21,7 +22,9 @@ def release_site(machine, tmp_path):  # noqa: F811
     layer = oci_image.file_layer({pathlib.Path("/bin/busybox"): "/bin/busybox", tmp_path / "limits": "/www/cgi-bin/limits"})
     oci_image.write_layout(machine.path(f"{INBOX}/web"), [layer], {"Cmd": ["/bin/busybox", "httpd", "-f", "-p", "8000", "-h", "/www"]})
     machine.path(f"{FOLDER}/site.yaml").write_text(f"workload: site\nversion: 1\ncontainers:\n  web: {{image: {INBOX}/web}}\n")
-    shutil.copy(ROOT / "examples/workload/agreement.yaml", machine.path(FOLDER))
+    # One plain port needs neither nginx nor a certificate.
+    agreement = re.sub(r" +(staff|desk):.*\n|, https: \{.*?\}", "", (ROOT / "examples/workload/agreement.yaml").read_text())
+    machine.path(f"{FOLDER}/agreement.yaml").write_text(agreement)
     machine("systemd-run", "--unit=trial", "holdfast", "dev", f"{FOLDER}/agreement.yaml", "--keep", f"{FOLDER}/hf")
     trial, statement = ("--dir", f"{FOLDER}/hf"), f"{FOLDER}/site.statement"
     wait_for(lambda: machine("holdfast", "workload", "list", *trial, "--as", "oracle", check=False).stdout.startswith("site"), "the agreement")

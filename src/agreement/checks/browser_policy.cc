@@ -69,7 +69,9 @@ bool is_narrowed(const BrowserPolicy& previous, const BrowserPolicy& next) {
   };
   if (loses_one(previous.hosts, next.hosts)) return true;
   // A policy without hosts has served nothing yet.
-  if (next.is_report_only || previous.hosts.empty()) return false;
+  if (previous.hosts.empty()) return false;
+  if (previous.is_staff != next.is_staff || loses_one(next.staff_paths, previous.staff_paths)) return true;
+  if (next.is_report_only) return false;
   return previous.is_report_only || (next.is_isolated && !previous.is_isolated) ||
          loses_one(previous.origins, next.origins) || loses_one(previous.app_redirects, next.app_redirects);
 }

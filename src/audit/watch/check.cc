@@ -54,6 +54,12 @@ bool leaves_border(const agreement::BrowserPolicy& policy, const std::string& lo
          std::ranges::count(policy.origins, "https://" + authority) == 0;
 }
 
+/// The app's own 401 does not show that the gateway checks tickets.
+bool asks_for_ticket(long status, const fetch::Headers& headers) {
+  return status == 401 &&
+         std::ranges::count(list_members(headers, "WWW-Authenticate"), agreement::kStaffAuthScheme) > 0;
+}
+
 std::string address_of(const Access& access, const Port& port, const std::string& host) {
   for (const std::string& key : {host, port.name, std::string()}) {
     if (const auto found = access.addresses.find(key); found != access.addresses.end()) return found->second;
@@ -73,7 +79,8 @@ HostResult check_host(const Port& port, const std::string& host, const Access& a
                       renewal_due};
   };
   if (!port.is_open)
-    return result(Outcome::closed, "was not checked: a suspension or the agreement's end has closed it");
+    return result(Outcome::closed,
+                  "was not checked: a suspension, the agreement's end or unconfirmed rights have closed it");
   // The second path gets an error page, to which a server may add other headers.
   for (const char* path : {"/", "/holdfast-header-check"}) {
     const auto response = fetch::probe_https("https://" + host + path, address_of(access, port, host), access.ca_file);
@@ -87,10 +94,13 @@ HostResult check_host(const Port& port, const std::string& host, const Access& a
     if (const auto faults = header_faults(port.policy, response->headers); !faults.empty())
       return result(Outcome::bad_headers,
                     fmt::format("does not send the agreed headers for {}: {}", path, fmt::join(faults, "; ")));
+    if (port.policy.is_staff && !asks_for_ticket(response->status, response->headers))
+      return result(Outcome::bad_headers, fmt::format("is for staff, but does not ask for a ticket at {}", path));
   }
   if (port.policy.is_report_only)
     return result(Outcome::report_only, "is report-only, as agreed, so its pages can contact any site");
-  return result(Outcome::enforced, "sends the agreed headers");
+  return result(Outcome::enforced,
+                port.policy.is_staff ? "sends the agreed headers, and asks for a ticket" : "sends the agreed headers");
 }
 
 }  // namespace

@@ -11,12 +11,13 @@ std::vector<https_check::Port> https_ports(const ledger::Ledger& ledger, UnixMil
     for (const agreement::PublishedPort& port : workload.ports) {
       if (!port.https) continue;
       const agreement::HttpsTerms& terms = *port.https;
-      agreement::BrowserPolicy policy{terms.hosts, {}, terms.is_report_only, terms.is_isolated, terms.app_redirects};
+      agreement::BrowserPolicy policy{
+          terms.hosts,       {},           terms.is_report_only, terms.is_isolated, terms.app_redirects,
+          terms.staff_paths, port.is_staff};
       for (const agreement::BrowserOrigin& each : terms.origins) {
         if (ledger.may_send(workload, each.party, now)) policy.origins.push_back(each.origin);
       }
-      out.push_back(
-          {workload.name, port.name, std::move(policy), ledger.may_send(workload, port.party, now).has_value()});
+      out.push_back({workload.name, port.name, std::move(policy), ledger.may_serve(workload, port, now).has_value()});
     }
   }
   return out;

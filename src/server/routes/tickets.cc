@@ -5,6 +5,7 @@
 #include "server/http/fields.h"
 #include "server/routes/routes.h"
 #include "trustee/governance/governance.h"
+#include "trustee/workloads/workloads.h"
 
 namespace holdfast::server {
 namespace {
@@ -30,12 +31,22 @@ Task<void> list_tickets(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Result<std::uint64_t> ticket_in_path(const Exchange& exchange) {
+  if (const auto ticket = parse_number(exchange.parameter(0))) return *ticket;
+  return fail(Code::invalid, "request.index", "ticket", "expected the number of a ticket, a whole number");
+}
+
+Task<void> create_staff_links(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const std::uint64_t ticket, ticket_in_path(exchange));
+  HF_CO_TRY(std::string links, service.trustee.workloads().staff_links(exchange.caller(), ticket));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(201, kJson, std::move(links));
+  co_return Result<void>{};
+}
+
 Task<void> end(Service& service, Exchange& exchange) {
-  const auto ticket = parse_number(exchange.parameter(0));
-  if (!ticket) {
-    co_return fail(Code::invalid, "request.index", "ticket", "expected the number of a ticket, a whole number");
-  }
-  HF_CO_TRY(const std::uint64_t receipt, co_await service.trustee.governance().end_ticket(exchange.caller(), *ticket));
+  HF_CO_TRY(const std::uint64_t ticket, ticket_in_path(exchange));
+  HF_CO_TRY(const std::uint64_t receipt, co_await service.trustee.governance().end_ticket(exchange.caller(), ticket));
   exchange.set_field("Holdfast-Receipt", std::to_string(receipt));
   exchange.answer(200, kJson, fmt::format("{{\"receipt\":{}}}\n", receipt));
   co_return Result<void>{};
@@ -57,6 +68,11 @@ std::vector<Operation> ticket_routes() {
       {{"POST", "/v1/tickets"}, Discloses::nothing(), Audience::certificate, ask},
       {{"GET", "/v1/tickets"}, Discloses::by(Via::log), Audience::anyone_plain, list_tickets},
       {{"DELETE", "/v1/tickets/{ticket}"}, Discloses::nothing(), Audience::certificate, end},
+      // A link is a secret, so the response is never stored for an idempotency key.
+      with_guards(Guards::none, {{"POST", "/v1/tickets/{ticket}/links"},
+                                 Discloses::by(Via::workload_staff),
+                                 Audience::certificate,
+                                 create_staff_links}),
   };
 }
 

@@ -119,6 +119,13 @@ Task<void> record_check(Service& service, Exchange& exchange) {
   co_return respond_with_receipt(exchange, 201, index);
 }
 
+Task<void> record_staff_sign_in(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  const auto index =
+      co_await service.trustee.workloads().sign_in(exchange.caller(), exchange.parameter(0), std::move(body));
+  co_return respond_with_receipt(exchange, 201, index);
+}
+
 Task<void> start_instance(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string body, co_await json_body(exchange));
   const auto index =
@@ -133,8 +140,9 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine", "seen",     "containers", "grace",       "rollout",
-                                                "serving", "prepared", "outcome",    "unstartable", "certificates"};
+  static constexpr std::string_view kKnown[] = {"machine",     "seen",         "containers", "grace",
+                                                "rollout",     "serving",      "prepared",   "outcome",
+                                                "unstartable", "certificates", "staff_ports"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
@@ -143,6 +151,7 @@ Task<void> show_policy(Service& service, Exchange& exchange) {
   request.prepared = query.text("prepared").value_or("");
   request.outcome = query.text("outcome").value_or("");
   request.unstartable = query.text("unstartable").value_or("");
+  request.staff_ports = query.text("staff_ports").value_or("");
   if (const auto serving = query.text("serving")) {
     request.serving = Hash::from(from_hex(*serving).value_or(""));
     if (!request.serving) co_return fail(Code::invalid, "request.query", "serving", "expected a release's hash in hex");
@@ -258,6 +267,7 @@ std::vector<Operation> workload_routes() {
       route({"GET", "/v1/workloads/{workload}/manifests/{hash}", false, true}, show_manifests),
       route({"POST", "/v1/workloads/{workload}/accesses"}, record_workload_access),
       route({"POST", "/v1/workloads/{workload}/checks"}, record_check),
+      route({"POST", "/v1/workloads/{workload}/sign-ins"}, record_staff_sign_in),
       route({"POST", "/v1/workloads/{workload}/instances"}, start_instance),
       route({"GET", "/v1/workloads/{workload}/instances/{instance}", false, true}, show_policy),
       route({"DELETE", "/v1/workloads/{workload}/instances/{instance}"}, stop_instance),

@@ -10,6 +10,7 @@
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/snapshots.h"
+#include "trustee/workloads/staff_passes.h"
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/fields.h"
 
@@ -68,9 +69,15 @@ void close_for_earlier_gateways(json::object& port) {
   if (!port.contains("https")) return;
   move_port_state(port, "https", "an HTTPS port");
   json::object& https = port.at("https").as_object();
-  if (!https.at("isolated").as_bool() && https.at("app_redirects").as_array().empty()) return;
+  constexpr std::string_view kOfStaff = "a port for staff, or with 'staff-paths'";
+  const bool concerns_staff = https.contains("staff") || https.contains("staff_paths");
+  if (!concerns_staff && !https.at("isolated").as_bool() && https.at("app_redirects").as_array().empty()) return;
   https["state"].emplace_object();
-  move_port_state(https, "state", "a port with 'isolated' or 'app-redirects'");
+  move_port_state(https, "state", concerns_staff ? kOfStaff : "a port with 'isolated' or 'app-redirects'");
+  if (!concerns_staff) return;
+  json::object& state = https.at("state").as_object();
+  state["staff"].emplace_object();
+  move_port_state(state, "staff", kOfStaff);
 }
 
 Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
@@ -239,22 +246,26 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
   json::array reads;
   boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
   const auto until = std::chrono::steady_clock::now() + kPolicyWait;
+  const auto count_changes = [this] { return impl_->state->orders_taken() + passes_->additions(); };
   while (true) {
     HF_CO_TRY(const auto active, impl_->active());
     HF_CO_CHECK(own_workload(*active->plan, caller, id.workload));
     // A server that cannot log an order must not keep connections open either.
     HF_CO_CHECK(impl_->clock.known());
     if (const auto failure = impl_->log_failure.load()) co_return tl::unexpected<Error>(*failure);
-    const std::uint64_t orders = impl_->state->orders_taken();
+    const std::uint64_t changes = count_changes();
     const UnixMillis now = impl_->clock.now();
     const auto read = [&](const ledger::Ledger& ledger) {
       Result<json::object> out = policy_of(ledger, id, request, now);
       if (out) (*out)["snapshot"] = snapshots_->demand(ledger, id.index, request.serving, now);
+      if (out) add_staff_passes(ledger, id.workload, *out, now);
       return out;
     };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));
     const std::optional<Contact> before = last_contact(id.index);
-    note_contact(id.index, {{}, containers, request.rollout, prepared, request.outcome, request.unstartable});
+    note_contact(
+        id.index,
+        {{}, containers, request.rollout, prepared, request.outcome, request.unstartable, request.staff_ports});
     if ((request.outcome == "failed" || !request.unstartable.empty()) &&
         (!before || before->outcome != request.outcome || before->unstartable != request.unstartable)) {
       keep_failure(*active->plan->find_workload(id.workload));
@@ -270,7 +281,7 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
       pause.expires_after(kPolicyCheckEvery);
       co_await pause.async_wait(kNoThrow);
       reads = take_reads(id.workload, request.machine);
-    } while (reads.empty() && impl_->state->orders_taken() == orders && std::chrono::steady_clock::now() < until);
+    } while (reads.empty() && count_changes() == changes && std::chrono::steady_clock::now() < until);
   }
 }
 

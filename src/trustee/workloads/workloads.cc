@@ -9,6 +9,7 @@
 #include "trustee/workloads/releases.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/snapshots.h"
+#include "trustee/workloads/staff_passes.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -71,18 +72,21 @@ void add_endpoint_state(json::object& endpoint, const Result<void>& may_send) {
 }
 
 json::object describe_https(const ledger::Ledger& ledger, const agreement::Workload& workload,
-                            const agreement::HttpsTerms& https, UnixMillis now) {
+                            const agreement::HttpsTerms& https, bool is_staff, UnixMillis now) {
   json::array origins;
   for (const agreement::BrowserOrigin& each : https.origins) {
     origins.push_back(
         json::object{{"origin", each.origin}, {"to", ledger.plan()->parties[each.party].name}, {"use", each.use}});
     add_endpoint_state(origins.back().as_object(), ledger.may_send(workload, each.party, now));
   }
-  return {{"hosts", json::value_from(https.hosts)},
-          {"origins", std::move(origins)},
-          {"report_only", https.is_report_only},
-          {"isolated", https.is_isolated},
-          {"app_redirects", json::value_from(https.app_redirects)}};
+  json::object out{{"hosts", json::value_from(https.hosts)},
+                   {"origins", std::move(origins)},
+                   {"report_only", https.is_report_only},
+                   {"isolated", https.is_isolated},
+                   {"app_redirects", json::value_from(https.app_redirects)}};
+  if (is_staff) out["staff"] = true;
+  if (!https.staff_paths.empty()) out["staff_paths"] = json::value_from(https.staff_paths);
+  return out;
 }
 
 json::array describe_proposals(const ledger::Ledger& ledger, const std::string& workload) {
@@ -162,7 +166,8 @@ json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::W
   }
   for (const agreement::PublishedPort& each : workload.ports) {
     ports.push_back(describe_port(plan, each));
-    if (each.https) ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, now);
+    if (each.https)
+      ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, each.is_staff, now);
     add_endpoint_state(ports.back().as_object(), ledger.may_serve(workload, each, now));
   }
   return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
@@ -200,7 +205,8 @@ Result<void> Trustee::check_confinement(const Caller& caller) const {
   return tl::unexpected<Error>(std::move(error));
 }
 
-Workloads::Workloads(Trustee::Impl& impl) : impl_(&impl), snapshots_(std::make_unique<Snapshots>(impl, *this)) {}
+Workloads::Workloads(Trustee::Impl& impl)
+    : impl_(&impl), snapshots_(std::make_unique<Snapshots>(impl, *this)), passes_(std::make_unique<StaffPasses>()) {}
 Workloads::~Workloads() = default;
 
 std::vector<std::string> Workloads::names() const {

@@ -14,9 +14,14 @@
 #include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
 
+namespace holdfast::ledger {
+class Ledger;
+}
+
 namespace holdfast::trustee {
 
 class Snapshots;
+class StaffPasses;
 
 /// The server's side of confined workloads. Requests and responses are JSON, as docs/openapi.yaml describes them.
 class Workloads {
@@ -44,6 +49,7 @@ class Workloads {
     std::string prepared{};         ///< HASH:IMAGES:SECRETS, separated by commas
     std::string outcome{};          ///< of the instance's release under runc
     std::string unstartable{};      ///< the hash of a newer release whose containers cannot be created
+    std::string staff_ports{};      ///< NAME:NUMBER at which each staff port listens, separated by commas
   };
 
   /// The workloads of the agreement in force, which is public.
@@ -69,8 +75,12 @@ class Workloads {
   Task<std::uint64_t> record_access(Caller caller, std::string workload, std::string request);
   /// Logs the result of `doctor --workload`.
   Task<std::uint64_t> record_check(Caller caller, std::string workload, std::string request);
+  /// A single-use link to each host of the staff ports, for the party that asked for this open ticket.
+  Result<std::string> staff_links(const Caller& caller, std::uint64_t ticket);
 
   // ---- for gateways
+  /// Uses a link up, logs the sign-in, and then adds the session to the policy. Returns the entry's index.
+  Task<std::uint64_t> sign_in(Caller caller, std::string workload, std::string request);
   /// Errors: not_found "module.unknown" for a release that was withdrawn, or never released unless `is_proposed`.
   Task<std::string> manifests(Caller caller, std::string workload, std::string hash_hex, bool is_proposed);
   /// Completes the read `id` that a policy has carried. It is ignored if the reader no longer waits.
@@ -93,7 +103,7 @@ class Workloads {
     boost::json::array containers;
     std::string rollout;
     boost::json::object prepared{};  ///< {images, secrets} by a release's hash
-    std::string outcome{}, unstartable{};
+    std::string outcome{}, unstartable{}, staff_ports{};
   };
   struct PendingRead {
     std::string workload, machine;
@@ -113,6 +123,12 @@ class Workloads {
   Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, boost::json::object request);
   /// The requests for this machine that no policy has carried yet.
   boost::json::array take_reads(const std::string& workload, const std::string& machine);
+  /// Where the oldest gateway that serves this staff port has published it; 0 if none does.
+  std::uint16_t published_number(const ledger::Ledger& ledger, const std::string& workload,
+                                 const std::string& port) const;
+  /// Gives each staff port of a policy the links and sessions of the open tickets.
+  void add_staff_passes(const ledger::Ledger& ledger, const std::string& workload, boost::json::object& policy,
+                        UnixMillis now) const;
 
   Trustee::Impl* impl_;
   std::mutex status_mutex_;  ///< held by fixed_status()
@@ -120,6 +136,7 @@ class Workloads {
   std::map<std::uint64_t, Contact> last_contact_;  ///< under contact_mutex_
   std::vector<std::weak_ptr<PendingRead>> reads_;  ///< under contact_mutex_
   std::unique_ptr<Snapshots> snapshots_;
+  std::unique_ptr<StaffPasses> passes_;
 };
 
 }  // namespace holdfast::trustee

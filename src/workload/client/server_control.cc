@@ -14,6 +14,25 @@ namespace {
 /// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
 constexpr std::chrono::seconds kControlTimeout{10}, kControlConnectTimeout{2};
 
+template <class Texts>
+Texts parse_texts(const boost::json::value& object, std::string_view name) {
+  Texts out;
+  for (const boost::json::value& each : json_items(object, name)) {
+    if (each.is_string()) out.insert(out.end(), std::string(each.get_string()));
+  }
+  return out;
+}
+
+/// The server hides a port's state from earlier gateways, one level deeper for each group of terms that they lack.
+const boost::json::value& innermost_state(const boost::json::value& endpoint) {
+  const boost::json::value* out = &endpoint;
+  for (const char* inner : {"https", "state", "staff"}) {
+    if (!json_member(*out, inner).is_object()) break;
+    out = &json_member(*out, inner);
+  }
+  return *out;
+}
+
 workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   using Protocol = agreement::Destination::Protocol;
   workload::Policy::Entry out;
@@ -35,8 +54,9 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   const boost::json::value& https = json_member(endpoint, "https");
   rule.is_https = https.is_object();
   if (rule.is_https) out.browser = parse_browser_policy(https);
-  const boost::json::value& inner = json_member(https, "state");
-  const boost::json::value& state = inner.is_object() ? inner : rule.is_https ? https : endpoint;
+  const boost::json::value& state = innermost_state(endpoint);
+  out.staff = {parse_texts<std::set<std::string>>(endpoint, "links"),
+               parse_texts<std::set<std::string>>(endpoint, "sessions")};
   if (json_member(state, "open") != true) out.closed = json_text(state, "closed") + ".";
   return out;
 }
@@ -67,15 +87,13 @@ Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& 
 
 agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
   agreement::BrowserPolicy out;
-  for (const boost::json::value& host : json_items(https, "hosts")) {
-    if (host.is_string()) out.hosts.emplace_back(host.get_string());
-  }
+  out.hosts = parse_texts<std::vector<std::string>>(https, "hosts");
   for (const boost::json::value& each : json_items(https, "origins")) {
     if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
   }
-  for (const boost::json::value& target : json_items(https, "app_redirects")) {
-    if (target.is_string()) out.app_redirects.emplace_back(target.get_string());
-  }
+  out.app_redirects = parse_texts<std::vector<std::string>>(https, "app_redirects");
+  out.staff_paths = parse_texts<std::vector<std::string>>(https, "staff_paths");
+  out.is_staff = json_member(https, "staff") == true;
   out.is_isolated = json_member(https, "isolated") == true;
   out.is_report_only = json_member(https, "report_only") == true;
   return out;
@@ -227,8 +245,10 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   const std::string with_state = fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
                                              state.rollout.empty() ? "" : "&rollout=", state.rollout);
   const std::string with_release = with_state + release_parameters(state);
-  auto sent = send("GET", with_release + (state.certificates.empty() ? "" : "&certificates=") + state.certificates);
-  if (!sent && sent.error().slug == "request.query" && !state.certificates.empty()) sent = send("GET", with_release);
+  const std::string of_ports = (state.certificates.empty() ? "" : "&certificates=") + state.certificates +
+                               (state.staff_ports.empty() ? "" : "&staff_ports=") + state.staff_ports;
+  auto sent = send("GET", with_release + of_ports);
+  if (!sent && sent.error().slug == "request.query" && !of_ports.empty()) sent = send("GET", with_release);
   knows_serving_ = sent.has_value();
   // A server of an earlier release refuses the parameters that it does not know.
   for (const std::string& shorter : {with_state, path}) {
@@ -263,6 +283,16 @@ workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::Server
   co_return workload::Grant{json_number(response, "bytes"),
                             static_cast<UnixMillis>(json_number(response, "window_end")),
                             asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
+}
+
+workload::Async<Result<void>> ServerControl::sign_in(workload::ServerLink& server, const workload::SignInCall& call) {
+  const std::string path = "/v1/workloads/" + settings_.workload + "/sign-ins";
+  const std::string body = boost::json::serialize(boost::json::object{{"link", call.link}, {"session", call.session}});
+  auto posted = co_await server.post(path, body);
+  if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
+  const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
+  if (!parsed) co_return tl::unexpected<Error>(parsed.error());
+  co_return Result<void>();
 }
 
 Result<void> ServerControl::report(const workload::Report& report) {

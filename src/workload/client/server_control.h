@@ -47,6 +47,7 @@ class ServerControl final : public workload::Control {
   Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
   workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
                                                    const workload::ReserveCall& call) override;
+  workload::Async<Result<void>> sign_in(workload::ServerLink& server, const workload::SignInCall& call) override;
   Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) override;
   Result<void> report(const workload::Report& report) override;
   Result<void> stop() override;

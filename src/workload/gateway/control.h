@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,12 +35,18 @@ struct EndpointRule {
   bool operator==(const EndpointRule&) const = default;
 };
 
+/// What a staff port admits under the open tickets. Each text is the SHA-256 of a secret, in hex.
+struct StaffPasses {
+  std::set<std::string> links, sessions;
+};
+
 struct Policy {
   struct Entry {
     EndpointRule rule;
     std::string closed{};  ///< why nothing may pass now; empty if it is open
     /// Of an HTTPS port. It is not part of the rule, so that a change resets no byte count.
     agreement::BrowserPolicy browser{};
+    StaffPasses staff{};
   };
   std::string tag;  ///< changes with the rest
   std::uint64_t agreement = 0;
@@ -58,6 +65,7 @@ struct InstanceState {
   std::string_view outcome{};         ///< under runc: "ready" or "failed", once that is decided for the started release
   std::optional<Hash> unstartable{};  ///< a newer release whose containers cannot be created
   std::string certificates{};         ///< Gateway::certificate_validities
+  std::string staff_ports{};          ///< Gateway::staff_port_numbers
 };
 
 struct Totals {
@@ -77,7 +85,13 @@ struct ReserveCall {
   bool connects = false;
 };
 
-/// The server's side of one instance. All calls except `reserve` block, and several threads make them at once.
+struct SignInCall {
+  std::string link;     ///< the secret, as the client sent it
+  std::string session;  ///< the digest of the new cookie, as StaffPasses will list it
+};
+
+/// The server's side of one instance. All calls except `reserve` and `sign_in` block, and several threads make them at
+/// once.
 class Control {
  public:
   virtual ~Control() = default;
@@ -93,6 +107,8 @@ class Control {
   virtual Result<void> deliver(const std::string& read, const Result<std::string>& output) = 0;
   /// Returns once the entry is on disk. A new connection waits for it, so it runs on the gateway's loop.
   virtual Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) = 0;
+  /// Uses a link up, and returns once the sign-in is on disk.
+  virtual Async<Result<void>> sign_in(ServerLink& server, const SignInCall& call) = 0;
   /// Succeeds only if this entry records a command on this machine with this commitment.
   virtual Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) = 0;
   virtual Result<void> report(const Report& report) = 0;

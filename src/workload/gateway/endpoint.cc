@@ -46,9 +46,13 @@ Endpoint::Endpoint(const asio::any_io_executor& loop, EndpointRule defined)
   }
 }
 
+void Endpoint::abort_connections() {
+  for (Connection& connection : connections) connection.abort();
+}
+
 void Endpoint::close(std::string reason) {
   closed = std::move(reason);
-  for (Connection& connection : connections) connection.abort();
+  abort_connections();
 }
 
 void Endpoint::unpublish() {

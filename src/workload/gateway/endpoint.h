@@ -42,6 +42,7 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
 struct Endpoint {
   Endpoint(const asio::any_io_executor& loop, EndpointRule defined);
   bool is_destination() const { return !rule.host.empty(); }
+  void abort_connections();
   /// Aborts its connections, and refuses new ones until `closed` is cleared.
   void close(std::string reason);
   /// Closes a port's listener, and ends its nginx.
@@ -65,6 +66,7 @@ struct Endpoint {
   std::vector<AddressRange> ranges;
   Tcp::acceptor listener;
   std::shared_ptr<HttpsPort> https;
+  std::optional<StaffPasses> staff;  ///< only of a staff port
 };
 
 /// Makes closing the socket reset the connection, also when the process is killed. `resets` false undoes it.

@@ -135,13 +135,15 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
     return true;
   });
   Result<void> out;
-  for (const auto& [rule, closed, browser] : policy.endpoints) {
+  for (const Policy::Entry& entry : policy.endpoints) {
+    const EndpointRule& rule = entry.rule;
     std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
-    std::string failure = rule.is_https ? apply_https(endpoint, browser) : "";
+    apply_staff(*endpoint, entry);
+    std::string failure = rule.is_https ? apply_https(endpoint, entry.browser) : "";
     if (!endpoint->is_destination() && !network_.is_attached() && targets_(rule.name).empty())
       failure = "no container serves it; the next release must name one under 'ports'";
-    const std::string& reason = closed.empty() ? failure : closed;
+    const std::string& reason = entry.closed.empty() ? failure : entry.closed;
     if (!reason.empty() || steady_now() < lease_end) set_closed(*endpoint, reason);
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
     if (Result<void> published = publish(endpoint); !published) out = std::move(published);
@@ -175,6 +177,10 @@ void Gateway::pause_without_contact() {
   if (std::exchange(lease_end_, {}) == Moment{} || is_shut_down_) return;
   options_.notify(
       "no contact with the server; connections are paused for up to 30 s, containers keep running, retrying");
+  // Their tickets may have ended.
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (endpoint->staff) endpoint->abort_connections();
+  }
   lease_timer_.expires_after(kPauseMax);
   lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled && lease_end_ == Moment{}) close_all("no contact with the server");

@@ -43,7 +43,8 @@ class Gateway {
   Result<void> apply(const Policy& policy, Moment lease_end);
   /// Closes every destination and port until the next `apply`.
   void close_all(const std::string& reason);
-  /// Relays nothing until the next `apply`, and closes everything if that takes longer than kPauseMax.
+  /// Relays nothing until the next `apply`, and closes everything if that takes longer than kPauseMax. The
+  /// connections of staff ports end at once.
   void pause_without_contact();
   /// Closes them for good, and stops listening outside. The vault stays reachable, so that containers can finish.
   void shut_down();
@@ -66,6 +67,8 @@ class Gateway {
   void add_metrics(Exposition& out) const;
   /// START-END in Unix seconds for each HTTPS certificate in use, separated by commas. The server announces their end.
   std::string certificate_validities() const;
+  /// NAME:NUMBER for each staff port that listens, separated by commas. The server writes the number into links.
+  std::string staff_port_numbers() const;
   std::uint64_t agreement_version() const { return agreement_; }
   /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
   Async<std::string> find_awaited_port();
@@ -123,6 +126,12 @@ class Gateway {
   std::string apply_https(const std::shared_ptr<Endpoint>& endpoint, const agreement::BrowserPolicy& policy);
   Async<bool> connect_nginx(Connection& connection);
   Async<void> serve_fallback(ConnectionPtr connection);
+
+  // ---- staff_gate.cc
+  void apply_staff(Endpoint& endpoint, const Policy::Entry& entry) const;
+  Async<void> answer_staff_request(std::shared_ptr<Endpoint> endpoint, Tcp::socket nginx);
+  /// Returns the response to a link.
+  Async<std::string> redeem_link(const Endpoint& endpoint, std::string link);
 
   // ---- relay.cc
   void relay(const ConnectionPtr& connection, Bytes first_bytes);

@@ -60,6 +60,11 @@ Result<void> Gateway::start_https(const std::shared_ptr<Endpoint>& endpoint) {
     connection->outside = Tcp::socket(loop_, Tcp::v4(), socket.release());
     start_task(loop_, serve_fallback(std::move(connection)));
   };
+  callbacks.on_staff_request = [this, &port](Descriptor socket) {
+    if (!has_room(true)) return count_blocked("too many connections");
+    start_task(loop_,
+               answer_staff_request(endpoints_.at(port.rule.name), Tcp::socket(loop_, Tcp::v4(), socket.release())));
+  };
   port.https = std::make_shared<HttpsPort>(loop_, std::move(home), std::move(callbacks));
   port.https->start(options_.certificates, pools_.certificates);
   return {};
@@ -70,8 +75,9 @@ std::string Gateway::apply_https(const std::shared_ptr<Endpoint>& endpoint, cons
     if (const Result<void> started = start_https(endpoint); !started) return started.error().text();
   }
   if (endpoint->https->set_policy(policy)) {
-    options_.notify(fmt::format("port '{}' allows fewer sites now, so its connections are reset", endpoint->rule.name));
-    for (Connection& connection : endpoint->connections) connection.abort();
+    options_.notify(fmt::format("port '{}' allows fewer sites{} now, so its connections are reset", endpoint->rule.name,
+                                policy.staff_paths.empty() ? "" : " or paths"));
+    endpoint->abort_connections();
   }
   return endpoint->https->failure();
 }

@@ -25,6 +25,7 @@ HttpsPort::HttpsPort(const asio::any_io_executor& loop, NginxHome home, Callback
     : home_(std::move(home)),
       callbacks_(std::move(callbacks)),
       fallback_(loop, home_.fallback.release()),
+      staff_(loop, home_.staff.release()),
       events_(loop, home_.events.release()),
       next_check_(loop) {}
 
@@ -33,7 +34,8 @@ void HttpsPort::start(std::vector<CertificateFiles> files, asio::thread_pool& po
   start_task(loop, supervise(shared_from_this()));
   start_task(loop, follow_certificates(shared_from_this(), CertificateReader(std::move(files)), pool));
   start_task(loop, count_refusals(shared_from_this()));
-  start_task(loop, accept_fallbacks(shared_from_this()));
+  start_task(loop, accept_from_nginx(shared_from_this(), fallback_, callbacks_.on_fallback));
+  start_task(loop, accept_from_nginx(shared_from_this(), staff_, callbacks_.on_staff_request));
 }
 
 void HttpsPort::stop() {
@@ -42,6 +44,7 @@ void HttpsPort::stop() {
   boost::system::error_code ignored;
   events_.close(ignored);    // NOLINT(bugprone-unused-return-value)
   fallback_.close(ignored);  // NOLINT(bugprone-unused-return-value)
+  staff_.close(ignored);     // NOLINT(bugprone-unused-return-value)
 }
 
 bool HttpsPort::set_policy(const agreement::BrowserPolicy& policy) {
@@ -84,14 +87,15 @@ Async<void> HttpsPort::follow_certificates(std::shared_ptr<HttpsPort> self, Cert
   }
 }
 
-Async<void> HttpsPort::accept_fallbacks(std::shared_ptr<HttpsPort> self) {
+Async<void> HttpsPort::accept_from_nginx(std::shared_ptr<HttpsPort> self, asio::posix::stream_descriptor& listener,
+                                         const std::function<void(Descriptor)>& on_accept) {
   while (!self->is_stopped_) {
-    Descriptor accepted(accept4(fallback_.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    Descriptor accepted(accept4(listener.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (accepted) {
-      callbacks_.on_fallback(std::move(accepted));
-      co_await asio::post(fallback_.get_executor(), asio::use_awaitable);
+      on_accept(std::move(accepted));
+      co_await asio::post(listener.get_executor(), asio::use_awaitable);
     } else if (errno == EAGAIN) {
-      co_await fallback_.async_wait(asio::posix::stream_descriptor::wait_read, kTuple);
+      co_await listener.async_wait(asio::posix::stream_descriptor::wait_read, kTuple);
     } else {
       co_await pause_for(kNginxCheckEvery);
     }

@@ -25,6 +25,8 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
     std::function<void(std::string_view)> on_origin;  ///< gets the lines of HttpsSite::reports_origins
     /// Gets a connection that nginx could not make to the app.
     std::function<void(Descriptor)> on_fallback;
+    /// Gets a connection on which nginx asks about a staff cookie or link.
+    std::function<void(Descriptor)> on_staff_request;
   };
 
   HttpsPort(const asio::any_io_executor& loop, NginxHome home, Callbacks callbacks);
@@ -60,7 +62,8 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
 
   Async<void> supervise(std::shared_ptr<HttpsPort> self);
   Async<void> follow_certificates(std::shared_ptr<HttpsPort> self, CertificateReader reader, asio::thread_pool& pool);
-  Async<void> accept_fallbacks(std::shared_ptr<HttpsPort> self);
+  Async<void> accept_from_nginx(std::shared_ptr<HttpsPort> self, asio::posix::stream_descriptor& listener,
+                                const std::function<void(Descriptor)>& on_accept);
   Async<void> count_refusals(std::shared_ptr<HttpsPort> self);
   void check_processes();
   void start_wanted(const CertificateOffer& offer);
@@ -71,7 +74,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
 
   NginxHome home_;
   Callbacks callbacks_;
-  asio::posix::stream_descriptor fallback_, events_;
+  asio::posix::stream_descriptor fallback_, staff_, events_;
   asio::steady_timer next_check_;  ///< cancelled to check at once
   agreement::BrowserPolicy policy_;
   std::optional<CertificateOffer> offer_;

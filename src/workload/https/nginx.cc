@@ -43,6 +43,18 @@ sockaddr_un address_through(const Descriptor& file, std::string_view rest) {
 
 Descriptor open_unix_socket() { return Descriptor(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)); }
 
+Result<Descriptor> listen_for_nginx(const std::string& folder, const char* name) {
+  const Descriptor opened(open(folder.c_str(), O_PATH | O_CLOEXEC));
+  const sockaddr_un address = address_through(opened, name);
+  Descriptor out = open_unix_socket();
+  if (bind(out.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      listen(out.get(), SOMAXCONN) != 0) {
+    return system_failure("listen for nginx");
+  }
+  HF_CHECK(share_with_nginx(folder + name, 0660));
+  return out;
+}
+
 Result<void> write_nginx_files(const std::string& folder, const HttpsSite& site) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return system_failure("read the limit on open files");
@@ -65,20 +77,14 @@ Result<void> write_nginx_files(const std::string& folder, const HttpsSite& site)
 
 Result<NginxHome> NginxHome::create(const std::string& parent, int network) {
   HF_TRY(TemporaryFolder folder, TemporaryFolder::create(parent));
-  const Descriptor opened(open(folder.path().c_str(), O_PATH | O_CLOEXEC));
-  const sockaddr_un address = address_through(opened, nginx_file::kFallback);
-  Descriptor fallback = open_unix_socket();
-  if (bind(fallback.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      listen(fallback.get(), SOMAXCONN) != 0) {
-    return system_failure("listen for nginx");
-  }
-  HF_CHECK(share_with_nginx(folder.path() + nginx_file::kFallback, 0660));
+  HF_TRY(Descriptor fallback, listen_for_nginx(folder.path(), nginx_file::kFallback));
+  HF_TRY(Descriptor staff, listen_for_nginx(folder.path(), nginx_file::kStaffGate));
   const std::string pipe = folder.path() + nginx_file::kEvents;
   // The gateway is a writer too, so the pipe does not end when an nginx does.
   Descriptor events(mkfifo(pipe.c_str(), 0600) == 0 ? open(pipe.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1);
   if (!events) return system_failure("create a pipe for nginx");
   HF_CHECK(share_with_nginx(pipe, 0620));
-  return NginxHome{std::move(folder), std::move(fallback), std::move(events), network};
+  return NginxHome{std::move(folder), std::move(fallback), std::move(staff), std::move(events), network};
 }
 
 Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSite& site) {
@@ -92,7 +98,8 @@ Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSi
   const auto link_from_home = [&](const char* name) {
     return link((home.folder.path() + name).c_str(), (path + name).c_str()) == 0;
   };
-  if (!input || !out->output_ || !link_from_home(nginx_file::kFallback) || !link_from_home(nginx_file::kEvents)) {
+  if (!input || !out->output_ || !link_from_home(nginx_file::kFallback) || !link_from_home(nginx_file::kEvents) ||
+      (site.browser.is_staff && !link_from_home(nginx_file::kStaffGate))) {
     return system_failure("prepare the files of nginx");
   }
   const Command command{.words = {program, "-e", "stderr", "-p", exposed, "-c", exposed + kConfigFile},

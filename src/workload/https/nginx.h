@@ -13,6 +13,7 @@ namespace holdfast::workload {
 struct NginxHome {
   TemporaryFolder folder;
   Descriptor fallback;  ///< listens at nginx_file::kFallback
+  Descriptor staff;     ///< listens at nginx_file::kStaffGate
   Descriptor events;    ///< reads nginx_file::kEvents
   int network = -1;
 

@@ -10,6 +10,7 @@
 #include "base/process.h"
 #include "workload/https/border_config.h"
 #include "workload/https/regex_literal.h"
+#include "workload/https/staff_config.h"
 
 namespace holdfast::workload {
 namespace {
@@ -233,7 +234,8 @@ Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::u
   out += kRequestHeaders;
   for (const std::string_view name : kForgeableHeaders) out += fmt::format("proxy_set_header {} \"\";\n", name);
   out += border_directives(site.browser, site.reports_origins ? kReportPath : "") + upstreams(site);
-  std::string refusals = border_refusals(site.browser);
+  out += staff_directives(site.browser);
+  std::string refusals = staff_refusals(site.browser) + border_refusals(site.browser);
   if (site.reports_origins) {
     out += fmt::format(kOriginReports, kExposedFolder, nginx_file::kEvents, kReportPath);
     refusals += fmt::format(kReportLocations, kReportPath);

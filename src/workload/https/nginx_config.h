@@ -19,6 +19,8 @@ inline constexpr const char* kListener = "/run/https.sock";
 inline constexpr const char* kPid = "/run/nginx.pid";
 /// nginx turns to the gateway's socket if the app does not listen.
 inline constexpr const char* kFallback = "/fallback.sock";
+/// The nginx of a staff port asks the gateway here about each cookie and link.
+inline constexpr const char* kStaffGate = "/staff.sock";
 /// A pipe to the gateway, with a line for each refusal and alert.
 inline constexpr const char* kEvents = "/events";
 /// While this file exists, each response ends its connection.

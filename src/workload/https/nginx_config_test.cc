@@ -54,6 +54,15 @@ TEST(NginxConfig, BrowsersReportOnlyOnRequest) {
   EXPECT_TRUE(has(site, "; report-uri /.holdfast/report"));
 }
 
+TEST(NginxConfig, OnlyThePortsWithTheTermsKnowOfStaff) {
+  HttpsSite with_paths = example_site(), for_staff = example_site();
+  with_paths.browser.staff_paths = {"/a\"$"};
+  for_staff.browser.is_staff = true;
+  EXPECT_FALSE(has(example_site(), "staff") || has(with_paths, "auth_request") || has(for_staff, "$is_staff_path"));
+  EXPECT_TRUE(has(with_paths, R"x((?:a|%(?:25)*[46]1)(?:\x22|%(?:25)*22)(?:\x24|%(?:25)*24))x"));
+  EXPECT_TRUE(has(for_staff, "auth_request /"));
+}
+
 TEST(NginxConfig, APathStaysText) {
   HttpsSite site = example_site();
   site.routes = {route("", "/a\";}\n$b\\.*\xff", 80, true)};
@@ -74,6 +83,7 @@ TEST(NginxConfig, RefusesNamesThatAreNotPlain) {
 TEST(NginxConfig, ALongListFitsIntoTheParser) {
   HttpsSite site = example_site();
   site.browser.origins.assign(32, "https://" + std::string(253, 'a'));
+  site.browser.staff_paths = {"/" + std::string(199, 'a'), "/" + std::string(199, '$')};
   std::istringstream lines(nginx_config(site, 1).value());
   for (std::string line; std::getline(lines, line);) EXPECT_LT(line.size(), 4000U);
 }
@@ -96,6 +106,13 @@ TEST(BrowserPolicy, IsNarrowedByIsolationOrALostRedirectTarget) {
       with_app{{"a"}, {}, false, false, {"loopback"}};
   EXPECT_TRUE(is_narrowed(plain, isolated) && is_narrowed(with_app, plain));
   EXPECT_FALSE(is_narrowed(isolated, plain) || is_narrowed(plain, with_app) || is_narrowed({}, isolated));
+}
+
+TEST(BrowserPolicy, IsNarrowedByTheTermsForStaffEvenIfReportOnly) {
+  const agreement::BrowserPolicy plain{{"a"}, {}, true}, with_path{{"a"}, {}, true, false, {}, {"/admin"}},
+      for_staff{{"a"}, {}, true, false, {}, {}, true};
+  EXPECT_TRUE(is_narrowed(plain, with_path) && is_narrowed(plain, for_staff));
+  EXPECT_FALSE(is_narrowed(with_path, plain) || is_narrowed({}, with_path) || is_narrowed({}, for_staff));
 }
 
 TEST(BrowserPolicy, IsNarrowedByALostNameOrByEnforcement) {

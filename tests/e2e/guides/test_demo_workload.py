@@ -5,7 +5,6 @@ import re
 import signal
 import subprocess
 import sys
-import urllib.request
 
 import pytest
 
@@ -37,13 +36,14 @@ def test_the_site_reaches_only_what_was_agreed(tmp_path_factory):
                 line = demo.stdout.readline()
                 assert line, shown
                 shown += line
-            with urllib.request.urlopen(re.search(r"The site +(http://[\d.:]+)", shown)[1], timeout=HANG_SECONDS) as page:
-                assert b"Django administration" in page.read()
+            link, authority = re.findall(r"https://desk\.localhost:\d+/\.holdfast/\S+", shown)[-1], next(temporary.glob("*/https-ca.crt"))
+            assert b"Django administration" in subprocess.check_output(["curl", "-fsSL", "--noproxy", "*", "--cacert", authority, "--cookie", "", link])
         finally:
             demo.send_signal(signal.SIGINT)
             rest = demo.communicate(timeout=HANG_SECONDS)[0]
     assert demo.returncode == 0, rest
-    for expected in (r"was changed successfully", r"mail\.example received 'Password reset on .*' for mira\.lind@example\.com, after STARTTLS",
+    for expected in (r"Chromium got 404 at", r"ended; .*\nChromium was asked for a ticket",
+                     r"was changed successfully", r"mail\.example received 'Password reset on .*' for mira\.lind@example\.com, after STARTTLS",
                      r"blocked +tcp telemetry\.example:\d+: ", r"blocked +tcp 127\.0\.0\.3:\d+: ", r"received 0 connections",
                      r"The connection was cut", r"mirror +following postgres", r"The vault no longer has noah", r"PAUSED \(2\)",
                      r"The vault no longer has omar or priya", r"Django lists only admin", r"\bGOOD\b"):

@@ -20,6 +20,8 @@ ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertific
                   "confirmHandover", "reportRehearsal"}
 #: These agreements allow no snapshots. test_snapshot_api.py checks who can read one.
 ALWAYS_REFUSED |= {"addSnapshotPieces", "reportSnapshot", "askForSnapshot", "readSnapshot", "relayVolumeDeletion"}
+#: They have no staff port either. test_staff_port.py checks who gets a link.
+ALWAYS_REFUSED |= {"createStaffLinks", "recordStaffSignIn"}
 NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBundle"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
@@ -398,7 +400,7 @@ def ask_ticket(search, party):
         yield Request({}, json.dumps(wanted), JSON, confirms=(201, account), channel="workload-staff")
 
 
-@route("endTicket")
+@route("createStaffLinks", "endTicket")
 def end_ticket(search, party):
     yield Request({"ticket": search.known.get("spare ticket", 0)})
 
@@ -511,6 +513,11 @@ def record_check(search, party):
 @route("recordWorkloadAccess")
 def record_access(search, party):
     yield Request({"workload": WORKLOAD}, json.dumps({"operation": "exec", "machine": "machine-1", "digest": "0" * 64}), JSON)
+
+
+@route("recordStaffSignIn")
+def record_sign_in(search, party):
+    yield Request({"workload": WORKLOAD}, json.dumps({"link": "0" * 64, "session": "0" * 64}), JSON)
 
 
 @route("submitWorkload")

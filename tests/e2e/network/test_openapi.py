@@ -42,7 +42,7 @@ def changing():
     for path, operations in DOCUMENT["paths"].items():
         for method in METHODS.intersection(operations) - {"get", "head", "options"}:
             is_unguarded = operations[method]["tags"] == ["files"] and method != "put"
-            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith("/output") and not is_unguarded:
+            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith(("/output", "{ticket}/links")) and not is_unguarded:
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
@@ -355,12 +355,32 @@ def with_limited_flow(text):
 """, 1)
 
 
+STAFF_PORT = """      desk: {port: 8000, to: staff, limit: 1MiB per address and hour, https: {hosts: [desk.example]}}
+    staff: {to: [mailer], use: essential.service.operations, approved-by: trustee, for-at-most: 4h, rights: none}
+"""
+DESK_SERVICE = SERVICE | {"metadata": {"name": "desk"}}
+
+
+def exercise_staff_links(call, post, one, gateway, nobody):
+    run("key", "certificate", "--party", "mailer", "--dir", one.dir)
+    staff, wanted = one.client("mailer"), json.dumps({"flow": "site", "purpose": "spam", "engineer": "employee 1"})
+    ticket = staff.call("POST", "/v1/tickets", wanted, JSON).json()["ticket"]
+    run("ticket", "approve", ticket, "--key", one.folder / "oracle.key", "--dir", one.dir)
+    for client, name in ((nobody, ticket), (one.client("oracle"), ticket), (staff, "x"), (staff, 99999), (staff, ticket)):
+        call(client, "POST", f"/v1/tickets/{name}/links")  # No gateway has reported the port.
+    gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&staff_ports=desk:443")
+    url, _, link = call(staff, "POST", f"/v1/tickets/{ticket}/links").json()["links"][0]["url"].partition("?link=")
+    assert url == "https://desk.example/.holdfast/sign-in"
+    for _ in range(2):
+        post(gateway.client, "/v1/workloads/site/sign-ins", json.dumps({"link": link, "session": "ab" * 32}), gateway.proof)
+
+
 def exercise_workloads(call, one, nobody):
     oracle, operator, subject = one.client("oracle"), one.client("bytedance"), one.subject_client("p3")
     version = oracle.call("GET", "/v1/status").json()["version"]
     text = oracle.call("GET", "/v1/agreement").body.decode().split("\n\n\u2014")[0] + "\n"
-    one.adopt(version + 1, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 1}\n"), SECTION + KUBERNETES))
-    release, gateway = Release(one, signers=("bytedance", "treasury"), objects=[SERVICE]), Gateway(one)
+    one.adopt(version + 1, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 1}\n"), SECTION + STAFF_PORT + KUBERNETES))
+    release, gateway = Release(one, signers=("bytedance", "treasury"), objects=[SERVICE, DESK_SERVICE]), Gateway(one)
 
     def post(client, path, body, proof={}, method="POST"):
         """Sends each kind of bad request, and returns the answer to the good one."""
@@ -396,6 +416,7 @@ def exercise_workloads(call, one, nobody):
     post(gateway.client, "/v1/workloads/site/output/1", json.dumps({"output": "", "failed": False}), gateway.proof, "PUT")
     post(oracle, "/v1/workloads/site/output", "{}")  # No instance runs.
     gateway.start(release)
+    exercise_staff_links(call, post, one, gateway, nobody)
     gateway.serve_reads(lambda: "a line")
     call(oracle, "POST", "/v1/workloads/site/output", "{}", JSON)
     gateway.stop()

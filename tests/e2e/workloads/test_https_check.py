@@ -1,7 +1,6 @@
 """`doctor` and `watch` check an HTTPS port from outside. Every call has --connect, so no name is resolved."""
 import json
 import socket
-import ssl
 
 import pytest
 
@@ -31,10 +30,7 @@ class CheckedSite(Site):
         return [each["kind"] for line in printed.splitlines() for each in json.loads(line)["findings"] if each["kind"].startswith("watch.")]
 
     def other_server(self):
-        """Has the site's certificate, but is not its gateway."""
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.certificates.cert, self.certificates.key)
-        return App(context.wrap_socket(socket.socket(), server_side=True), ("127.0.0.1", 0))
+        return App(self.certificates.listener(), ("127.0.0.1", 0))
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-// holdfast ticket ask|list|end. Whoever approves one signs an order: order.cc.
+// holdfast ticket ask|list|open|end. Whoever approves one signs an order: order.cc.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
@@ -66,12 +66,13 @@ Result<int> ask(TicketOptions options, bool as_json) {
   const json::value* const ticket = opened.is_object() ? opened.get_object().if_contains("ticket") : nullptr;
   const std::string number = ticket ? json::serialize(*ticket) : "?", name = shell_word(options.flow);
   const std::string access = json_string(opened, "staff");
-  std::string next = fmt::format("holdfast {} --ticket {}",
-                                 options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name, number);
+  std::string next =
+      fmt::format("holdfast {} --ticket {}",
+                  options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name, number);
   if (access == "port") next = "holdfast ticket open " + number;
   if (access == "rights") next = "the account is an administrator until the ticket ends";
-  print_line(to_plain(fmt::format("ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: {}",
-                                  number, next)));
+  print_line(to_plain(fmt::format(
+      "ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: {}", number, next)));
   return exit_ok;
 }
 
@@ -83,6 +84,21 @@ Result<int> end(const TicketOptions& options, bool as_json) {
   } else {
     print_line(fmt::format("ticket {}: ended; it no longer grants access", options.ticket));
   }
+  return exit_ok;
+}
+
+Result<int> open_staff_ports(const TicketOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto answer, client.call("POST", fmt::format("/v1/tickets/{}/links", options.ticket)));
+  if (as_json) {
+    print_body(answer.body);
+    return exit_ok;
+  }
+  boost::system::error_code malformed;
+  const json::value opened = json::parse(answer.body, malformed);
+  for (const json::value& link : json_items(opened, "links")) print_line(json_text(link, "url"));
+  fmt::print(stderr, "A link works once, until {}. Access ends with the ticket, at {}.\n", json_text(opened, "expires"),
+             json_text(opened, "until"));
   return exit_ok;
 }
 
@@ -129,8 +145,8 @@ Result<int> list(const CounterOptions& options, bool as_json) {
 }  // namespace
 
 void add_ticket(CLI::App& program, Session& session) {
-  CLI::App* group =
-      add_group(program, "ticket", "Request, approve and refuse tickets for a flow, or for a workload's output or staff");
+  CLI::App* group = add_group(program, "ticket",
+                              "Request, approve and refuse tickets for a flow, or for a workload's output or staff");
   const auto asking = std::make_shared<TicketOptions>(), ending = std::make_shared<TicketOptions>();
   const auto listing = std::make_shared<CounterOptions>();
   CLI::App* asks =
@@ -139,7 +155,8 @@ void add_ticket(CLI::App& program, Session& session) {
                   "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance\n"
                   "  holdfast ticket ask site --account 12 --engineer 'Ana Ruiz' --purpose 'spam wave' --as support-us",
                   [&session, asking] { return ask(*asking, session.json); });
-  asks->add_option("FLOW", asking->flow, "Flow marked 'by: request' in the agreement, or a workload with 'logs' or 'staff'")
+  asks->add_option("FLOW", asking->flow,
+                   "Flow marked 'by: request' in the agreement, or a workload with 'logs' or 'staff'")
       ->required();
   asks->add_option("--engineer", asking->engineer,
                    "For a workload: who will read its output or administer it; only auditors and the trustee see this");
@@ -166,6 +183,15 @@ void add_ticket(CLI::App& program, Session& session) {
                   [&session, listing] { return list(*listing, session.json); });
   add_counter_options(*lists, *listing);
   add_ticket_answers(*group, session);
+
+  const auto opening = std::make_shared<TicketOptions>();
+  CLI::App* opens =
+      add_command(*group, session, "open", "Print a single-use link to each staff port of an open ticket's workload",
+                  "  holdfast ticket open 1041 --as support-us\n"
+                  "  curl --cookie-jar staff.txt \"$(holdfast ticket open 1041 --as support-us)\"",
+                  [&session, opening] { return open_staff_ports(*opening, session.json); });
+  opens->add_option("TICKET", opening->ticket, "Ticket number")->required();
+  add_client_options(*opens, opening->client);
 
   CLI::App* ends = add_command(*group, session, "end", "End a ticket early (requester or approver only)",
                                "  holdfast ticket end 1041 --as bytedance\n"

@@ -66,6 +66,8 @@ void print_https(const boost::json::value& https) {
                          is_report_only                           ? "; REPORT-ONLY: browsers block nothing"
                          : json_member(https, "isolated") == true ? "; isolated"
                                                                   : "; not isolated"));
+  for (const boost::json::value& path : json_items(https, "staff_paths"))
+    print_line(fmt::format("  staff path   {} gets 404", to_plain(json_string(path))));
   for (const boost::json::value& target : json_items(https, "app_redirects")) {
     if (target.is_string())
       print_line(fmt::format("  redirect     to an app at {}, not counted", std::string_view(target.get_string())));
