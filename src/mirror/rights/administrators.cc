@@ -43,9 +43,9 @@ Result<void> Administrators::check(bool of_grant) {
   return {};
 }
 
-Result<void> Administrators::transact(const std::function<Result<void>()>& work) {
-  HF_CHECK(
-      database_.run_script("BEGIN READ WRITE ISOLATION LEVEL REPEATABLE READ; SET LOCAL statement_timeout = '30s'"));
+Result<void> Administrators::transact(std::string_view isolation, const std::function<Result<void>()>& work) {
+  HF_CHECK(database_.run_script(
+      fmt::format("BEGIN READ WRITE ISOLATION LEVEL {}; SET LOCAL statement_timeout = '30s'", isolation)));
   Result<void> done = work();
   HF_CHECK(database_.run_script(done ? "COMMIT" : "ROLLBACK"));
   return done;
@@ -73,7 +73,7 @@ Result<void> Administrators::grant(const std::string& subject) {
     const std::string id = subject.substr(people.id_prefix.size());
     HF_TRY(const bool exists, has_account(people, id));
     if (!exists) continue;
-    return transact([&]() -> Result<void> {
+    return transact("REPEATABLE READ", [&]() -> Result<void> {
       HF_TRY(List expected, read());
       expected.holders.emplace(subject, &people);
       HF_CHECK(run(people.staff->grant, id));
@@ -90,7 +90,8 @@ Result<void> Administrators::grant(const std::string& subject) {
 
 Result<void> Administrators::revoke(const std::string& subject, const CollectionMapping& people) {
   if (!people.staff) return {};
-  return transact([&] { return run(people.staff->revoke, subject.substr(people.id_prefix.size())); });
+  // At a stricter level, it would fail for as long as the account's own requests keep changing its row.
+  return transact("READ COMMITTED", [&] { return run(people.staff->revoke, subject.substr(people.id_prefix.size())); });
 }
 
 }  // namespace holdfast::mirror

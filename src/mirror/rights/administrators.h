@@ -33,7 +33,7 @@ class Administrators {
 
  private:
   Administrators(const Mapping& mapping, Connection database) : mapping_(&mapping), database_(std::move(database)) {}
-  Result<void> transact(const std::function<Result<void>()>& work);
+  Result<void> transact(std::string_view isolation, const std::function<Result<void>()>& work);
   Result<void> run(const std::vector<std::string>& statements, const std::string& id);
   Result<bool> has_account(const CollectionMapping& people, const std::string& id);
 

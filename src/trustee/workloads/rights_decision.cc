@@ -64,9 +64,17 @@ class RightsDecider {
     const bool had_ticket = out_.memory.tickets.contains(id);
     if (is_entitled || (!had_ticket && !control_)) return;
     out_.revoke.push_back(id);
-    if (had_ticket || !out_.memory.strays.emplace(id, account).second) return;
+    if (!had_ticket) take_stray(id, account);
+  }
+
+  void take_stray(const std::string& id, const std::optional<Pseudonym>& account) {
+    const auto [stray, is_new] = out_.memory.strays.try_emplace(id, RightsMemory::Stray{account, now_});
     // The ports are closed until the first check, so these rights have not been used under the term.
-    if (control_->awaited_since == 0 && !seen_.is_restored) log(Rights::kUnticketed, account);
+    if (control_->awaited_since != 0) return;
+    // The trustee can abandon a restore, which opens the ports. A snapshot's rights are therefore not excused for ever.
+    const bool has_outlasted_restore =
+        control_->unticketed_since == 0 && now_ >= stray->second.found_at + control_->confirm_within_ms;
+    if (is_new ? !seen_.is_restored : has_outlasted_restore) log(Rights::kUnticketed, account);
   }
 
   void confirm(bool is_settled) {
@@ -75,7 +83,7 @@ class RightsDecider {
       out_.needs_check = out_.needs_check || is_due || !out_.memory.strays.empty();
       return;
     }
-    for (const auto& each : std::exchange(out_.memory.strays, {})) log(Rights::kRevoked, each.second);
+    for (const auto& each : std::exchange(out_.memory.strays, {})) log(Rights::kRevoked, each.second.account);
     if (is_due) log(Rights::kConfirmed);
   }
 

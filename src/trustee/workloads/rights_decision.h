@@ -22,8 +22,12 @@ struct RightsObservation {
 
 /// What earlier reports have shown. Its loss in a restart can repeat an entry, but keeps no rights.
 struct RightsMemory {
-  std::map<std::string, std::uint64_t> tickets;            ///< under which each id has held its rights
-  std::map<std::string, std::optional<Pseudonym>> strays;  ///< held rights without a ticket since the last confirmation
+  struct Stray {
+    std::optional<Pseudonym> account;
+    UnixMillis found_at = 0;
+  };
+  std::map<std::string, std::uint64_t> tickets;  ///< under which each id has held its rights
+  std::map<std::string, Stray> strays;           ///< held rights without a ticket since the last confirmation
 };
 
 struct RightsDecision {

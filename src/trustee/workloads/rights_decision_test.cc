@@ -77,6 +77,18 @@ TEST_F(RightsDecisionTest, ASnapshotsOrAnErasedAccountsRightsEndWithoutAnAlarm) 
   EXPECT_EQ(report({{"2", {}}}), "grant ana, revoke 2");
 }
 
+TEST_F(RightsDecisionTest, ASnapshotsRightsThatCannotBeRevokedCloseThePorts) {
+  EXPECT_EQ(report({{"3", ben}}, true, true), "revoke 3");
+  EXPECT_EQ(report({{"3", ben}}, true, true), "revoke 3");
+  now += kHour;
+  EXPECT_EQ(report({{"3", ben}}, true, true), "unticketed, revoke 3");
+  now += kHour;
+  EXPECT_EQ(report({{"3", ben}}, true, true), "revoke 3");
+  EXPECT_FALSE(serves());
+  EXPECT_EQ(report({}), "revoked, confirmed");
+  EXPECT_TRUE(serves());
+}
+
 TEST_F(RightsDecisionTest, WithoutTheTermOnlyTheRightsOfEndedTicketsAreRevoked) {
   open(ana);
   adopt("");

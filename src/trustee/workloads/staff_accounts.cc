@@ -127,6 +127,8 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
   HF_CHECK(self_.clock.known());
   HF_CHECK(load_accounts());
   HF_TRY(RightsObservation seen, observe(report));
+  // If a version is adopted from here on, the log refuses the entries, since they would confirm what nobody checked.
+  HF_TRY(const auto active, self_.active());
   UnixMillis now = self_.clock.now();
   bool is_enforced = false;
   RightsDecision decision = self_.state->ledger([&](const ledger::Ledger& ledger) {
@@ -135,9 +137,11 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
     return decide_rights(*ledger.plan(), ledger.staff(), seen, memory_, now);
   });
   // Rights are revoked only after their entry is on disk, so that no crash hides them.
-  std::vector<Trustee::Impl::Said> entries;
-  for (evidence::WorkloadRights& each : decision.entries) entries.push_back({party, std::move(each)});
-  for (const auto& appended : self_.append_all(entries)) HF_CHECK(appended);
+  std::vector<evidence::Entry> entries;
+  entries.reserve(decision.entries.size());
+  for (evidence::WorkloadRights& each : decision.entries)
+    entries.push_back(self_.entry(*active, party, std::move(each)));
+  for (const auto& appended : self_.append_entries(std::move(entries))) HF_CHECK(appended);
   const std::string failing = json_string(report, "failing");
   const bool has_read = failing != "when";
   if (has_read) HF_CHECK(log_condition(self_, self_.own_name(), ledger::conditions::kUnwatchedRights, false));

@@ -1,6 +1,7 @@
 """Administrators' rights by ticket: a real mirror and PostgreSQL, and a client that plays the workload's gateway."""
 import json
 import os
+import subprocess
 import time
 from unittest import mock
 
@@ -165,6 +166,17 @@ def test_sql_that_does_the_wrong_thing_grants_nothing_and_is_reported(shop):
     shop.edit("is_admin = false", "admin = false")
     shop.start().wait(lambda status: "'revoke' of the mapping" in " ".join(status["attention"]))
     assert shop.administrators() == [7] and "staff.unticketed" not in shop.findings()
+
+
+def test_rights_end_while_the_app_keeps_changing_the_accounts_row(shop):
+    ticket = shop.enforce().approve(2)
+    shop.await_rights(ticket, "granted")
+    requests = ("DO $$ BEGIN FOR i IN 1..200 LOOP UPDATE users SET about = i WHERE id = 2 AND is_admin; EXIT WHEN NOT FOUND;"
+                " PERFORM pg_sleep(0.1); COMMIT; END LOOP; END $$")
+    with subprocess.Popen([*shop.postgres.psql(shop.database), "-c", requests], env=shop.postgres.environment):
+        shop.server.wait_for(lambda: shop.sql("SELECT about FROM users WHERE id = 2"))
+        shop.server.cli("ticket", "end", ticket, profile="mailer")
+    assert shop.administrators() == [7] and "'revoke' of the mapping" not in shop.trustees_view()
 
 
 def test_only_an_unconfirmed_end_closes_the_ports(postgres, tmp_path):
