@@ -31,7 +31,8 @@ LIVES = {"doubted-id-not-withheld": (1, "sign-up calm lose-machine:oldest sign-u
          "killed-container-not-restarted": (5, "kill:web"),
          "gap-misplaced": (6, "lose-store:gap write@2 write@1"),
          "view-after-pause": (7, "snapshot:scan calm lose-machine:newest"),
-         "files-after-mirror": (2, "snapshot:scan calm erase:my-data calm lose-machine:newest")}
+         "files-after-mirror": (2, "snapshot:scan calm erase:my-data calm lose-machine:newest"),
+         "unconfirmed-end-stays-open": (8, "amend:staff calm ticket:stall")}
 #: These take longest, and `make test-more` runs another bug against the same search or step.
 SLOW = {"retention-skipped", "export-not-a-disclosure", "writes-confirm-only-unique-values"}
 

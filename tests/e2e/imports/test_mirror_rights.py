@@ -176,7 +176,7 @@ def test_rights_end_while_the_app_keeps_changing_the_accounts_row(shop):
     with subprocess.Popen([*shop.postgres.psql(shop.database), "-c", requests], env=shop.postgres.environment):
         shop.server.wait_for(lambda: shop.sql("SELECT about FROM users WHERE id = 2"))
         shop.server.cli("ticket", "end", ticket, profile="mailer")
-    assert shop.administrators() == [7] and "'revoke' of the mapping" not in shop.trustees_view()
+    assert shop.administrators() == [7] and int(shop.sql("SELECT about FROM users WHERE id = 2")) < 200
 
 
 def test_only_an_unconfirmed_end_closes_the_ports(postgres, tmp_path):

@@ -117,6 +117,8 @@ def act(query, action, user, item):
         (PLACES["inbox"] / name).write_text(name)
     elif action == "rename":
         query(f"UPDATE users SET email = '{item}@example.org' WHERE id = {user}")
+    elif action == "promote":
+        query(f"UPDATE users SET is_admin = true WHERE id = {user}")
     elif action == "erase":
         query(f"DELETE FROM users WHERE id = {user}")  # The files are left to the mirror.
     elif action == "page":
@@ -145,6 +147,8 @@ def respond_from_database(action, login, item):
     with DATABASE.transaction() as query:
         if action == "version":
             return 200, " ".join([os.environ["CODE"], *query("SELECT code || '@' || run FROM migrations")])
+        if action == "administrators":
+            return 200, " ".join(query("SELECT login FROM users WHERE is_admin"))
         if action == "unfound":
             return 200, rows_without_files(query)
         if action == "sign-up":

@@ -14,8 +14,9 @@ WAIVERS = {f"mirror confirm {pause}" for pause in ("strangers", "unchecked", "ot
 
 
 class Inspection:
-    def __init__(self, site, model, people, operations):
+    def __init__(self, site, model, people, operations, staff):
         self.site, self.model, self.people, self.operations, self.until = site, model, people, operations, operations.until
+        self.staff = staff
         self.read = {}  # A snapshot is read again only after a restart, a new snapshot or an expiry.
 
     def run(self):
@@ -28,6 +29,7 @@ class Inspection:
             if person.outcome not in (None, "checked") and not WAIVERS & self.operations.administrator.remedies.keys():
                 raise Violation(5, f"the erasure of {person.name} ended as {person.outcome}, although nobody waived its check")
             self.until(f"the vault and the app to agree on {person.name}", lambda: self.is_in_step(person), 3)
+        self.until("the end of rights without an open ticket", self.staff.is_settled, 8)
         self.until("the snapshots to be read", self.read_snapshots, 4)
         self.verify()
 

@@ -112,6 +112,8 @@ class Installation(contextlib.ExitStack):
         self.logs, self.services, self.numbers, self.amendments = folder / "logs", {}, itertools.count(1), set()
         if setup.has_tests:
             self.amendments.add("tests")
+        if setup.has_staff:
+            self.amendments.add("staff")
         self.clients = {}  # Each thread keeps its connections, because handshakes are most of a request's cost.
 
     def install(self):
@@ -181,8 +183,8 @@ class Installation(contextlib.ExitStack):
         client = self.clients.setdefault((threading.get_ident(), trustee.name, profile), trustee.client(profile or trustee.name))
         return request(client, method, path, retry=True)
 
-    def get(self, path):
-        answer = self.call("GET", path)
+    def get(self, path, profile=None):
+        answer = self.call("GET", path, profile)
         assert answer.status == 200, answer.body
         return answer.json()
 

@@ -9,6 +9,10 @@ import math
 import re
 
 NAMING = ("sign-up", "rename")
+#: The agreement's `confirm-within`, and how long a gateway may serve on the server's last word.
+CONFIRM_WITHIN, LEASE = 60, 3
+#: A request without a response, or a report of the mirror, may take effect this much later.
+IN_FLIGHT = 10
 
 
 class Violation(Exception):
@@ -38,6 +42,109 @@ class Loss:
         return write.acknowledged >= max(self.since, self.copied * (write.person in self.saved)) and write.sent <= self.until
 
 
+@dataclasses.dataclass
+class Grant:
+    """Administrator's rights. They are due to end by `ends`, and no port shows them after `closes`."""
+    person: str
+    has_ticket: bool
+    sent: float
+    returned: float = math.inf  # the approval, with or without a response; a promotion, only if it was acknowledged
+    ends: float = math.inf
+    closes: float = math.inf
+
+
+@dataclasses.dataclass
+class Check:
+    """An adoption or a restore. Rights that were due to end by `since` are gone from `binding` on, without any delay or finding."""
+    since: float
+    binding: float
+
+
+class Rights:
+    """Rule 8."""
+
+    def __init__(self):
+        self.grants, self.checks = [], []
+        self.terms = []  # from when until when the term `staff` surely bound the ports
+
+    def note_adoption(self, began, now):
+        self.checks.append(Check(began, now + LEASE))
+        self.terms.append([now + LEASE, math.inf])
+
+    def note_removal(self, began):
+        for term in self.terms[-1:]:
+            term[1] = min(term[1], began)
+
+    def note_restore(self, now):
+        self.checks.append(Check(now, now))
+
+    def note_server_loss(self, now):
+        self.end_tickets(now, now)
+        self.checks.append(Check(now, now + LEASE))
+
+    def begin_grant(self, person, has_ticket, now):
+        self.grants.append(grant := Grant(person, has_ticket, now))
+        return grant
+
+    def note_approval(self, grant, seconds, now):
+        grant.returned = now
+        self.end(grant, now + seconds)
+
+    @staticmethod
+    def note_promotion(grant, is_acknowledged, now):
+        """No delay binds the mirror here, because a mirror that is down closes nothing."""
+        grant.returned, grant.ends = (now, now) if is_acknowledged else (math.inf, now + IN_FLIGHT)
+
+    @staticmethod
+    def end(ticket, at):
+        ticket.ends, ticket.closes = min(ticket.ends, at), min(ticket.closes, at + CONFIRM_WITHIN)
+
+    def tickets(self):
+        return [each for each in self.grants if each.has_ticket]
+
+    def end_tickets(self, began, now):
+        """An approval that overlaps the event may have come after it."""
+        for each in self.tickets():
+            if each.returned <= began:
+                self.end(each, now)
+
+    def pass_time(self, seconds, now):
+        for each in self.tickets():
+            each.ends, each.closes = (min(at, max(now, at - seconds)) for at in (each.ends, each.closes))
+
+    def may_have_ticket(self, person, at):
+        return any(each.person == person and at < each.ends for each in self.tickets())
+
+    def was_promoted(self, person):
+        return any(each.person == person and each.returned < math.inf for each in self.grants)
+
+    def is_bound(self, since, until):
+        return any(first <= since and until < last for first, last in self.terms)
+
+    def check_administrators(self, found, sent, received):
+        for each in self.grants:
+            if not each.has_ticket and each.ends < sent and each.person not in found:
+                each.closes = min(each.closes, received)
+        for person in sorted(found) if self.is_bound(sent, received) else ():
+            grants = [each for each in self.grants if each.person == person and each.sent < received]
+            grants = [each for each in grants if sent <= each.closes + LEASE * each.has_ticket]
+            if not grants:
+                raise Violation(8, f"an open port shows {person} as an administrator, without a ticket or beyond its end and the agreed delay")
+            if all(any(each.ends <= check.since and check.binding <= sent for check in self.checks) for each in grants):
+                raise Violation(8, f"the rights of {person} have outlasted a restore, or the adoption of the term")
+
+    def is_reported(self, grant, times):
+        """True also if no finding is due. `times` are those of the findings, in whole seconds."""
+        first = min(each.sent for each in self.grants if each.person == grant.person)
+        is_due = self.is_bound(first, grant.closes) and not any(check.binding > first for check in self.checks)
+        return not is_due or any(at + 1 >= first for at in times)
+
+    def explains(self, at):
+        """True if somebody may have had rights without a ticket at this time, which no restore had brought back."""
+        return any(not each.has_ticket and each.sent <= at + 1 and at <= each.closes + IN_FLIGHT and
+                   not any(each.ends <= check.since < at for check in self.checks) for each in self.grants)
+
+
 def items_in(text):
     return set(re.findall(r"person\d+item\d+", text))
 
@@ -52,7 +159,7 @@ class Model:
         self.app_losses, self.vault_losses = [], []
         self.checked = {}  # for each person, when their receipt was requested and received
         self.snapshots = {}  # for each saved one, when it began
-        self.gaps = []
+        self.gaps, self.rights = [], Rights()
         self.in_vault = set()  # whom the flow has served since the last loss of the vault
 
     def begin_write(self, person, kind, now):
@@ -131,6 +238,13 @@ class Model:
         """This app deletes a file only after its row."""
         if unfound:
             raise Violation(7, f"rows name files that are missing or damaged: {unfound}")
+
+    def check_findings(self, times):
+        """A restarted server cannot tell that an erased account had a ticket."""
+        for at in times:
+            erased = (write.sent <= at + 1 and at <= each.closes for each in self.rights.tickets() for write in self.writes_of(each.person, "erase"))
+            if not self.rights.explains(at) and not any(erased):
+                raise Violation(8, f"a finding reports rights without a ticket at {at:.0f}, when nobody could use any")
 
     def check_snapshots(self, listed, kept_since):
         for number, began in list(self.snapshots.items()):

@@ -12,9 +12,10 @@ from administrator import Administrator
 from inspection import Inspection
 from installation import Clock, Installation, log
 from model import Model, Violation
-from operations import LANES, Operations
+from operations import Operations, lanes_of
 from people import People
-from schedule import Setup
+from schedule import Setup, minutes_of
+from staff import Staff
 
 CROWD = {("sign-up",): 4, ("write",): 8, ("upload",): 6, ("scan",): 4, ("move",): 4, ("rename",): 3, ("export", "app"): 1,
          ("export", "my-data"): 1, ("erase", "app"): 0.5, ("erase", "my-data"): 1}
@@ -24,11 +25,12 @@ class Life:
     def __init__(self, folder, images, seed, events, patience, has_crowd):
         self.seed, self.events, self.has_crowd, self.model = seed, events, has_crowd, Model()
         self.last_event = 0
-        clock = Clock(folder, sum(int(each.variant) for each in events if each.name == "pass-minutes"))
+        clock = Clock(folder, sum(minutes_of(each.name, each.variant) for each in events))
         self.site = Installation(folder, images, Setup.of(seed), clock, self.note_gateway_line)
         self.people, self.administrator = People(self.site, self.model), Administrator(self.site, patience)
         self.operations = Operations(self.site, self.model, self.administrator, random.Random(seed))
-        self.inspection = Inspection(self.site, self.model, self.people, self.operations)
+        self.staff = Staff(self.site, self.model, self.people, self.operations)
+        self.inspection = Inspection(self.site, self.model, self.people, self.operations, self.staff)
         self.outcomes, self.counts, self.running, self.crowd, self.is_calm = queue.Queue(), collections.Counter(), [], [], threading.Event()
 
     def note_gateway_line(self, line):
@@ -65,6 +67,8 @@ class Life:
         self.site.install()
         until("the first start", lambda: self.site.call("GET", "/v1/status").status)
         self.site.trustee.adopt()
+        if self.site.setup.has_staff:
+            self.model.rights.note_adoption(0, 0)
         self.operations.release()
         self.site.start_watcher()
         self.site.start_first_gateway()
@@ -77,6 +81,7 @@ class Life:
 
     def play(self):
         self.begin()
+        self.spawn(self.staff.keep_looking)
         for number, event in enumerate(self.events):
             chance = random.Random(f"{self.seed}/{number}")
             if event.name == "calm":
@@ -87,7 +92,7 @@ class Life:
                 self.last_event = time.time()
                 self.crowd = [self.spawn(work, random.Random(chance.random())) for work in (self.keep_acting, self.keep_looking)]
             for other, thread in self.running:
-                if LANES.get(other.name, set()) & LANES.get(event.name, set()):
+                if lanes_of(other) & lanes_of(event):
                     thread.join()
             time.sleep(event.delay)
             self.running.append((event, self.spawn(self.happen, event, chance)))
@@ -100,6 +105,8 @@ class Life:
         variant = [event.variant] if event.variant else []
         if event.name == "snapshot" and variant:
             self.take_busy_snapshot(event.variant)
+        elif event.name in ("ticket", "promote"):
+            getattr(self.staff, event.name)(*variant)
         elif operation := getattr(self.operations, event.name.replace("-", "_"), None):
             operation(*variant)
         elif event.name == "sign-up" and not self.has_crowd:

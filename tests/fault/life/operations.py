@@ -20,10 +20,16 @@ from workload_rig import descendants
 #: Events that share one of these take turns, as the people who cause them would. All others overlap.
 LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"operator", "trustee"}, "test-snapshot": {"operator", "trustee"},
          "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
-         "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"}}
+         "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"},
+         "ticket:stall": {"trustee"}, "promote": {"staff"}}
 COMMANDS = {"db": b"postgres\0-D", "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
 MONTH = 30 * 86400
 UNAVAILABLE = 3  # an exit code
+STAFF_PARTY = "app-us"
+
+
+def lanes_of(event):
+    return LANES.get(event.kind, LANES.get(event.name, set()))
 
 
 class Operations:
@@ -107,13 +113,21 @@ class Operations:
     # ---- the parties
     def amend(self, term):
         trustee, version = self.site.trustee, self.site.trustee.version + 1
+        began, rights = time.time(), self.model.rights
         self.site.amendments ^= {term}
+        if "staff" not in self.site.amendments:
+            rights.note_removal(began)
         self.until("the adoption", lambda: self.site.get("/v1/orders")["version"] == version or trustee.adopt(version))
         trustee.version, trustee.in_force = version, trustee.folder / f"agreement-{version}.signed"
+        rights.end_tickets(began, time.time())
+        if term == "staff" and term in self.site.amendments:
+            rights.note_adoption(began, time.time())
 
     def suspend(self, party):
-        self.suspended = party
+        self.suspended, began = party, time.time()
         self.until("the suspension", lambda: self.site.order("suspend", party))
+        if party in (STAFF_PARTY, "site-us"):
+            self.model.rights.end_tickets(began, time.time())
         self.last(2, 7)
         self.suspended = None
         self.until("the end of the suspension", self.resume)
@@ -154,6 +168,10 @@ class Operations:
 
         self.until("a snapshot to pass its test", is_passed, 4)
 
+    def advance_clock(self, minutes):
+        self.site.clock.advance(minutes)
+        self.model.rights.pass_time(60 * minutes, time.time())
+
     def pass_minutes(self, minutes):
         """A snapshot is then due, and those of over two hours expire."""
         def is_saved():
@@ -164,7 +182,7 @@ class Operations:
                 self.administrator.apply("workload snapshot", "site")
 
         began = time.time()
-        self.site.clock.advance(int(minutes))
+        self.advance_clock(int(minutes))
         self.await_scheduled_test(self.until("the scheduled snapshot", is_saved, 4))
 
     def end_certificate(self, whose):
@@ -176,14 +194,19 @@ class Operations:
         self.until(f"the {whose} to renew its certificate", lambda: folder != self.site.trustee.dir or expiry(folder / f"{name}.crt") > end)
 
     # ---- faults
+    def signal_container(self, name, number):
+        """Returns its pid, or None if it does not run."""
+        for pid in descendants(self.site.services["gateway"].process.pid):
+            if pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().startswith(COMMANDS[name]):
+                os.kill(pid, number)
+                return pid
+
     def kill(self, name):
         def attempt():
-            process = self.site.services.get(name, self.site.services["gateway"]).process
-            if name not in COMMANDS:
-                return process.poll() is None and not process.kill()
-            for pid in descendants(process.pid):
-                if pathlib.Path(f"/proc/{pid}/cmdline").read_bytes().startswith(COMMANDS[name]):
-                    return not os.kill(pid, signal.SIGKILL)
+            if name in COMMANDS:
+                return self.signal_container(name, signal.SIGKILL)
+            process = self.site.services[name].process
+            return process.poll() is None and not process.kill()
 
         self.until(f"the {name} to run", attempt)
         self.last(0, 0)
@@ -206,6 +229,7 @@ class Operations:
         if snapshot:
             log(f"  the app goes back to snapshot {snapshot['snapshot']}")
             self.model.app_losses.append(Loss(self.site.clock.to_real(snapshot["at"]), time.time()))
+        self.model.rights.note_restore(time.time())
         self.site.start_gateway(*options)
         gateway = self.site.services["gateway"]
 
@@ -248,6 +272,7 @@ class Operations:
             self.until("a checkpoint", lambda: self.site.signed_entries() >= self.surviving)
             self.until("a copy of the log", copy_log)
         self.site.services["server"].stop(0)
+        self.model.rights.note_server_loss(time.time())
         self.site.services["watcher"].stop()
         self.model.vault_losses.append(Loss(began, time.time(), copied, people))
         self.model.snapshots, self.model.in_vault = saved, set()
@@ -295,6 +320,7 @@ class Operations:
     def hand_over(self):
         site, new = self.site, self.successor()
         self.until("the handover", new.take_over)
+        self.model.rights.end_tickets(time.time(), time.time())
         old = dict(site.services)
         old["watcher"].stop()
         site.trustee = new

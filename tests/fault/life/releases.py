@@ -19,7 +19,7 @@ from workload_rig import Image, digest, tar_of
 
 USER = 1000
 SCHEMA = """
-CREATE TABLE users (id serial PRIMARY KEY, login text UNIQUE, email text, verified bool DEFAULT true)
+CREATE TABLE users (id serial PRIMARY KEY, login text UNIQUE, email text, verified bool DEFAULT true, is_admin bool DEFAULT false)
 CREATE TABLE posts (id serial PRIMARY KEY, author int REFERENCES users ON DELETE CASCADE, body text)
 CREATE TABLE uploads (id serial PRIMARY KEY, owner int REFERENCES users ON DELETE CASCADE, name text)
 CREATE TABLE scans (id serial PRIMARY KEY, owner int REFERENCES users ON DELETE CASCADE, name text, place text)
@@ -32,6 +32,7 @@ WITHOUT_TEMPLATE = "ALTER DATABASE template0 IS_TEMPLATE false\nDROP DATABASE te
 SETTINGS = ("unix_socket_directories = ''\nfsync = off\njit = off\nautovacuum = off\nshared_buffers = 8MB\nmax_connections = 30\n"
             "min_wal_size = 2MB\nmax_wal_size = 4MB\n")
 HOOKS = {"sql": {"sql": "DELETE FROM users WHERE id = $1"}, "url": {"url": "http://web:8000/erase/{login}"}}
+STAFF = {"when": "t.is_admin", "grant": "UPDATE users SET is_admin = true WHERE id = $1", "revoke": "UPDATE users SET is_admin = false WHERE id = $1"}
 
 
 def stub_image():
@@ -117,7 +118,7 @@ def migration(code):
 def mapping(setup):
     stores = {"disk": {"folder": "/uploads"}, "inbox": {"folder": "/inbox"}}
     return {"mirror": 1, "source": "postgres://db/postgres", "stores": stores, "collections": {
-        "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook]},
+        "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook], "staff": STAFF},
                   "files": {"folder": {"store": "disk", "prefix": "t.id::text"}}},
         "posts": {"table": "posts", "subject": "t.author", "key": "t.id"},
         "scans": {"table": "scans", "subject": "t.owner", "key": "t.id", "files": {name: {"store": name, "path": "t.name"} for name in stores}},

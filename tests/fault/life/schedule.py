@@ -8,13 +8,19 @@ EVENTS = {
     "scan": (2, [""]), "move": (2, [""]),
     "export": (3, ["app", "my-data"]), "restrict": (3, ["app", "my-data"]), "erase": (7, ["app", "my-data", "my-data"]),
     "release": (3, [""]), "fail-release": (1.5, ["migration", "command"]), "go-back": (2.5, ["code", "data"]),
-    "amend": (2.5, ["field", "flow", "port", "tests"]), "suspend": (2.5, ["site-us", "site-us", "app-us", "mailer"]),
+    "amend": (2.5, ["field", "flow", "port", "tests", "staff"]), "suspend": (2.5, ["site-us", "site-us", "app-us", "mailer"]),
     "snapshot": (4, ["", "scan", "move"]), "test-snapshot": (0.6, [""]), "pass-minutes": (1.5, ["70", "130"]),
     "end-certificate": (2.5, ["server", "gateway", "watcher"]),
     "kill": (8, ["server", "server", "gateway", "gateway", "mirror", "mirror", "db", "web", "watcher"]), "fill-disk": (3, ["server", "machine"]),
     "lose-machine": (1.5, ["newest", "newest", "oldest"]), "lose-store": (0.8, ["log", "gap"]),
     "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
+    "ticket": (8, ["keep", "keep", "end", "expire", "snapshot", "snapshot", "stall"]), "promote": (3, [""]),
 }
+
+
+def minutes_of(name, variant):
+    """How far the event moves the server's clock."""
+    return int(variant) if name == "pass-minutes" else 2 if (name, variant) == ("ticket", "stall") else 0
 
 
 @dataclasses.dataclass
@@ -24,13 +30,14 @@ class Setup:
     ids: str
     hook: str
     has_tests: bool  # The first agreement has `test-every`.
+    has_staff: bool  # The first agreement has `staff`. The other lives adopt it in their first half.
 
     @classmethod
     def of(cls, seed):
-        """Any 32 seeds in a row have every combination."""
+        """Any 32 seeds in a row have every combination, apart from `has_staff`."""
         is_btrfs = seed % 2 == 1
         return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else "postgresql",
-                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16))
+                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16), seed % 3 != 2)
 
 
 @dataclasses.dataclass
@@ -56,10 +63,13 @@ class Event:
 
 
 def choose_events(seed, count):
-    """A `calm` is not counted. It lets all events end, and then checks every rule."""
+    """A `calm` is not counted, nor is the first adoption of `staff`. A `calm` lets all events end, and then checks every rule."""
     chance, events = random.Random(seed), []
     for name in chance.choices(list(EVENTS), [weight for weight, _ in EVENTS.values()], k=count):
         if events and chance.random() < 0.08:
             events.append(Event("calm"))
         events.append(Event(name, chance.choice(EVENTS[name][1]), round(min(chance.expovariate(1), 4), 1)))
+    if not Setup.of(seed).has_staff:
+        place = chance.randrange(len(events) // 2 + 1)
+        events[place:place] = [Event("promote"), Event("amend", "staff", 2)]
     return events

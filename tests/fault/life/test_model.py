@@ -97,6 +97,91 @@ def test_a_verdict_has_exactly_the_gaps(model):
     assert [broken(model.check_verdict, *each, "") for each in ((0, [(5, 9)]), (2, [(5, 9)]), (0, []), (0, [(5, 8)]))] == [None, 6, 6, 6]
 
 
+@pytest.fixture
+def rights(model):
+    model.rights.note_adoption(0, 1)
+    return model.rights
+
+
+def ticket(rights, at, seconds=60):
+    rights.note_approval(grant := rights.begin_grant("person1", True, at), seconds, at + 1)
+    return grant
+
+
+def promote(rights, at, is_acknowledged=True):
+    rights.note_promotion(grant := rights.begin_grant("person1", False, at), is_acknowledged, at + 1)
+    return grant
+
+
+def shown(rights, *times):
+    """The rule that breaks at each time, if a port shows person1 as an administrator."""
+    return [broken(rights.check_administrators, {"person1"}, at, at + 0.1) for at in times]
+
+
+def test_rights_last_for_the_ticket_the_delay_and_the_lease(rights):
+    ticket(rights, 10)
+    assert shown(rights, 9, 10, 134, 134.5) == [8, None, None, 8]
+    assert broken(rights.check_administrators, {"person1", "person3"}, 20, 21) == 8
+    ticket(rights, 130)
+    assert shown(rights, 134.5) == [None]
+
+
+@pytest.mark.parametrize("began, rule", [(15, 8), (10.5, None)])
+def test_an_order_ends_the_tickets_that_were_approved_before_it(rights, began, rule):
+    ticket(rights, 10, 3600)
+    rights.end_tickets(began, 20)
+    assert shown(rights, 83, 84) == [None, rule] and rights.may_have_ticket("person1", 21) == (rule is None)
+
+
+@pytest.mark.parametrize("seconds, last", [(30, 104), (120, 23)])
+def test_a_step_of_the_clock_uses_up_the_ticket_and_the_delay(rights, seconds, last):
+    ticket(rights, 10)
+    rights.pass_time(seconds, 20)
+    assert shown(rights, last, last + 1) == [None, 8]
+
+
+def test_a_restore_brings_back_only_the_rights_of_an_open_ticket(rights):
+    grant = ticket(rights, 10, 3600)
+    rights.note_restore(20)
+    assert shown(rights, 21) == [None]
+    rights.end(grant, 30)
+    rights.note_restore(40)
+    assert shown(rights, 39, 40) == [None, 8]
+
+
+def test_a_lost_server_ends_rights_with_the_lease(rights):
+    ticket(rights, 10, 3600)
+    rights.note_server_loss(20)
+    assert shown(rights, 22, 23) == [None, 8]
+
+
+def test_only_the_term_binds_and_its_adoption_ends_earlier_rights(model):
+    promote(model.rights, 5)
+    model.rights.note_adoption(10, 11)
+    model.rights.note_removal(20)
+    assert shown(model.rights, 13, 14, 19.95, 25) == [None, 8, None, None]
+    assert broken(model.check_findings, [12]) == 8
+
+
+def test_rights_without_a_ticket_do_not_return_and_are_reported(rights):
+    grant = promote(rights, 10.5)
+    assert shown(rights, 500) == [None]
+    rights.check_administrators(set(), 501, 502)
+    assert shown(rights, 503) == [8]
+    assert [rights.is_reported(grant, times) for times in ([], [9], [10])] == [False, False, True]
+    rights.note_server_loss(510)
+    assert rights.is_reported(grant, [])
+
+
+def test_a_finding_needs_rights_without_a_ticket_that_no_restore_brought_back(model, rights):
+    ticket(rights, 5)
+    promote(rights, 20, is_acknowledged=False)
+    rights.note_restore(40)
+    assert [broken(model.check_findings, [at]) for at in (10, 19, 39, 41)] == [8, None, None, 8]
+    write(model, "erase", 9)
+    assert broken(model.check_findings, [10]) is None
+
+
 def test_fifty_seeds_have_every_event_and_their_text_replays_them():
     events = [each for seed in range(1, 51) for each in choose_events(seed, 30)]
     assert {(each.name, each.variant) for each in events} > {(name, variant) for name in EVENTS for variant in EVENTS[name][1]}

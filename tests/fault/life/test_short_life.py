@@ -10,7 +10,7 @@ from workload_rig import needs_root  # noqa: E402
 
 @needs_root
 def test_a_short_life_keeps_the_rules():
-    done = subprocess.run([sys.executable, "-B", HERE / "lives.py", "--seed=134446", "--events=6"], stdout=subprocess.PIPE, text=True)
+    events = "release kill:server@0.5 erase:my-data@0.4 ticket:keep@0.4 snapshot:move@0.4 lose-machine:newest@0.7".split()
+    done = subprocess.run([sys.executable, "-B", HERE / "lives.py", "--seed=134446", "--play", *events], stdout=subprocess.PIPE, text=True)
     assert done.returncode == 0, done.stdout
-    events = "release", "erase:my-data", "snapshot:move", "lose-machine", "kill:server"
-    assert all(f"1 {event}" in done.stdout for event in events), "choose a seed with these"
+    assert all(f"1 {event.partition('@')[0]}" in done.stdout for event in events), done.stdout
