@@ -23,7 +23,9 @@ tl::unexpected<Error> unknown_subject() {
   return fail(Code::not_found, "vault.subject.unknown", "", "no subject has this id: it was erased or never existed");
 }
 
-tl::unexpected<Error> still_erasing() {
+tl::unexpected<Error> still_erasing(const storage::Store& store) {
+  // An erasure whose write has failed may be undone when the store opens again, so its person is not gone yet.
+  if (const Result<void> healthy = store.health(); !healthy) return tl::unexpected<Error>(healthy.error());
   return fail(Code::unavailable, "vault.subject.erasing", "",
               "this subject is still being erased; try again when the erasure has finished", 1);
 }
@@ -244,7 +246,7 @@ std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerI
   std::vector<std::optional<std::pair<Subject, Bytes>>> made(lockers.size());
   const auto stored = wrapped_keys.find_or_add(lockers, [&](std::size_t i) -> Result<Bytes> {
     // This runs after the lookup, so a key that is absent because it was just shredded is not replaced.
-    if (is_erasing(lockers[i])) return still_erasing();
+    if (is_erasing(lockers[i])) return still_erasing(store);
     if (may_create && !may_create(i)) return unknown_subject();
     HF_TRY(auto fresh, make_subject(lockers[i]));
     return made[i].emplace(std::move(fresh)).second;
@@ -305,7 +307,7 @@ std::vector<Result<Subject>> Vault::Impl::open_all(std::span<const std::string_v
   for (std::size_t i = 0; i < out.size(); ++i) {
     if (!out[i]) continue;
     out[i]->id_ = subject_ids[i];
-    if (is_erasing(out[i]->locker())) out[i] = still_erasing();
+    if (is_erasing(out[i]->locker())) out[i] = still_erasing(store);
   }
   return out;
 }

@@ -44,8 +44,8 @@ inline constexpr LockerId kIndexLocker{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
 
 /// What the wrap of a locker's key is bound to.
 Bytes key_context(const LockerId& locker);
-/// unavailable "vault.subject.erasing".
-tl::unexpected<Error> still_erasing();
+/// unavailable "vault.subject.erasing", or the store's error while its writes fail.
+tl::unexpected<Error> still_erasing(const storage::Store& store);
 /// corrupt "vault.chunk.gap", of what lies at `item_key`.
 tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key);
 /// corrupt "vault.chunk.malformed".

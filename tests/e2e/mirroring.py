@@ -79,6 +79,16 @@ def with_shop(text):
     return with_mirror(text).replace("\nflows:\n", COLLECTIONS) + "  suspend: {signed-by: overseer}\n"
 
 
+def draft_with_owners(url, folder, owners, *options):
+    """Drafts again without each --owner that the command refuses."""
+    owners = list(owners)
+    while (drafted := run("agreement", "new", url, "--country", "DE", *options, *(word for owner in owners for word in ("--owner", owner)),
+                          cwd=folder, check=False)).returncode != 0:
+        refused = [owner for owner in owners if f"--owner {owner.partition('=')[0]}" in drafted.stderr]
+        assert refused, drafted.stderr
+        owners.remove(refused[0])
+
+
 @contextlib.contextmanager
 def app_endpoint(respond):
     """Yields the URL of an app on loopback. `respond` gets each request, and returns its status."""

@@ -7,6 +7,7 @@ import uuid
 PEOPLE = 6
 MARKER = re.compile(r"mark-\w+-\d+")
 BLOCKING = ("NO ACTION", "RESTRICT")
+USER_NAMES = ("Ida Vossberg", "cem_aydin", "LeaMarchetti", "tomasz.wrona", "noor-haddad", "quillon77")
 COUNTERS = ("num_users", "user_count", "num_members", "max_users", "total_customers", "num_posts", "likes")
 
 
@@ -198,6 +199,7 @@ class SchemaWithoutKeys(Schema):
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
+        self.add_user_names()
         self.names: dict[Table, dict[str, str]] = {}
         for table, letter in zip(self.tables, "abcdefghijklmnopqrstuvwxyz"):
             stems = {name: name for name in table.rows[0].values}
@@ -207,14 +209,35 @@ class SchemaWithoutKeys(Schema):
                 stems[link.column] = self.random.choice([link.column, link.column.removesuffix("_id"), *others])
             self.names[table] = {name: f"z{letter}_{stem}" for name, stem in stems.items()}
 
+    def add_user_names(self) -> None:
+        """Some tables repeat the user name of each row's owner, in a spelling of their own."""
+        for row, name in zip(self.people.rows, USER_NAMES):
+            row.values["username"] = name
+        for table in self.tables:
+            if table is self.people or not table.rows[0].people() or self.chance(0.7):
+                continue
+            separator, case = self.random.choice(" _-."), self.random.choice([str, str.lower, str.upper])
+            for row in table.rows:
+                name = re.sub("[ _.-]", separator, str(row.people().pop().values["username"]))
+                row.values["caption"] = f"Added by {case(name)} today"
+
     def link_author(self, table: Table) -> None:
         self.link(table, self.random.choice([self.people, self.actors]), "owner")
+
+    def shows_owner(self, row: Row) -> bool:
+        """True if the row alone tells whose it is. A small number in a column called "ref" tells nothing."""
+        return "caption" in row.values or any(
+            link.meaning == "owner" and link.target in (self.people, self.actors)
+            and (self.id_type == "uuid" or not self.names[row.table][link.column].endswith("_ref")) for link in row.targets)
+
+    def delete_sql(self, rows: set[Row]) -> str:
+        return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};" for row in self.rows if row in rows)
 
     def sql(self) -> str:
         return super().sql() + "".join(f"ALTER TABLE {table.name} RENAME {old} TO {new};\n"
                                        for table, names in self.names.items() for old, new in names.items())
 
-    def owner_options(self) -> list[str]:
-        """What somebody who knows the app would give to --owner."""
-        return [f"{table.name}.{self.names[table][link.column]}" for table in self.tables for link in table.links
-                if link.meaning == "owner" and self.chance(0.8)]
+    def owner_options(self, share: float = 0.8, with_targets: bool = False) -> list[str]:
+        """What somebody who knows that share of the app would give to --owner."""
+        return [f"{table.name}.{self.names[table][link.column]}" + f"={link.target.name}.{self.names[link.target]['id']}" * with_targets
+                for table in self.tables for link in table.links if link.meaning == "owner" and self.chance(share)]

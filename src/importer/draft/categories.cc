@@ -6,6 +6,7 @@
 #include <array>
 
 #include "agreement/taxonomy.h"
+#include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/value_shapes.h"
 #include "importer/draft/words.h"
@@ -392,6 +393,15 @@ bool is_technical(const SourceColumn& column, const Words& words) {
          (any_listed(words, "sha checksum etag mimetype encoding") || words.back() == "version");
 }
 
+/// The "mb" of "mb_login" only abbreviates the table, if the primary key has it too.
+std::optional<Category> category_after_prefix(const SourceTable& table, std::size_t column) {
+  if (table.primary_key.empty()) return std::nullopt;
+  const std::size_t id = table.primary_key.front();
+  if (bare_words(table, id) == split_words(table.columns[id].name)) return std::nullopt;
+  return category_by_name(fmt::format("{}", fmt::join(bare_words(table, column), "_")), table.columns[column].type,
+                          true);
+}
+
 /// Whether a column is what its table is about. Free text in a table of orders can be anything, so it is not.
 bool is_on_topic(const SourceColumn& column, const Words& words, const Topic& topic) {
   if (topic.category.empty() || words.empty()) return false;
@@ -443,7 +453,8 @@ Category category_of(const SourceTable& table, std::size_t column, bool of_peopl
   const SourceColumn& own = table.columns[column];
   const Topic topic = of_people ? Topic() : topic_of_columns(table);
   const auto by_values = category_by_values(own);
-  const auto by_name = category_by_name(own.name, own.type, of_people || topic.category == "user.contact.address");
+  auto by_name = category_by_name(own.name, own.type, of_people || topic.category == "user.contact.address");
+  if (!by_name && of_people) by_name = category_after_prefix(table, column);
   if (by_name && is_secret(by_name->name)) return *by_name;
   if (by_values && is_secret(by_values->name)) return *by_values;
   if (is_secret_by_table(table, own)) return {std::string(kCredentials), "probably a secret, by its table's name"};

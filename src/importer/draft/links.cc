@@ -263,9 +263,10 @@ void find_peoples_values(Source& source, const std::vector<PersonTable>& people)
   constexpr std::size_t kValueBytesMin = 6;
   std::unordered_set<std::string> known;
   for (const PersonTable& each : people) {
-    for (const SourceColumn& column : source.tables[each.table].columns) {
-      const auto category = category_by_name(column.name, column.type, true);
-      if (!category || !is_listed(category->name, "user.contact.email user.account.username user.name")) continue;
+    const SourceTable& table = source.tables[each.table];
+    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+      const SourceColumn& column = table.columns[at];
+      if (!is_listed(category_of(table, at, true).name, "user.contact.email user.account.username user.name")) continue;
       for (const std::string& value : column.sorted_ids.empty() ? column.sample : column.sorted_ids) {
         const Words parts = search_words(value);
         std::string words = joined(parts);

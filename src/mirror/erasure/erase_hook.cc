@@ -134,6 +134,13 @@ Result<void> erase_one(Connection& database, const Mapping& mapping, const Catal
 
 }  // namespace
 
+std::vector<std::string> numbered_statements(const CollectionMapping& people) {
+  std::vector<std::string> out = people.erase.before;
+  out.insert(out.end(), people.erase.statements.begin(), people.erase.statements.end());
+  out.insert(out.end(), people.clean_up.begin(), people.clean_up.end());
+  return out;
+}
+
 Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people,
                         std::int64_t* statement) {
   const EraseHook& hook = people.erase;
@@ -143,14 +150,12 @@ Result<void> check_hook(Connection& source, const Catalogue& catalogue, const Co
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
   std::int64_t number = 0;
-  for (const auto* const statements : {&hook.before, &hook.statements, &people.clean_up}) {
-    for (const std::string& sql : *statements) {
-      ++number;
-      Result<void> checked = check_statement(source, sql);
-      if (checked) continue;
-      if (statement) *statement = number;
-      return checked;
-    }
+  for (const std::string& sql : numbered_statements(people)) {
+    ++number;
+    Result<void> checked = check_statement(source, sql);
+    if (checked) continue;
+    if (statement) *statement = number;
+    return checked;
   }
   return {};
 }

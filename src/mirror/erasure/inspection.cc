@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "mirror/erasure/erase_sql.h"
+#include "mirror/residue/links.h"
 #include "mirror/source/watchdog.h"
 
 namespace holdfast::mirror {
@@ -35,13 +36,29 @@ Result<void> require_deleted(const LiveRows& live, const std::string& subject) {
   return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
 }
 
+/// The mirror learns user names only from fields of that category, and from `distinctive`.
+void note_unmapped_user_names(const LiveRows& live, InspectedPerson& person) {
+  const Table& table = live.catalogue.at(person.people->table);
+  const std::string distinctive =
+      fmt::format("{}", fmt::join(person.people->distinctive.value_or(std::vector<std::string>()), " "));
+  for (const Column& column : table.columns) {
+    const bool is_text = column.type.find("text") != std::string::npos || column.type.find("char") != std::string::npos;
+    if (is_text && names_user_name(column.name) && !has_word(distinctive, column.name) &&
+        !live.mapping.ignores(table.name, column.name))
+      person.gaps.insert(fmt::format("{}.{} is not mapped as a user name", table.name, column.name));
+  }
+}
+
 void note_unsearchable_names(const LiveRows& live, InspectedPerson& person) {
   const std::vector<std::string>& user_names = person.identifiers.user_names;
   if (std::ranges::any_of(user_names,
                           [&](const std::string& name) { return !name.empty() && !is_searchable_name(name); }))
     person.gaps.insert("a user name was too short or too common to search for");
-  if (user_names.empty() && person.people && live.has_user_names(*person.people))
+  if (user_names.empty() && person.people && live.has_user_names(*person.people)) {
     person.gaps.insert("the account was gone before the mirror had read its user name");
+  } else if (user_names.empty() && person.people) {
+    note_unmapped_user_names(live, person);
+  }
   if (person.identifiers.values.empty() && std::ranges::none_of(user_names, is_searchable_name))
     person.gaps.insert("the person had no distinctive value or user name to search for");
   if (!person.people) person.gaps.insert("the person's table has left the mapping");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "mirror/residue/links.h"
 #include "mirror/source/row_source.h"
 
 namespace holdfast::mirror {
@@ -281,6 +282,7 @@ Result<std::vector<KnownFile>> LiveRows::files_of(const std::string& subject) co
 
 Result<Identifiers> LiveRows::identifiers_of(const std::string& subject) const {
   std::set<std::string> values, user_names, names;
+  std::vector<std::pair<std::string, std::string>> intermediates;
   for (const CollectionMapping& mapped : mapping.collections) {
     if (!collection_of(*this, mapped)) continue;
     const FieldExpressions fields = fields_of(*this, mapped);
@@ -292,9 +294,16 @@ Result<Identifiers> LiveRows::identifiers_of(const std::string& subject) const {
       HF_TRY(const auto texts, own_texts(*this, mapped, subject, sql));
       (is_user_name ? user_names : names).insert(texts.begin(), texts.end());
     }
+    if (const Table& table = catalogue.at(mapped.table); is_intermediate(mapped, table)) {
+      HF_TRY(const auto ids,
+             own_texts(*this, mapped, subject, "t." + quote_identifier(table.key.front().name) + "::text"));
+      for (const std::string& id : ids) intermediates.emplace_back(table.name, id);
+    }
   }
-  return Identifiers{
-      {values.begin(), values.end()}, {user_names.begin(), user_names.end()}, {names.begin(), names.end()}};
+  return Identifiers{{values.begin(), values.end()},
+                     {user_names.begin(), user_names.end()},
+                     {names.begin(), names.end()},
+                     intermediates};
 }
 
 SearchScope LiveRows::search_scope() const {

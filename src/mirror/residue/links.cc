@@ -16,6 +16,7 @@ LinkKind link_kind(const LinkColumn& column, const std::string& person_table,
     const bool leads_to_people = draft::person_noun(draft::table_noun(column.target)) != draft::PersonNoun::none;
     return is_view && leads_to_people && !people_tables.contains(column.target) ? LinkKind::possible : LinkKind::none;
   }
+  if (column.has_uuids && !column.is_primary_key) return LinkKind::certain;
   const draft::Words words = draft::linked_words(column.name);
   const auto is_named = [&](const std::string& table) {
     return !words.empty() && draft::is_same_noun(words.back(), draft::table_noun(table));
@@ -36,6 +37,16 @@ bool holds_user_names(const std::string& column) {
   namespace draft = importer::draft;
   return draft::may_link_to_person(column) ||
          draft::any_listed(draft::split_words(column), "user username login nick nickname author sender");
+}
+
+bool names_user_name(const std::string& column) {
+  const std::string name = importer::draft::joined(importer::draft::split_words(column));
+  return name.ends_with("username") || importer::draft::is_listed(name, "login userlogin nick nickname screenname");
+}
+
+bool is_intermediate(const CollectionMapping& mapped, const Table& table) {
+  return !mapped.is_people && mapped.after_erasure != AfterErasure::handed_over && table.key.size() == 1 &&
+         importer::draft::is_identity_noun(importer::draft::table_noun(table.name));
 }
 
 }  // namespace holdfast::mirror

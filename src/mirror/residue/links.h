@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include "mirror/source/catalogue.h"
+
 namespace holdfast::mirror {
 
 enum class LinkKind : std::uint8_t {
@@ -18,6 +20,7 @@ struct LinkColumn {
   std::string table, name;
   std::string target;  ///< of its foreign key; empty if it has none
   bool is_primary_key = false;
+  bool has_uuids = false;  ///< as the searched ids are, so a match is no coincidence
 };
 
 /// `people_tables` says of each whether it is a view.
@@ -26,5 +29,10 @@ LinkKind link_kind(const LinkColumn& column, const std::string& person_table,
 
 /// True for a column such as "username" or "author", in which a single word is probably a name.
 bool holds_user_names(const std::string& column);
+
+/// True for a column of a table of people that is named like their user name.
+bool names_user_name(const std::string& column);
+/// True for a table such as "personas", whose rows stand for people under ids of their own.
+bool is_intermediate(const CollectionMapping& mapped, const Table& table);
 
 }  // namespace holdfast::mirror

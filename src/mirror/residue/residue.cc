@@ -43,8 +43,8 @@ constexpr const char* kResidueColumns = R"(
   WHERE c.oid = $1 AND c.relispopulated
     AND (t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
 
-/// The same for each column that can hold an id, but with whether it is a number, the table that it references, and
-/// whether it is the primary key.
+/// The same for each column that can hold an id, but with whether it is a number, the table that it references,
+/// whether it is the primary key, and whether it is a UUID.
 constexpr const char* kIdColumns = R"(
   SELECT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
          coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
@@ -53,7 +53,8 @@ constexpr const char* kIdColumns = R"(
          t.typname IN ('int2', 'int4', 'int8'),
          (SELECT min(coalesce(pg_partition_root(confrelid), confrelid::regclass)::text) FROM pg_constraint
           WHERE contype = 'f' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
-         EXISTS (SELECT FROM pg_constraint WHERE contype = 'p' AND conrelid = c.oid AND conkey = ARRAY[attnum])
+         EXISTS (SELECT FROM pg_constraint WHERE contype = 'p' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
+         t.typname = 'uuid'
   FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
        JOIN pg_type d ON d.oid = atttypid JOIN pg_type t ON t.oid = coalesce(nullif(d.typbasetype, 0), d.oid)
   WHERE c.oid = $1 AND c.relispopulated
@@ -79,6 +80,7 @@ class ResiduePass {
       : mapping_(mapping), scope_(scope), people_(people), matcher_(matcher), progress_(progress) {
     for (std::uint32_t at = 0; at < people.size(); ++at) {
       if (!people[at].table.empty()) ids_[people[at].table].emplace(people[at].id, at);
+      for (const auto& [table, id] : people[at].identifiers.intermediates) ids_[table].emplace(id, at);
     }
   }
 
@@ -112,7 +114,7 @@ class ResiduePass {
   };
   static constexpr int kAttemptsIfLocked = 8, kAttemptsIfChanged = 3;
   static constexpr std::chrono::milliseconds kRetryStep{250}, kWorkTime{80}, kRestTime{20};
-  static constexpr std::size_t kBytesPerClockRead = 64u << 10;
+  static constexpr std::size_t kBytesPerClockRead = 64u << 10, kUuidBytes = 36;
 
   Residue result() {
     // A name in a table of people has gone to another account, unless the person still has theirs.
@@ -196,20 +198,22 @@ class ResiduePass {
     HF_TRY(const auto rows, source.query(kIdColumns, {oid}));
     std::map<std::string, RowsByPerson> counts;
     for (const auto& row : rows) {
-      const LinkColumn column{row[1].value_or(""), row[2].value_or(""), row[5].value_or(""), row[6] == "t"};
+      LinkColumn column{row[1].value_or(""), row[2].value_or(""), row[5].value_or(""), row[6] == "t"};
       name = to_plain(column.table);
       if (scope_.followed_links.contains({column.table, column.name}) || mapping_.ignores(column.table, column.name))
         continue;
       for (const auto& [table, ids] : ids_) {
+        const bool is_of_people = scope_.people_tables.contains(table);
+        column.has_uuids = row[7] == "t" && ids.begin()->first.size() == kUuidBytes;
         const LinkKind kind = link_kind(column, table, scope_.people_tables);
-        if (kind == LinkKind::none) continue;
+        if (kind == LinkKind::none || (!is_of_people && column.table == table && column.is_primary_key)) continue;
         if (row[3] == "f" && !unsearched_.contains(name)) unsearched_.insert(name + '.' + to_plain(column.name));
         if (row[3] != "t") continue;
         HF_TRY(const auto groups, count_ids(source, row[0].value_or(""), column.name, row[4] == "t", ids));
         for (const auto& [person, count] : groups) {
-          // An anonymised account keeps its id by design.
-          const bool is_sure =
-              kind == LinkKind::certain && people_[person].account != SearchedPerson::Account::anonymised;
+          // An anonymised account keeps its id by design, and a persona may have gone to somebody else.
+          const bool is_sure = is_of_people && kind == LinkKind::certain &&
+                               people_[person].account != SearchedPerson::Account::anonymised;
           counts[to_plain(column.name)][person][is_sure ? Kind::value : Kind::possible] += count;
         }
       }

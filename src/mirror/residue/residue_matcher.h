@@ -22,6 +22,8 @@ struct Identifiers {
   std::vector<std::string> values;  ///< such as e-mail addresses
   std::vector<std::string> user_names{};
   std::vector<std::string> names{};  ///< real ones
+  /// The table and id of each row that stands for the person, such as a persona. Other rows may name only that.
+  std::vector<std::pair<std::string, std::string>> intermediates{};
 };
 
 /// A value matches in any case and through escapes, but only as whole words. An e-mail address does not match inside a

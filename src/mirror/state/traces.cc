@@ -15,7 +15,7 @@ constexpr std::int64_t kSampleSize = 64;
 /// The origin of a location that a row spells in another way, such as "a//b". No keyed hash is even.
 constexpr std::int64_t kRespelt = 2;
 /// The origins of traces without a store.
-constexpr std::int64_t kValue = 0, kUserName = 4, kRealName = 6, kPlaceholderMark = 8;
+constexpr std::int64_t kValue = 0, kUserName = 4, kRealName = 6, kPlaceholderMark = 8, kIntermediate = 10;
 
 FileLocation as_location(std::string path, bool is_prefix) {
   while (is_prefix && path.ends_with('/')) path.pop_back();
@@ -85,6 +85,10 @@ void Traces::add_name(const std::string& subject, std::string_view name, bool is
   if (is_placeholder_name(name)) add(subject, "", kPlaceholderMark, "");
 }
 
+void Traces::add_intermediate(const std::string& subject, const std::string& table, const std::string& id) {
+  add(subject, "", kIntermediate, table + '\t' + id);
+}
+
 bool Traces::is_placeholder(const std::string& subject) {
   constexpr const char* kIsPlaceholder = R"(
     SELECT total(origin = ?2) = 0 OR total(origin = ?3) > 0 OR EXISTS (SELECT 1 FROM withheld WHERE owner = ?4)
@@ -132,6 +136,10 @@ Identifiers Traces::identifiers_of(const std::string& subject) {
     if (row[0].number == kValue) out.values.push_back(state_.decrypt(row[1].text));
     if (row[0].number == kUserName) out.user_names.push_back(state_.decrypt(row[1].text));
     if (row[0].number == kRealName) out.names.push_back(state_.decrypt(row[1].text));
+    if (row[0].number != kIntermediate) continue;
+    const std::string text = state_.decrypt(row[1].text);
+    const std::size_t tab = text.rfind('\t');
+    out.intermediates.emplace_back(text.substr(0, tab), text.substr(tab + 1));
   }
   return out;
 }

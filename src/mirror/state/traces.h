@@ -49,6 +49,7 @@ class Traces {
   void add_value(const std::string& subject, std::string_view value);
   /// An empty name shows that the mirror has looked for one.
   void add_name(const std::string& subject, std::string_view name, bool is_user_name);
+  void add_intermediate(const std::string& subject, const std::string& table, const std::string& id);
   std::vector<KnownFile> files_of(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
   ProtectedFiles protected_files();
   Identifiers identifiers_of(const std::string& subject);

@@ -2,6 +2,7 @@
 // and queues removals and erasures.
 #pragma once
 
+#include "mirror/residue/links.h"
 #include "mirror/source/change_stream.h"
 #include "mirror/sync/former_rows.h"
 #include "mirror/sync/outbox.h"
@@ -104,6 +105,7 @@ class TableSync {
   RowSource source_;
   std::int64_t format_;
   FormerRows former_{state_, source_};
+  bool is_intermediate_ = is_intermediate(source_.mapping(), *source_.tables().front());
   FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
   Cause cause_ = Cause::change;
   bool is_copy_due_ = false;

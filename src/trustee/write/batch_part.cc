@@ -123,10 +123,7 @@ class BatchPart {
     check.after_opening(out);
     for (std::size_t i = 0; i < steps.size(); ++i) {
       if (!stays[i]) out[i] = tl::unexpected<Error>(stays[i].error());
-      if (out[i] || !vault::is_being_erased(out[i].error())) continue;
-      // An erasure whose write has failed may be undone when the store opens again, so its person is not gone yet.
-      const Result<void> healthy = self_.store.health();
-      out[i] = healthy ? erasure_requested() : tl::unexpected<Error>(healthy.error());
+      if (!out[i] && vault::is_being_erased(out[i].error())) out[i] = erasure_requested();
     }
     return out;
   }

@@ -341,6 +341,8 @@ TEST_F(Upkeep, NothingIsTakenWhileItIsNotKnownWhetherAnErasureBegan) {
   ASSERT_TRUE(put("a", record_of({{1, "a"}})));
   faults.fail_write(1, storage::MemoryFaults::Mode::after);
   EXPECT_FALSE(vault->lifecycle().begin_erasure(subject("a")));
+  EXPECT_EQ(put("a", record_of({{1, "later"}})).error().slug, "storage.failed");
+  ASSERT_TRUE(put("b", record_of({{1, "b"}})));  // The store works again.
   EXPECT_EQ(put("a", record_of({{1, "later"}})).error().slug, "vault.subject.erasing");
   restart();  // the todo was written, if not acknowledged: what was put since would go with it
   const auto left = vault->lifecycle().unfinished_erasures();

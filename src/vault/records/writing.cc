@@ -242,7 +242,7 @@ std::vector<Result<void>> Vault::Impl::commit(std::vector<Draft> drafts, const s
     if (drafts[i].empty() && !summary) continue;
     const Subject& subject = drafts[i].subject();
     if (is_erasing(subject.locker())) {
-      out[i] = still_erasing();
+      out[i] = still_erasing(store);
       continue;
     }
     // Drawn up when people were found by other fields: the index would lack it.

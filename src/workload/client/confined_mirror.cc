@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/plain.h"
+#include "fetch/proxy.h"
 #include "importer/postgres/url.h"
 #include "mirror/source/mapping.h"
 #include "workload/client/compose/compose_release.h"
@@ -120,15 +121,14 @@ class MirrorBuilder {
   /// Null for a host outside. On a shared loopback, it is the only one of `likely`.
   Container* container_at(const std::string& where, const std::string& host, const std::vector<std::string>& likely) {
     std::string name = sealed::dns_name(host);
-    if (name == "localhost" || name == "::1" || name.starts_with("127.")) {
+    if (fetch::is_loopback_host(name)) {
       if (out_.network.is_bridged)
         refuse(where, fmt::format("{} would be the mirror's own container; write the other container's name", host));
       if (likely.size() != 1) return nullptr;
       name = sealed::dns_name(likely.front());
     }
-    const auto is_it = [&name](const std::string& other) { return sealed::dns_name(other) == name; };
     for (Container& each : spec_.containers) {
-      if (is_it(each.name) || is_it(each.hostname) || std::ranges::any_of(each.network.aliases, is_it)) return &each;
+      if (answers_to(each, name)) return &each;
     }
     if (name.find_first_of(".:{") == std::string::npos) {
       refuse(where, fmt::format("the workload has no container '{}'", host));
@@ -171,7 +171,7 @@ class MirrorBuilder {
     const std::string host = source_["host"];
     const bool is_socket = host.empty() || host.starts_with('/');
     if (!is_socket) database_ = container_at("source", host, workload::postgres_containers(spec_));
-    if (is_socket || (!database_ && (host == "localhost" || host == "::1" || host.starts_with("127."))))
+    if (is_socket || (!database_ && fetch::is_loopback_host(host)))
       refuse("source", "expected PostgreSQL's container as the host, as in postgres://db/shop");
     for (const char* keyword : {"sslrootcert", "sslcert", "sslkey"}) {
       if (source_[keyword] != "system") add_private_file(keyword, source_[keyword]);
@@ -328,6 +328,11 @@ class MirrorBuilder {
 };
 
 }  // namespace
+
+bool answers_to(const sealed::ContainerSpec& container, const std::string& host) {
+  const auto is_it = [&host](const std::string& name) { return sealed::dns_name(name) == sealed::dns_name(host); };
+  return is_it(container.name) || is_it(container.hostname) || std::ranges::any_of(container.network.aliases, is_it);
+}
 
 Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file) {
   HF_TRY(const mirror::Mapping mapping, mirror::parse_mapping_without_zone(terms.text, terms.path));

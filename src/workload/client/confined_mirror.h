@@ -18,6 +18,9 @@ struct MirrorTerms {
   std::function<void(std::string_view)> warn{};
 };
 
+/// True if a URL with this host leads to the container.
+bool answers_to(const sealed::ContainerSpec& container, const std::string& host);
+
 /// Adds the mirror's container and volume, but not its image, and turns on logical decoding in PostgreSQL's container.
 /// Errors: invalid "mirror.mapping", with everything that cannot work inside; those of `image_of`.
 Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file);

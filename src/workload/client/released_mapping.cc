@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <strings.h>
 
-#include <algorithm>
-
+#include "fetch/proxy.h"
 #include "importer/postgres/url.h"
+#include "mirror/erasure/erase_hook.h"
 #include "mirror/source/mapped_sql.h"
 #include "workload/client/confined_mirror.h"
 #include "workload/databases/databases.h"
@@ -15,11 +15,9 @@ namespace {
 
 std::string source_container(const sealed::WorkloadSpec& spec, const std::string& host) {
   const std::vector<std::string> servers = workload::postgres_containers(spec);
-  if (host == "localhost" || host == "::1" || host.starts_with("127."))
-    return servers.size() == 1 ? servers.front() : "";
-  const auto is_it = [&host](const std::string& name) { return sealed::dns_name(name) == sealed::dns_name(host); };
+  if (fetch::is_loopback_host(host)) return servers.size() == 1 ? servers.front() : "";
   for (const sealed::ContainerSpec& each : spec.containers) {
-    if (is_it(each.name) || is_it(each.hostname) || std::ranges::any_of(each.network.aliases, is_it)) return each.name;
+    if (answers_to(each, host)) return each.name;
   }
   return "";
 }
@@ -67,13 +65,11 @@ workload::SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec) {
   for (const mirror::CollectionMapping& mapped : released->mapping.collections) {
     out.statements.emplace_back("the collection " + mapped.name, reading_statement(mapped));
     std::size_t number = 0;
-    for (const auto* const statements : {&mapped.erase.before, &mapped.erase.statements, &mapped.clean_up}) {
-      for (const std::string& sql : *statements) {
-        ++number;
-        // A procedure's call cannot be prepared.
-        if (::strncasecmp(sql.c_str(), "call ", 5) != 0)
-          out.statements.emplace_back(fmt::format("statement {} of {}", number, mapped.name), sql);
-      }
+    for (const std::string& sql : mirror::numbered_statements(mapped)) {
+      ++number;
+      // A procedure's call cannot be prepared.
+      if (::strncasecmp(sql.c_str(), "call ", 5) != 0)
+        out.statements.emplace_back(fmt::format("statement {} of {}", number, mapped.name), sql);
     }
   }
   return out;

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from holdfast import BINARY, HANG_SECONDS, run
+from mirroring import draft_with_owners
 from postgres import MISSING, PASSWORD, Postgres
 from random_schema import MARKER, SchemaWithoutKeys
 
@@ -108,11 +109,8 @@ def test_a_terminal_is_asked_about_a_doubtful_link(postgres, tmp_path):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_drafted_statement_deletes_another_persons_row(postgres, tmp_path, seed):
     schema = SchemaWithoutKeys(seed)
-    database, owners = postgres.create(schema.sql()), schema.owner_options()
-    while (drafted := draft(postgres, database, tmp_path, *owners, check=False)).returncode != 0:
-        refused = [owner for owner in owners if f"--owner {owner}" in drafted.stdout + drafted.stderr]
-        assert refused, drafted.stdout + drafted.stderr
-        owners.remove(refused[0])
+    database = postgres.create(schema.sql())
+    draft_with_owners(postgres.url(database), tmp_path, schema.owner_options())
     everything = "".join(f"SELECT t::text FROM {table.name} t;" for table in schema.tables)
     for person in schema.people.rows:
         erasure = "".join(f"PREPARE s{n} AS {sql}; EXECUTE s{n}({person.values['id']!r});" for n, sql in enumerate(live_statements(tmp_path)))

@@ -54,6 +54,25 @@ def test_names_and_unmapped_ids_are_searched_for(shop):
     assert b"Member" not in b"".join(path.read_bytes() for path in [*shop.state.iterdir(), shop.log])
 
 
+def test_a_user_name_that_the_mapping_lacks_lowers_the_outcome(postgres, tmp_path):
+    with Shop(postgres, Holdfast(tmp_path)) as shop:
+        shop.sql("UPDATE users SET friend = NULL; DELETE FROM follows; DELETE FROM lines; ALTER TABLE users ADD username text; GRANT pg_read_all_data TO mirror")
+        assert outcome_after(shop.start(), "DELETE FROM users WHERE id = 1") == "partly-checked"
+        assert set(shop.wait()["gaps"]) == {"public.users.username is not mapped as a user name"}
+        shop.kill()
+        shop.edit("collections:", "ignore-tables: [users.username]\ncollections:")
+        assert outcome_after(shop.start(), "DELETE FROM users WHERE id = 2") == "checked"
+
+
+def test_the_id_of_a_persons_persona_is_searched_for(shop):
+    shop.sql("""ALTER TABLE orders RENAME TO personas; UPDATE personas SET id = id + 100;
+                CREATE TABLE entries (en_author int); INSERT INTO entries VALUES (101)""")
+    shop.edit("table: orders", "table: personas"), shop.edit("USING orders", "USING personas")
+    shop.start().wait()
+    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["partly-checked", "checked"]
+    assert set(shop.wait()["gaps"]) == {"public.entries.en_author may have their name or id"}
+
+
 def test_content_that_may_have_been_copied_lowers_the_outcome(shop):
     copy = "INSERT INTO orders SELECT id + 100, {1}, at, note FROM orders WHERE buyer = {0};"
     shop.sql("UPDATE users SET about = 'Ghost' WHERE id = 10")

@@ -11,10 +11,10 @@ import subprocess
 
 import pytest
 
-from holdfast import BINARY, Holdfast, run
-from mirroring import SETTINGS, Mirror
+from holdfast import BINARY, Holdfast
+from mirroring import SETTINGS, Mirror, draft_with_owners
 from postgres import MISSING, PASSWORD, Postgres
-from random_schema import BLOCKING, MARKER, Schema
+from random_schema import BLOCKING, MARKER, Schema, SchemaWithoutKeys
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
 FIRST_SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
@@ -39,12 +39,12 @@ class DevServer(Holdfast):
 
 
 @contextlib.contextmanager
-def drafted_mirror(postgres, database, folder):
+def drafted_mirror(postgres, database, folder, owners=()):
     def drop_database():
         server.wait_for(lambda: not postgres.sql("SELECT 1 FROM pg_replication_slots WHERE active"))
         postgres.sql(f"DROP DATABASE {database} WITH (FORCE)")
 
-    run("agreement", "new", postgres.url(database), "--country", "DE", "--app", "app-us", cwd=folder)
+    draft_with_owners(postgres.url(database), folder, owners, "--app", "app-us")
     with contextlib.ExitStack() as stack:
         server = DevServer(folder)
         stack.callback(server.kill)
@@ -219,3 +219,39 @@ def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path,
               *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"]), *handed_over]
     faults = [f"{what}: {', '.join(sorted(map(str, found)))}" for what, found in checks if found]
     assert not faults, "\n".join([f"see {tmp_path}", *faults])
+
+
+def outcomes_of_deletion(postgres, database, mirror, script):
+    """Returns the new outcomes. There is none if the erasure stays pending, because mapped rows remain."""
+    before = mirror.wait(lambda status: not status["pending_erasures"])["outcomes"]
+    postgres.sql(f"BEGIN; {script} COMMIT", database)
+    after = mirror.wait(lambda status: status["incomplete_erasures"] or (status["outcomes"] != before and not status["pending_erasures"]))
+    return {word for word, count in after["outcomes"].items() if count > before.get(word, 0)}
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(postgres, tmp_path, monkeypatch, seed):
+    """The mapping is incomplete, and each of the app's deletions forgets one table. The last deletion leaves nothing."""
+    monkeypatch.setenv("PGPASSWORD", PASSWORD)
+    schema = SchemaWithoutKeys(seed)
+    (tmp_path / "schema.sql").write_text(schema.sql())
+    database, present = postgres.create(schema.sql()), set(schema.rows)
+    with drafted_mirror(postgres, database, tmp_path, schema.owner_options(0.4, with_targets=True)) as mirror:
+        mirror.wait()
+        exports = read_exports(mirror.server.client("app-us"), schema)
+        for person in schema.random.sample(schema.people.rows, 3):
+            own = [row for row in schema.rows if row in present and person in row.people() and row is not person]
+            forgotten = schema.random.choice([row for row in own if row not in exports[person]] or own or [person]).table
+            left = {row for row in own if row.table is forgotten}
+            # Other people's rows go too if they refer to the person, so that those do not lower the outcome.
+            related = rows_of(schema, person, "recipient", "partner") | {row for row in schema.rows if person in row.targets.values()}
+            gone = related - set(schema.people.rows) | {person}
+            outcomes = outcomes_of_deletion(postgres, database, mirror, schema.delete_sql(gone - left))
+            markers = {row for row in left if row in exports[person] or schema.shows_owner(row)}
+            print(f"seed {seed}: {person} gets {outcomes or 'no outcome'}; {len(left)} rows stay, {len(markers)} of them with a marker")
+            assert not (markers and "checked" in outcomes), f"see {tmp_path}"
+            # A wrong mapping can give the person other people's rows, which keep the erasure pending.
+            gone |= exports[person]
+            postgres.sql(schema.delete_sql(gone), database)
+            present -= gone
+        assert outcomes_of_deletion(postgres, database, mirror, schema.delete_sql(present)) == {"checked"}, f"see {tmp_path}"

@@ -115,6 +115,8 @@ def test_a_person_whose_erasure_was_not_written_is_not_called_erased(tmp_path):
                 line = json.dumps({"op": "merge", "collection": "profile", "subject": failed[-1], "fields": {"name": None}}) + "\n"
                 answer = app.call("POST", "/v1/writes", line, {"Content-Type": "application/x-ndjson"})
                 assert b"storage." in answer.body, answer.body
+                answer = app.call("PATCH", "/v1/collections/profile/import", f"subject,name\n{failed[-1]},Ada\n", {"Content-Type": "text/csv"})
+                assert answer.status == 503 and b"storage." in answer.body, answer.body
             server.wait_for(lambda: deposit(server, "later"))
 
 

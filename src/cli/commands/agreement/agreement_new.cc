@@ -142,6 +142,7 @@ Result<importer::draft::Source> read_linked_source(const NewOptions& options) {
     importer::draft::infer_keys(guessed);
     importer::draft::Corrections chosen;
     HF_TRY(chosen.owners, ask_for_links(guessed));
+    if (chosen.owners.empty()) return guessed;
     HF_CHECK(importer::draft::apply_corrections(source, chosen));
   }
   importer::draft::infer_keys(source);
