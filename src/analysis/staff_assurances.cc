@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agreement/span.h"
+#include "analysis/abroad.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -20,10 +21,6 @@ std::string staff_parties_text(const Plan& plan, const StaffAccess& staff) {
   for (const agreement::PartyIndex party : staff.readers)
     out += (out.empty() ? "" : " or ") + party_and_countries(plan, party);
   return out;
-}
-
-bool has_uncounted_administrators(const Workload& workload) {
-  return !workload.staff && std::ranges::any_of(workload.ports, &PublishedPort::is_for_subjects);
 }
 
 void add_rights_guarantees(const Plan& plan, const Workload& workload, const StaffAccess& staff,
