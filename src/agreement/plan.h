@@ -437,6 +437,7 @@ struct HttpsTerms {
   bool is_isolated = false;     ///< Browsers keep the port's responses and cookies from unlisted sites.
   std::vector<std::string> app_redirects;  ///< sorted; each is a scheme such as "app.shop://", or "loopback"
   std::vector<std::string> staff_paths;    ///< sorted, in lower case, without a last slash; the port refuses them
+  bool has_external_links = false;         ///< Its pages may navigate to any site.
   std::uint32_t line = 0;
 };
 

@@ -24,6 +24,7 @@ struct BrowserPolicy {
   std::vector<std::string> app_redirects{};
   std::vector<std::string> staff_paths{};  ///< They get 404.
   bool is_staff = false;                   ///< Each request needs the cookie that a ticket's link sets.
+  bool has_external_links = false;         ///< Pages may navigate to any site.
   bool operator==(const BrowserPolicy&) const = default;
 };
 
