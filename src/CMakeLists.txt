@@ -108,13 +108,17 @@ holdfast_room(importer_table DIR importer/table
 holdfast_room(importer_deferred DIR importer/deferred
   USES importer_table vault base
   LIBS OpenSSL::Crypto Boost::json fmt::fmt)
-# A live PostgreSQL database as the source of an import or of a draft.
+# A live database as the source of an import, a draft or a mirror.
 holdfast_room(importer_postgres DIR importer/postgres
   USES importer_table written disclosure agreement base
   LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
+holdfast_room(importer_mysql DIR importer/mysql
+  USES importer_postgres base
+  LIBS PkgConfig::mariadb Boost::url fmt::fmt)
+holdfast_room(importer_sql DIR importer/sql USES importer_mysql importer_postgres base LIBS fmt::fmt)
 # Proposes an agreement for existing tables.
 holdfast_room(importer_draft DIR importer/draft
-  USES importer_postgres importer_table written disclosure agreement base
+  USES importer_sql importer_mysql importer_postgres importer_table written disclosure agreement base
   LIBS PkgConfig::utf8proc fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
@@ -154,7 +158,7 @@ holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep wor
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
 holdfast_room(mirror FOLDERS source residue state sync erasure rights
-  USES mirror_stores importer_draft importer_postgres importer_table written ingest fetch agreement base
+  USES mirror_stores importer_draft importer_sql importer_mysql importer_postgres importer_table written ingest fetch agreement base
   LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
@@ -204,7 +208,7 @@ holdfast_room(workdir_store DIR workdir/store
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client FOLDERS compose
   USES workload workload_cluster workload_databases workload_manifests workload_image workload_host workdir config fetch agreement
-    mirror importer_postgres provenance base
+    mirror importer_sql importer_mysql importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
@@ -234,6 +238,7 @@ holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules worklo
   USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
     workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
+    importer_sql importer_mysql
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee
     trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement
     storage_rados_library storage_rocksdb storage_local storage base

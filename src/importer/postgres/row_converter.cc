@@ -78,7 +78,7 @@ std::optional<Reading> typed_reading(const SourceColumn& column, const MappedCol
   const TypeKind kind = column.kind;
   const std::string sql = plain_sql(column);
   const bool is_exact = kind == TypeKind::integer || kind == TypeKind::numeric || kind == TypeKind::money;
-  const bool is_number = is_exact || kind == TypeKind::floating;
+  const bool is_number = is_exact || (kind == TypeKind::floating && column.has_casts);
   // A float's text can have an exponent, and its direct cast to numeric drops digits.
   const std::string digits = is_exact ? sql : sql + "::text::numeric";
   const auto when = [](bool fits, const std::string& expression, Conversion conversion) {
@@ -95,7 +95,7 @@ std::optional<Reading> typed_reading(const SourceColumn& column, const MappedCol
     case FieldType::decimal:
       return when(is_number, digits, Conversion::number);
     case FieldType::float_:
-      return when(is_number, sql, Conversion::number);
+      return when(is_exact || kind == TypeKind::floating, sql, Conversion::number);
     case FieldType::boolean:
       return when(kind == TypeKind::boolean, sql, Conversion::verbatim);
     case FieldType::date:
@@ -115,6 +115,7 @@ std::optional<Reading> typed_reading(const SourceColumn& column, const MappedCol
       return when(kind == TypeKind::array, "pg_catalog.to_json(" + sql + "::text[])", Conversion::json);
     case FieldType::json:
       if (kind == TypeKind::json || is_string(kind)) return Reading{sql, Conversion::json};
+      if (!column.has_casts) return when(is_exact, sql, Conversion::json);
       return Reading{
           kind == TypeKind::boolean ? sql : "pg_catalog.to_json(" + (is_temporal(kind) ? column.sql : sql) + ")",
           Conversion::json};

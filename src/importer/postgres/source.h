@@ -45,6 +45,7 @@ struct SourceColumn {
   std::string type_name;
   TypeKind kind = TypeKind::other;
   std::string printed_sql{};  ///< gives a date, a timestamp or bytes as Styles::fixed prints them; otherwise `sql`
+  bool has_casts = true;      ///< false if the database lacks PostgreSQL's casts and to_json
 };
 
 /// The names and types of a statement's columns. Their `sql` is left to the caller.
