@@ -127,6 +127,7 @@ Result<void> write_own_layout(const std::string& layout) {
   const Hash layer = digest.finish();
   if (fsync(file.get()) != 0 || std::rename(unnamed.c_str(), (blobs + to_hex(layer.view())).c_str()) != 0)
     return workload::system_failure("write " + unnamed);
+  HF_CHECK(sync_folder_of(blobs + to_hex(layer.view())));
   workload::Image image;
   image.config_json = own_image_config(layer);
   image.id = sha256(image.config_json);

@@ -131,7 +131,9 @@ Result<void> ImageStore::import(const ImageArchive& archive, const Image& image,
   if (rename(layout.c_str(), (folder_of(image.id) + "/layout").c_str()) != 0 && find_layout(image.id).empty()) {
     return system_failure("move the image's layers into " + folder_);
   }
-  return {};
+  // The caller may now delete the archive.
+  HF_CHECK(sync_folder_of(folder_of(image.id) + "/layout"));
+  return sync_folder_of(folder_of(image.id));
 }
 
 std::string ImageStore::find_layout(const Hash& id) const {

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/file.h"
 #include "workload/sandbox/mounts.h"
 #include "workload/sandbox/rootfs.h"
 
@@ -50,21 +51,26 @@ Result<void> create_volume(const std::string& volume, const std::vector<VolumeUs
   for (const VolumeUse& each : uses) {
     if (!owner && must_own(each) && (&each == &uses.front() || owner_of_folder(staged) == 0)) owner = &each;
   }
-  if ((owner && chown(staged.c_str(), owner->user.uid, owner->user.gid) != 0) ||
+  if (owner && chown(staged.c_str(), owner->user.uid, owner->user.gid) != 0)
+    return system_failure("create the volume " + volume);
+  // Otherwise a power cut could keep the name, and lose the files' contents.
+  const Descriptor disk(open(staged.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!disk || (source.has_files ? syncfs(disk.get()) : fsync(disk.get())) != 0 ||
       rename(staged.c_str(), volume.c_str()) != 0)
     return system_failure("create the volume " + volume);
-  return {};
+  return sync_folder_of(volume);
 }
 
 /// Running containers can change the volume, so the files are copied outside it and then renamed, which follows no link
-/// of theirs. A volume on another disk stays empty.
+/// of theirs. A volume on another disk stays empty. A copy that a crash has left is complete, so its move continues.
 Result<void> fill_empty_volume(const std::string& volume, const std::vector<VolumeUse>& uses) {
   const VolumeUse& source = choose_volume_source(uses);
   std::error_code unknown;
-  if (!source.has_files || !source.is_added || !std::filesystem::is_empty(volume, unknown)) return {};
   const std::string copy = volume + ".initial";
-  std::filesystem::remove_all(copy, unknown);
-  HF_CHECK(create_volume(copy, uses));
+  if (!std::filesystem::exists(copy, unknown)) {
+    if (!source.has_files || !source.is_added || !std::filesystem::is_empty(volume, unknown)) return {};
+    HF_CHECK(create_volume(copy, uses));
+  }
   for (const auto& each : std::filesystem::directory_iterator(copy, unknown)) {
     const std::filesystem::path target = volume / each.path().filename();
     if (renameat2(AT_FDCWD, each.path().c_str(), AT_FDCWD, target.c_str(), RENAME_NOREPLACE) != 0 && errno != EEXIST &&
@@ -73,8 +79,9 @@ Result<void> fill_empty_volume(const std::string& volume, const std::vector<Volu
   }
   if (owner_of_folder(volume) == 0 && chown(volume.c_str(), owner_of_folder(copy), static_cast<gid_t>(-1)) != 0)
     return system_failure("change the owner of " + volume);
+  HF_CHECK(sync_folder_of(volume + "/any"));
   std::filesystem::remove_all(copy, unknown);
-  return {};
+  return sync_folder_of(volume);
 }
 
 }  // namespace
