@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/secret.h"
 #include "workload/image/stop_signal.h"
+#include "workload/sandbox/apparmor.h"
 #include "workload/sandbox/container_names.h"
 #include "workload/sandbox/rootfs.h"
 #include "workload/sandbox/seccomp.h"
@@ -272,6 +273,7 @@ class BundleWriter {
             {"cwd", workdir.starts_with('/') ? workdir : "/" + workdir},
             {"capabilities", std::move(capabilities)},
             {"noNewPrivileges", true},
+            {"apparmorProfile", load_container_profile()},
             {"rlimits", std::move(limits)}};
   }
 
