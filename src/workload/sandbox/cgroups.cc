@@ -1,6 +1,7 @@
 // The kernel's admin guide describes the files: "Cgroup Freezer" for v1, and "Core Interface Files" for v2.
 #include "workload/sandbox/cgroups.h"
 
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -61,6 +62,23 @@ bool is_freezing(const std::filesystem::path& freezer) {
 }
 
 }  // namespace
+
+void make_room_for_cgroups() {
+  std::string own;
+  std::getline(std::ifstream("/proc/self/cgroup"), own);
+  if (!own.starts_with("0::/")) return;
+  const std::filesystem::path group = "/sys/fs/cgroup" + own.substr(3);
+  // In a unit without Delegate=, systemd would turn the containers' controllers off at its next reload.
+  if (getxattr(group.c_str(), "trusted.delegate", nullptr, 0) <= 0) return;
+  std::ifstream members(group / "cgroup.procs");
+  pid_t first = 0, second = 0;
+  members >> first >> second;
+  // A group with processes of its own cannot pass controllers to its children.
+  if (first != getpid() || second != 0) return;
+  std::error_code ignored;
+  std::filesystem::create_directory(group / "gateway", ignored);
+  std::ofstream(group / "gateway/cgroup.procs") << getpid();
+}
 
 void remove_cgroups(const std::vector<std::string>& names) {
   for (const auto& each : find_cgroups(names)) rmdir(each.c_str());

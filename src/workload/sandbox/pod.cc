@@ -78,8 +78,11 @@ Result<void> prepare_host(bool runs_containers) {
                 "a sandbox needs root with CAP_SYS_ADMIN, to create its namespaces and control groups; run this with "
                 "sudo, and not inside an unprivileged container. Nothing was started");
   }
-  for (const char* program : {"runc", "umoci", "nft", "ip"}) {
-    if (runs_containers) HF_CHECK(find_program(program, "runc umoci nftables iproute2"));
+  if (runs_containers) {
+    // The advice names runc only if it is missing, because Debian's package would remove Docker's own, which have one.
+    HF_CHECK(find_program("runc", "runc umoci nftables iproute2"));
+    for (const char* program : {"umoci", "nft", "ip"}) HF_CHECK(find_program(program, "umoci nftables iproute2"));
+    make_room_for_cgroups();
   }
   // A closed pipe on standard output must not end the gateway before it has stopped the containers and logged that.
   signal(SIGPIPE, SIG_IGN);
