@@ -230,9 +230,9 @@ def test_the_unit_is_valid_and_confined(tree, tmp_path):
     here.write_text(unit.read_text().replace("/usr/bin/holdfast", str(BINARY)))
     told = sh("systemd-analyze", "verify", "--man=no", here, check=False)
     assert "holdfast.service" not in told.stderr, told.stderr
-    # 2.3 of 10: the namespaces and mounts that the jail of sealed modules makes itself of are 1.2, the question to the
-    # kernel about its clock is 0.2.
-    judged = sh("systemd-analyze", "security", "--offline=true", "--threshold=24", "--no-pager", unit, check=False)
+    # 2.5 of 10: the namespaces and mounts that the jail of sealed modules makes itself of are 1.2, the question to the
+    # kernel about its clock is 0.2, and starting without a user namespace is 0.2.
+    judged = sh("systemd-analyze", "security", "--offline=true", "--threshold=25", "--no-pager", unit, check=False)
     assert judged.returncode == 0, judged.stdout + judged.stderr
 
 
