@@ -40,6 +40,7 @@
 #include "server/console/code_mailer.h"
 #include "server/doctor/checks.h"
 #include "server/doctor/copies.h"
+#include "server/doctor/host.h"
 #include "server/http/tls.h"
 #include "storage/errors.h"
 #include "storage/local/disk.h"
@@ -82,6 +83,7 @@ class Doctor {
     }
     examine_clock();
     examine_cores();
+    examine_host();
     examine_jail();
     return std::move(checks_);
   }
@@ -110,6 +112,7 @@ class Doctor {
   void examine_console();
   void examine_mail(const agreement::Plan* plan);
   void examine_cores();
+  void examine_host();
   /// `renewal` replaces `mend` while the certificate is still valid.
   void examine_certificate(const std::string& name, const std::string& path, const std::string& mend,
                            const std::string& renewal = {});
@@ -425,6 +428,17 @@ void Doctor::examine_cores() {
   warn("sealed cores", fmt::format("not available: {}; workers run on any core instead", fmt::join(missing, ", ")),
        fmt::format("list cores of this machine in 'sealed: cores', or remove that setting; this process can use {}",
                    CPU_COUNT(&there)));
+}
+
+void Doctor::examine_host() {
+  HostFacts host = read_host_facts();
+  const auto add_port = [&host](const server::Endpoint& endpoint, const char* purpose) {
+    if (is_public(endpoint)) host.ports.emplace(endpoint.port, purpose);
+  };
+  add_port(config_.listen, "the API");
+  if (config_.evidence_listen) add_port(*config_.evidence_listen, "the audit log");
+  if (config_.console) add_port(config_.console->listen, "the console");
+  add(check_host(host));
 }
 
 /// The running server's own report comes first, because its unit or container can forbid what this shell may do.
