@@ -11,7 +11,8 @@ DEBIAN := $(shell . /etc/os-release && echo "$$ID-$$VERSION_ID")
 PACKAGES := $(shell cat packaging/debian-packages.txt packaging/$(DEBIAN)-packages.txt 2>/dev/null | grep -v '^\#')
 # Node and npm may be there from elsewhere: NodeSource's package has both in it, and conflicts with Debian's npm.
 NODE_PACKAGES := $(if $(shell command -v npm),nodejs npm)
-WORKLOAD_PACKAGES := $(shell grep -v '^\#' packaging/workload-packages.txt)
+# Docker's own containerd.io has a runc, and Debian's package would remove it.
+WORKLOAD_PACKAGES := $(filter-out $(if $(shell command -v runc),runc),$(shell grep -v '^\#' packaging/workload-packages.txt))
 TEST_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/test-packages.txt)) $(WORKLOAD_PACKAGES)
 MORE_TEST_PACKAGES := $(shell grep -v '^\#' packaging/more-test-packages.txt)
 LINT_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/lint-packages.txt))
@@ -209,7 +210,7 @@ test-systemd: deps-test $(EARLIER_DEB) $(or $(DEB),deb)
 	EARLIER_DEB=$(EARLIER_DEB) DEB=$(TESTED_DEB) $(PYTEST) -x -vv tests/packaging/check_unattended.py
 
 test-image: image
-	@$(call INSTALL,runc umoci skopeo)
+	@$(call INSTALL,$(filter runc umoci,$(WORKLOAD_PACKAGES)) skopeo)
 	cmake --build --preset release --target shortvideo_modules
 	$(PYTEST) tests/packaging/check_image.py
 

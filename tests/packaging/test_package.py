@@ -236,6 +236,13 @@ def test_the_unit_is_valid_and_confined(tree, tmp_path):
     assert judged.returncode == 0, judged.stdout + judged.stderr
 
 
+def test_no_advice_installs_runc_by_name(tree):
+    """Debian's runc would remove Docker's own packages, which provide one. `apt satisfy` keeps them."""
+    pages = [each for each in (tree / "usr/share/doc/holdfast").rglob("*") if each.suffix in (".md", ".conf")]
+    assert any("apt satisfy runc" in each.read_text() for each in pages)
+    assert [each.name for each in pages if re.search(r"apt(-get)? install [\w -]*\brunc\b", each.read_text())] == []
+
+
 def test_the_workload_unit_is_valid_and_has_an_example(tree, tmp_path):
     assert {"usr/lib/systemd/system/holdfast-workload@.service", "usr/share/doc/holdfast/examples/workload.conf"} <= files_below(tree)
     example = (tree / "usr/share/doc/holdfast/examples/workload.conf").read_text()

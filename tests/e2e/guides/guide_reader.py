@@ -20,7 +20,7 @@ RIG = pathlib.Path("/srv/rig")
 HOSTS = ("shop.example", "hf.example", "smtp.example")
 #: These stand in for apt, systemd, an ACME server and Docker's engine. The mail relay is on loopback, which needs --allow-address.
 STAND_INS = r"""
-apt() { test "$1" = install; }
+apt() { [[ $1 == install || $1 == satisfy ]]; }
 certbot() { test "${*: -2:1}" = --deploy-hook; RENEWED_LINEAGE=/srv/rig/issued eval "${*: -1}"; }
 docker() {
     case "$*" in
