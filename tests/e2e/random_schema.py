@@ -224,11 +224,13 @@ class SchemaWithoutKeys(Schema):
     def link_author(self, table: Table) -> None:
         self.link(table, self.random.choice([self.people, self.actors]), "owner")
 
-    def shows_owner(self, row: Row) -> bool:
-        """True if the row alone tells whose it is. A small number in a column called "ref" tells nothing."""
-        return "caption" in row.values or any(
-            link.meaning == "owner" and link.target in (self.people, self.actors)
-            and (self.id_type == "uuid" or not self.names[row.table][link.column].endswith("_ref")) for link in row.targets)
+    def shows_owner(self, row: Row, exported: set[Row]) -> bool:
+        """True if the row has its owner's name or id, or names one of their exported rows. A small number in a column called "ref" tells nothing."""
+        def leads_to_owner(link: Link, target: Row) -> bool:
+            is_named = not self.names[row.table][link.column].endswith("_ref")
+            return is_named or self.id_type == "uuid" if link.target in (self.people, self.actors) else is_named and target in exported
+
+        return "caption" in row.values or any(link.meaning == "owner" and leads_to_owner(link, target) for link, target in row.targets.items())
 
     def delete_sql(self, rows: set[Row]) -> str:
         return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};" for row in self.rows if row in rows)

@@ -246,6 +246,9 @@ Result<void> search(const Mapping& mapping, const SearchPlan& plan, Inspection& 
       if (is_unexplained(match))
         person.gaps.insert(fmt::format("{}.{} may have their name or id", match.table, match.column));
     }
+    for (const ResidueMatch& match : found.orphans)
+      person.gaps.insert(
+          fmt::format("{}.{} names deleted rows, which may have been theirs", match.table, match.column));
     person.search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
     if (!found.unsearched.empty()) person.gaps.insert("the role cannot read some tables or columns");
   }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "mirror/residue/links.h"
 #include "mirror/source/row_source.h"
 
 namespace holdfast::mirror {
@@ -311,6 +310,7 @@ SearchScope LiveRows::search_scope() const {
   for (const CollectionMapping& mapped : mapping.collections) {
     const Table& table = catalogue.at(mapped.table);
     if (mapped.is_people) out.people_tables[table.name] = table.is_view;
+    out.mapped_tables.insert(table.name);
     std::string links = mapped.subject;
     for (const Join& join : mapped.joins) links += " " + join.on;
     for (const auto& [field, sql] : fields_of(*this, mapped)) links += field->is_reference() ? " " + sql : "";

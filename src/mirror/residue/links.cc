@@ -18,15 +18,15 @@ LinkKind link_kind(const LinkColumn& column, const std::string& person_table,
   }
   if (column.has_uuids && !column.is_primary_key) return LinkKind::certain;
   const draft::Words words = draft::linked_words(column.name);
-  const auto is_named = [&](const std::string& table) {
-    return !words.empty() && draft::is_same_noun(words.back(), draft::table_noun(table));
-  };
+  const auto is_named = [&](const std::string& table) { return names_row_of(column.name, table); };
   if (is_named(person_table)) {
     // A "gitlab_user_id" is another system's, unlike an "as_user" or a "target_user_id".
     const bool is_own =
         words.size() == 1 || words.front().size() <= 3 || draft::relation_of(column.name) != draft::Relation::unknown;
     return is_own ? LinkKind::certain : LinkKind::possible;
   }
+  // The key may be that of the table behind a view, which keeps an anonymised account.
+  if (column.has_uuids) return LinkKind::possible;
   if (std::ranges::any_of(people_tables, [&](const auto& each) { return is_named(each.first); }) ||
       (column.is_primary_key && is_named(column.table)))
     return LinkKind::none;
@@ -44,9 +44,11 @@ bool names_user_name(const std::string& column) {
   return name.ends_with("username") || importer::draft::is_listed(name, "login userlogin nick nickname screenname");
 }
 
-bool is_intermediate(const CollectionMapping& mapped, const Table& table) {
-  return !mapped.is_people && mapped.after_erasure != AfterErasure::handed_over && table.key.size() == 1 &&
-         importer::draft::is_identity_noun(importer::draft::table_noun(table.name));
+bool names_id(const std::string& column) { return importer::draft::identified_by(column).has_value(); }
+
+bool names_row_of(const std::string& column, const std::string& table) {
+  const importer::draft::Words words = importer::draft::linked_words(column);
+  return !words.empty() && importer::draft::is_same_noun(words.back(), importer::draft::table_noun(table));
 }
 
 }  // namespace holdfast::mirror

@@ -5,8 +5,6 @@
 #include <map>
 #include <string>
 
-#include "mirror/source/catalogue.h"
-
 namespace holdfast::mirror {
 
 enum class LinkKind : std::uint8_t {
@@ -20,7 +18,7 @@ struct LinkColumn {
   std::string table, name;
   std::string target;  ///< of its foreign key; empty if it has none
   bool is_primary_key = false;
-  bool has_uuids = false;  ///< as the searched ids are, so a match is no coincidence
+  bool has_uuids = false;  ///< it can hold the searched ids, and those are UUIDs, so a match is no coincidence
 };
 
 /// `people_tables` says of each whether it is a view.
@@ -32,7 +30,9 @@ bool holds_user_names(const std::string& column);
 
 /// True for a column of a table of people that is named like their user name.
 bool names_user_name(const std::string& column);
-/// True for a table such as "personas", whose rows stand for people under ids of their own.
-bool is_intermediate(const CollectionMapping& mapped, const Table& table);
+/// True for a name such as "entity_id". A text column with another name is not taken for a link.
+bool names_id(const std::string& column);
+/// True for a column such as "post_id" and a table such as "posts".
+bool names_row_of(const std::string& column, const std::string& table);
 
 }  // namespace holdfast::mirror

@@ -22,6 +22,7 @@ TEST(UnmappedLinks, OnlyAKeyOrTheTablesNameMakesALinkCertain) {
     EXPECT_EQ(kind_of(column), LinkKind::none) << column;
   EXPECT_EQ(kind_of("owner_id", "public.teams"), LinkKind::none);
   EXPECT_EQ(link_kind({"public.audit", "ref", "", false, true}, "public.users", {}), LinkKind::certain);
+  EXPECT_EQ(link_kind({"public.settings", "id", "", true, true}, "public.users", {}), LinkKind::possible);
   EXPECT_EQ(link_kind({"public.clients", "client_id", "", true}, "public.users", {}), LinkKind::none);
   EXPECT_EQ(link_kind({"public.audit", "who", "public.users"}, "public.active", {{"public.active", true}}),
             LinkKind::possible);

@@ -73,6 +73,8 @@ bool is_small_integer(std::string_view id) {
   return !id.empty() && id.size() <= 18 && id.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
+bool is_uuid(std::string_view id) { return id.size() == 36 && std::ranges::count(id, '-') == 4; }
+
 class ResiduePass {
  public:
   ResiduePass(const Mapping& mapping, const SearchScope& scope, const std::vector<SearchedPerson>& people,
@@ -98,6 +100,7 @@ class ResiduePass {
         if (seen.insert(oid).second) HF_CHECK(search_table(oid));
       }
     }
+    for (const IdColumn& link : loose_links_) HF_CHECK(search_orphans(link));
     return result();
   }
 
@@ -112,9 +115,14 @@ class ResiduePass {
     std::string name;
     bool has_bytes = false;
   };
+  struct IdColumn {
+    std::string from, table, name;
+    bool is_integer = false;
+    bool operator<(const IdColumn& other) const { return std::tie(from, name) < std::tie(other.from, other.name); }
+  };
   static constexpr int kAttemptsIfLocked = 8, kAttemptsIfChanged = 3;
   static constexpr std::chrono::milliseconds kRetryStep{250}, kWorkTime{80}, kRestTime{20};
-  static constexpr std::size_t kBytesPerClockRead = 64u << 10, kUuidBytes = 36;
+  static constexpr std::size_t kBytesPerClockRead = 64u << 10;
 
   Residue result() {
     // A name in a table of people has gone to another account, unless the person still has theirs.
@@ -127,7 +135,7 @@ class ResiduePass {
         if (is_gone && rows[Kind::name] > 0 && scope_.people_tables.contains(place.first)) renamed.insert(person);
       }
     }
-    Residue out{std::vector<Residue::OfPerson>(people_.size()), {unsearched_.begin(), unsearched_.end()}};
+    Residue out{std::vector<Residue::OfPerson>(people_.size()), {unsearched_.begin(), unsearched_.end()}, orphans_};
     for (auto& [place, counts] : found_) {
       const auto& [table, column] = place;
       const bool is_unrelated = mapping_.ignores(table, column);
@@ -188,6 +196,7 @@ class ResiduePass {
       if (row[3] == "f") denied.push_back(row[2].value_or(""));
     }
     if (!readable.empty()) HF_CHECK(scan(source, rows[0][0].value_or(""), name, readable));
+    texts_[rows[0][0].value_or("")] = readable;
     for (const std::string& column : denied)
       unsearched_.insert(readable.empty() ? name : name + '.' + to_plain(column));
     return {};
@@ -200,11 +209,12 @@ class ResiduePass {
     for (const auto& row : rows) {
       LinkColumn column{row[1].value_or(""), row[2].value_or(""), row[5].value_or(""), row[6] == "t"};
       name = to_plain(column.table);
+      if (row[3] == "t") note_id_column(column, row[0].value_or(""), row[4] == "t", row[7] == "t");
       if (scope_.followed_links.contains({column.table, column.name}) || mapping_.ignores(column.table, column.name))
         continue;
       for (const auto& [table, ids] : ids_) {
         const bool is_of_people = scope_.people_tables.contains(table);
-        column.has_uuids = row[7] == "t" && ids.begin()->first.size() == kUuidBytes;
+        column.has_uuids = is_uuid(ids.begin()->first) && (row[7] == "t" || (row[4] != "t" && names_id(column.name)));
         const LinkKind kind = link_kind(column, table, scope_.people_tables);
         if (kind == LinkKind::none || (!is_of_people && column.table == table && column.is_primary_key)) continue;
         if (row[3] == "f" && !unsearched_.contains(name)) unsearched_.insert(name + '.' + to_plain(column.name));
@@ -219,6 +229,44 @@ class ResiduePass {
       }
     }
     for (const auto& [column, rows_by_person] : counts) keep(name, column, rows_by_person);
+    return {};
+  }
+
+  void note_id_column(const LinkColumn& column, const std::string& from, bool is_integer, bool has_uuids) {
+    const IdColumn noted{from, column.table, column.name, is_integer};
+    if (column.is_primary_key) primary_keys_.insert(noted);
+    if (column.target.empty() && (is_integer || has_uuids || names_id(column.name)) &&
+        !scope_.mapped_tables.contains(column.table) && !mapping_.ignores(column.table, column.name))
+      loose_links_.insert(noted);
+  }
+
+  /// A name such as "item_id" can fit several tables, so an orphan's value must be missing in each.
+  Result<void> search_orphans(const IdColumn& link) {
+    const char* const cast = link.is_integer ? "" : "::text";
+    const std::string value = "c." + quote_identifier(link.name) + cast;
+    std::string is_missing, has_text;
+    bool leads_to_mapped_table = false;
+    for (const IdColumn& key : primary_keys_) {
+      if (key.is_integer != link.is_integer || !names_row_of(link.name, key.table)) continue;
+      if (scope_.people_tables.contains(key.table)) return {};  // The search for the person's id has covered it.
+      leads_to_mapped_table = leads_to_mapped_table || scope_.mapped_tables.contains(key.table);
+      is_missing += fmt::format(" AND NOT EXISTS (SELECT 1 FROM {} p WHERE p.{}{} = {})", key.from,
+                                quote_identifier(key.name), cast, value);
+    }
+    for (const TextColumn& column : texts_[link.from]) {
+      if (!names_id(column.name)) has_text += fmt::format(" OR c.{}::text <> ''", quote_identifier(column.name));
+    }
+    if (!leads_to_mapped_table || has_text.empty()) return {};
+    const Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
+      HF_TRY(const auto rows,
+             source.query(fmt::format("SELECT count(*) FROM {} c WHERE {} {} AND (false{}){}", link.from, value,
+                                      link.is_integer ? "> 0" : "<> ''", has_text, is_missing)));
+      if (const std::int64_t count = to_number(rows.at(0)[0]); count > 0)
+        orphans_.push_back({to_plain(link.table), to_plain(link.name), count});
+      return {};
+    });
+    if (outcome || outcome.error().code == Code::unavailable) return outcome;
+    unsearched_.insert(to_plain(link.table));
     return {};
   }
 
@@ -301,6 +349,9 @@ class ResiduePass {
   std::unique_ptr<Watchdog> watchdog_;
   std::map<std::pair<std::string, std::string>, RowsByPerson> found_;  ///< by table and column
   std::map<std::string, std::map<std::string, std::uint32_t>> ids_;    ///< the people's indexes, by table and id
+  std::set<IdColumn> primary_keys_, loose_links_;  ///< the latter are in unmapped tables, and have no foreign key
+  std::map<std::string, std::vector<TextColumn>> texts_;  ///< by what to select from
+  std::vector<ResidueMatch> orphans_;
   std::set<std::string> unsearched_;
   std::string decoded_;
   std::uint64_t rows_ = 0, bytes_ = 0;

@@ -27,6 +27,7 @@ struct SearchedPerson {
 struct SearchScope {
   std::map<std::string, bool> people_tables;                     ///< true for a view
   std::set<std::pair<std::string, std::string>> followed_links;  ///< by table and column
+  std::set<std::string> mapped_tables{};
 };
 
 struct Residue {
@@ -36,6 +37,8 @@ struct Residue {
   };
   std::vector<OfPerson> people;
   std::vector<std::string> unsearched;  ///< "table" or "table.column": what the role cannot read, and foreign tables
+  /// Unmapped rows with text that name a deleted row of a mapped table. Nothing says whose that row was.
+  std::vector<ResidueMatch> orphans{};
 };
 
 /// Makes one throttled, read-only pass on its own connections. Values and names never reach PostgreSQL, and those that

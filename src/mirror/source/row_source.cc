@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "base/plain.h"
+#include "importer/draft/nouns.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -45,6 +46,11 @@ void append_to_row_id(std::string& id, bool is_first, std::string_view value) {
     if (c == '\\' || c == '\t' || c == '\n') id += '\\';
     id += c == '\t' ? 't' : c == '\n' ? 'n' : c;
   }
+}
+
+bool is_intermediate(const CollectionMapping& mapped, const Table& table) {
+  return !mapped.is_people && mapped.after_erasure != AfterErasure::handed_over && table.key.size() == 1 &&
+         importer::draft::is_identity_noun(importer::draft::table_noun(table.name));
 }
 
 std::string display_row_id(std::string id) {
@@ -195,6 +201,7 @@ std::vector<std::string> RowSource::unfilled_fields() const {
 std::string RowSource::basis(bool with_storage) const {
   std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
   if (mapped_->after_erasure == AfterErasure::handed_over) out += " handed over";
+  if (is_intermediate(*mapped_, *tables_.front())) out += " with ids";  // 0.6.0 did not remember them.
   for (const FileMapping& file : mapped_->files) out += file.definition + (copies(file) ? file.copy_to : "");
   for (const Table* const table : tables_) {
     if (with_storage) out += table->storage;

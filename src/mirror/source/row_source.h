@@ -121,4 +121,7 @@ class RowSource {
 /// deposit there.
 Result<const agreement::Collection*> find_collection(const agreement::Plan& plan, const CollectionMapping& mapped);
 
+/// True for a table such as "personas", whose rows stand for people under ids of their own.
+bool is_intermediate(const CollectionMapping& mapped, const Table& table);
+
 }  // namespace holdfast::mirror

@@ -192,8 +192,8 @@ void TableSync::remember_traces(const SourceRow& row) {
   for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
   for (std::size_t i = 0; row.is_live && i < row.names.size(); ++i)
     traces.add_name(row.subject, row.names[i].text, source_.names()[i].is_user_name);
-  if (is_intermediate_ && row.is_live)
-    traces.add_intermediate(row.subject, source_.tables().front()->name, source_.is_polled() ? row.key : row.id);
+  if (const std::string& id = source_.is_polled() ? row.key : row.id; is_intermediate_ && row.is_live && !id.empty())
+    traces.add_intermediate(row.subject, source_.tables().front()->name, id);
 }
 
 bool TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after, std::string& line) {

@@ -2,7 +2,6 @@
 // and queues removals and erasures.
 #pragma once
 
-#include "mirror/residue/links.h"
 #include "mirror/source/change_stream.h"
 #include "mirror/sync/former_rows.h"
 #include "mirror/sync/outbox.h"

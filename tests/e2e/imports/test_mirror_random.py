@@ -247,7 +247,7 @@ def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(postg
             related = rows_of(schema, person, "recipient", "partner") | {row for row in schema.rows if person in row.targets.values()}
             gone = related - set(schema.people.rows) | {person}
             outcomes = outcomes_of_deletion(postgres, database, mirror, schema.delete_sql(gone - left))
-            markers = {row for row in left if row in exports[person] or schema.shows_owner(row)}
+            markers = {row for row in left if row in exports[person] or schema.shows_owner(row, exports[person])}
             print(f"seed {seed}: {person} gets {outcomes or 'no outcome'}; {len(left)} rows stay, {len(markers)} of them with a marker")
             assert not (markers and "checked" in outcomes), f"see {tmp_path}"
             # A wrong mapping can give the person other people's rows, which keep the erasure pending.

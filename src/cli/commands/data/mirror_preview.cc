@@ -51,7 +51,8 @@ boost::json::object preview_json(const mirror::Preview& preview, const std::opti
   out["searched_names"] = searched_names(preview);
   out["unsearched"] = value_from(residue->unsearched);
   const mirror::Residue::OfPerson& found = residue->people.front();
-  for (const auto& [name, list] : {std::pair{"residue", &found.matches}, {"possible_residue", &found.possible}}) {
+  for (const auto& [name, list] :
+       {std::pair{"residue", &found.matches}, {"possible_residue", &found.possible}, {"orphans", &residue->orphans}}) {
     boost::json::array& matches = out[name].emplace_array();
     for (const auto& [table, column, count] : *list)
       matches.push_back(boost::json::object{
@@ -92,7 +93,8 @@ void print_previewed_residue(const mirror::Preview& preview, const mirror::Resid
   const mirror::Residue::OfPerson& found = residue.people.front();
   print(found.matches, "");
   print(found.possible, " (possibly another word, person or id)");
-  if (found.matches.empty() && found.possible.empty()) print_line("  nothing");
+  print(residue.orphans, " (of deleted rows, which may have been anybody's)");
+  if (found.matches.empty() && found.possible.empty() && residue.orphans.empty()) print_line("  nothing");
   if (!residue.unsearched.empty())
     print_line(to_plain(fmt::format("The role cannot read: {}", fmt::join(residue.unsearched, ", "))));
 }
