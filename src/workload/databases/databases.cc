@@ -29,12 +29,8 @@ std::string volume_at(const sealed::ContainerSpec& container, const std::string&
 }
 
 /// A service for backups or setup often has the server's image, but another command.
-bool starts_server(const sealed::ContainerSpec& container, Words programs) {
-  const std::vector<std::string>& command = container.command;
-  if (container.is_task()) return false;
-  if (command.empty() ||
-      (command.size() > 1 && contains_any(command[0], {"entrypoint"}) && command[1].starts_with('-')))
-    return true;
+bool is_server_command(const std::vector<std::string>& command, Words programs) {
+  if (command.size() > 1 && contains_any(command[0], {"entrypoint"}) && command[1].starts_with('-')) return true;
   std::istringstream words(fmt::format("{}", fmt::join(command, " ")));
   for (std::string word, before; words >> word; before = word) {
     const bool is_program = before.empty() || before == "exec" || before == "-c" || before == "&&" ||
@@ -42,6 +38,22 @@ bool starts_server(const sealed::ContainerSpec& container, Words programs) {
     if (is_program && std::ranges::count(programs, word.substr(word.rfind('/') + 1)) > 0) return true;
   }
   return false;
+}
+
+bool starts_server(const sealed::ContainerSpec& container, Words programs) {
+  return !container.is_task() && (container.command.empty() || is_server_command(container.command, programs));
+}
+
+/// True if the container's settings give `host` as a server to connect to.
+bool connects_to(const sealed::ContainerSpec& container, const std::string& host) {
+  std::istringstream words(fmt::format("{}", fmt::join(container.command, " ")));
+  for (std::string word, before; words >> word; before = word) {
+    if ((word == host && (before == "-h" || before == "--host")) || word == "--host=" + host) return true;
+  }
+  return std::ranges::any_of(container.environment, [&host](const auto& each) {
+    return (each.second == host && contains_any(each.first, {"HOST", "SERVER"})) ||
+           contains_any(each.second, {"@" + host + "/", "@" + host + ":"});
+  });
 }
 
 /// Stock images also read NAME from the file in NAME_FILE.
@@ -105,6 +117,24 @@ std::optional<Database> find_mysql(const sealed::ContainerSpec& container, Varia
       setting("DATABASE")};
 }
 
+/// A backup tool's image is often built on the server's, and so inherits its variables and its volume.
+bool is_client(const Database& found, const std::vector<Database>& all, const sealed::WorkloadSpec& spec,
+               const ImageHints& image) {
+  const auto container_of = [&spec](const Database& each) -> const sealed::ContainerSpec& {
+    return *std::ranges::find(spec.containers, each.container, &sealed::ContainerSpec::name);
+  };
+  const sealed::ContainerSpec& own = container_of(found);
+  if (found.evidence == Database::Evidence::declared ||
+      is_server_command(own.command.empty() ? image.command : own.command, {"postgres", "mysqld", "mariadbd"}))
+    return false;
+  if (contains_any(own.name + " " + image.name, {"backup", "dump", "backrest"})) return true;
+  // If a server has its own name as a host too, that comes from an env_file that all services share.
+  return std::ranges::any_of(all, [&](const Database& other) {
+    return other.engine == found.engine && connects_to(own, other.container) &&
+           !connects_to(container_of(other), other.container);
+  });
+}
+
 }  // namespace
 
 std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
@@ -119,6 +149,9 @@ std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
       if (found) out.push_back(*found);
     }
   }
+  std::erase_if(out, [&, all = out](const Database& each) {
+    return is_client(each, all, spec, images.contains(each.container) ? images.at(each.container) : ImageHints());
+  });
   return out;
 }
 

@@ -23,9 +23,10 @@ struct Database {
 struct ImageHints {
   std::string name;  ///< without the registry, the owner and the tag
   std::map<std::string, std::string> environment;
+  std::vector<std::string> command{};  ///< the entry point, then its default arguments
 };
 
-/// In the order of the containers. `images` is by container.
+/// In the order of the containers, without backup tools and other clients. `images` is by container.
 std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
                                      const std::map<std::string, ImageHints>& images = {});
 

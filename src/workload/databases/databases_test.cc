@@ -25,7 +25,7 @@ TEST(Databases, TheSignedCommandsAreThoseOfRelease060) {
 }
 
 TEST(Databases, AServerHasMoreEvidenceThanAToolThatMountsItsData) {
-  sealed::WorkloadSpec spec{{mounting("backup", "/var/lib/postgresql/data", {"sleep", "inf"}),
+  sealed::WorkloadSpec spec{{mounting("tool", "/var/lib/postgresql/data", {"sleep", "inf"}),
                              mounting("db", "/var/lib/postgresql/data", {"sh", "-c", "exec postgres -p 5433"}),
                              mounting("web", "/uploads")}};
   spec.containers[1].environment["POSTGRES_PASSWORD_FILE"] = "/run/secrets/db";
@@ -38,6 +38,21 @@ TEST(Databases, AServerHasMoreEvidenceThanAToolThatMountsItsData) {
   spec.volumes.push_back(with_postgres_commands({"data", {}, "db"}));
   EXPECT_EQ(postgres_containers(spec), std::vector<std::string>{"db"});
   EXPECT_EQ(find_databases(spec).at(0).evidence, Evidence::declared);
+}
+
+TEST(Databases, AClientWithTheServersImageIsNoServer) {
+  using Names = std::vector<std::string>;
+  const std::string data = "/var/lib/postgresql/data";
+  sealed::WorkloadSpec spec{{mounting("db", data), mounting("nightly", data), mounting("backup", data),
+                             mounting("loop", data, {"sh", "-c", "pg_dump -h db shop"})}};
+  spec.containers[1].environment["POSTGRES_HOST"] = "db";
+  EXPECT_EQ(postgres_containers(spec), Names{"db"});
+  EXPECT_EQ(find_databases(spec, {{"backup", {"postgres", {}, {"docker-entrypoint.sh", "postgres"}}}}).size(), 2U);
+  // Two servers with one env_file stay two.
+  spec.containers.resize(2);
+  spec.containers[0].environment = spec.containers[1].environment;
+  EXPECT_EQ(postgres_containers(spec), (Names{"db", "nightly"}));
+  EXPECT_EQ(find_databases(spec, {{"nightly", {"postgres-backup-local", {}, {"/init.sh"}}}}).size(), 1U);
 }
 
 TEST(Databases, PgdataAloneDoesNotProveAServer) {

@@ -31,6 +31,9 @@ workload::ImageHints image_hints(const std::string& name, const boost::json::val
     const std::string line = json_string(each);
     out.environment.emplace(line.substr(0, line.find('=')), line.substr(line.find('=') + 1));
   }
+  for (const char* key : {"Entrypoint", "Cmd"}) {
+    for (const auto& word : json_items(config, key)) out.command.push_back(json_string(word));
+  }
   if (name.starts_with("postgres:")) out.environment.emplace("PG_MAJOR", name.substr(name.find(':') + 1));
   return out;
 }
@@ -71,6 +74,8 @@ VolumeAdvice advise(const std::vector<workload::Database>& databases, const seal
         return advise_mysql(each);
     }
   }
+  if (mentions(image.name, {"backup", "dump", "backrest"}))
+    return {.note = "erasure does not reach the backups that it writes. Snapshots can replace this service"};
   if (mentions(image.name, {"redis", "valkey", "keydb", "rabbitmq"}))
     return {.note = "erasure does not reach this cache or queue, so let its entries expire"};
   if (!mentions(image.name,
