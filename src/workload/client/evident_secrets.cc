@@ -44,8 +44,18 @@ bool is_indirect(std::string_view value) {
     return fallback == std::string_view::npos || up_to_any(value.substr(fallback + 2), "$}").empty();
   }
   if (value.starts_with("$(") || value.starts_with('`') || value.starts_with("{{")) return true;
-  return value.starts_with('$') && (skip_any(value.substr(1), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_").empty() ||
-                                    skip_any(value.substr(1), "abcdefghijklmnopqrstuvwxyz_").empty());
+  if (!value.starts_with('$')) return false;
+  // "$ABC123" is more likely a password than a variable, unlike "$S3_KEY" and "$1".
+  const auto consists_of = [name = value.substr(1)](std::string_view set) { return skip_any(name, set).empty(); };
+  return consists_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ") || consists_of("abcdefghijklmnopqrstuvwxyz_") ||
+         (value.size() == 2 && consists_of("0123456789")) ||
+         (mentions(value, {"_"}) && consists_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"));
+}
+
+/// The name in "$NAME"; empty for any other value.
+std::string bare_reference(std::string_view value) {
+  const std::string_view name = skip_any(value, "$");
+  return name != value && skip_any(name, kNameCharacters).empty() ? std::string(name) : "";
 }
 
 bool can_be_secret(std::string_view value) {
@@ -55,6 +65,9 @@ bool can_be_secret(std::string_view value) {
   return !is_path && !is_indirect(value) &&
          !is_among(normal_name(value), {"", "0", "1", "true", "false", "yes", "no", "on", "off", "null", "none"});
 }
+
+/// No shell expands a variable's value, so "$ADMIN" is a password there, unless the container has such a variable.
+bool is_dollar_word(std::string_view value) { return !bare_reference(value).empty() && !mentions(value, {"_"}); }
 
 bool names_secret(std::string_view written, std::string_view value) {
   std::string name = "_" + normal_name(written);
@@ -129,7 +142,9 @@ FoundValues secrets_in_text(std::string_view text) {
       program = name;
     // A reference, a path and a closing tag introduce no value.
     if (!ends_with_any(text.substr(0, at), {"${", "/"})) {
-      if (const std::string_view value = secret_after(name, rest, program); can_be_secret(value)) out.emplace(value);
+      const std::string_view value = secret_after(name, rest, program);
+      const std::string variable = bare_reference(value);
+      if (can_be_secret(value) && (variable.empty() || !mentions(text, {variable + "="}))) out.emplace(value);
     }
     at = text.find_first_of(kNameCharacters, end);
   }
@@ -160,7 +175,8 @@ std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec
   for (const sealed::ContainerSpec& each : spec.containers) {
     for (const auto& [name, value] : each.environment) {
       const bool has_reference = each.templates.contains("environment." + name) && mentions(value, {"${"});
-      const bool is_whole = !has_reference && names_secret(name, value) && can_be_secret(value);
+      const bool is_whole =
+          !has_reference && names_secret(name, value) && (can_be_secret(value) || is_dollar_word(value));
       out.push_back({each.name, name, is_whole ? FoundValues{value} : secrets_in_text(value)});
     }
     out.push_back({each.name, "command", secrets_in_command(each.command)});
@@ -170,6 +186,10 @@ std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec
       const bool is_whole = path.starts_with("/run/secrets/") || names_secret(path.substr(path.rfind('/') + 1), "");
       out.push_back({each.name, path, is_whole ? FoundValues{file.data} : secrets_in_file(path, file.data)});
     }
+  }
+  for (EvidentSecret& found : out) {
+    const auto& defined = std::ranges::find(spec.containers, found.owner, &sealed::ContainerSpec::name)->environment;
+    std::erase_if(found.values, [&defined](const auto& value) { return defined.contains(bare_reference(value)); });
   }
   for (const sealed::VolumeSpec& each : spec.volumes) {
     out.push_back({each.name, "save", secrets_in_command(each.save)});
