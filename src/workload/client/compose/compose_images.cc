@@ -74,6 +74,26 @@ void give_to_owner_of(const std::filesystem::path& model, const std::string& pat
   std::ignore = lchown(path.c_str(), owner.st_uid, owner.st_gid);
 }
 
+/// An image that is in its place is never pulled again, so its files must reach the disk before its name does.
+Result<void> sync_layout(const std::string& layout) {
+  std::error_code failed;
+  for (std::filesystem::recursive_directory_iterator it(layout, failed), end; !failed && it != end;
+       it.increment(failed)) {
+    const Descriptor file(open(it->path().c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file || fsync(file.get()) != 0) return workload::system_failure("sync " + it->path().string());
+  }
+  if (failed) return workload::system_failure("list " + layout);
+  return sync_folder_of(layout + "/index.json");
+}
+
+/// The earlier image moves away as a whole, so that a power cut leaves no half of it at `path`.
+Result<void> move_into_place(const std::string& layout, const std::string& path, const std::string& replaced) {
+  HF_CHECK(sync_layout(layout));
+  if ((rename(path.c_str(), replaced.c_str()) != 0 && errno != ENOENT) || rename(layout.c_str(), path.c_str()) != 0)
+    return workload::system_failure("create " + path);
+  return sync_folder_of(path);
+}
+
 Result<void> pull_image(const std::string& skopeo, const boost::json::value& service,
                         const std::filesystem::path& path) {
   return pin_image(path, [&](const std::string& layout) { return copy_from_registry(skopeo, service, layout); });
@@ -101,16 +121,18 @@ Result<void> pin_image(const std::filesystem::path& path,
   const Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock || !lock_exclusively(lock.get(), IfLocked::wait))
     return workload::system_failure("lock " + folder.string());
-  const std::string partial = folder / ".partial";
-  std::error_code ignored;
-  std::filesystem::remove_all(partial, ignored);
+  const std::string partial = folder / ".partial", replaced = folder / ".replaced";
+  const auto remove_leftovers = [&] {
+    std::error_code ignored;
+    for (const std::string& each : {partial, replaced}) std::filesystem::remove_all(each, ignored);
+  };
+  remove_leftovers();
   Result<void> out = write(partial);
   if (out) {
     give_to_owner_of(folder, partial);
-    std::filesystem::remove_all(path, ignored);
-    if (rename(partial.c_str(), path.c_str()) != 0) out = workload::system_failure("create " + path.string());
+    out = move_into_place(partial, path, replaced);
   }
-  std::filesystem::remove_all(partial, ignored);
+  remove_leftovers();
   return out;
 }
 
