@@ -207,8 +207,8 @@ holdfast_room(workdir_store DIR workdir/store
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client FOLDERS compose
-  USES workload workload_cluster workload_databases workload_manifests workload_image workload_host workdir config fetch agreement
-    mirror importer_sql importer_mysql importer_postgres provenance base
+  USES workload workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workdir config fetch
+    agreement mirror importer_sql importer_mysql importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle

@@ -70,7 +70,7 @@ class WorkloadFileReader {
     if (root.find("compose")) {
       return {root,
               "a workload file with 'compose'",
-              {"workload", "version", "compose", "secrets", "files", "ports", "volumes", "mirror"},
+              {"workload", "version", "compose", "profiles", "secrets", "files", "ports", "volumes", "mirror"},
               findings_};
     }
     return {root,
@@ -193,8 +193,9 @@ class WorkloadFileReader {
                          [&](const Node& item) { files.push_back(folder_ / item.text); });
     if (files.empty() && findings_.empty()) expected(listed, "the paths of Compose files");
     const ComposeChoices choices = read_compose_choices(terms);
+    out_.profiles = list(terms.optional("profiles"), "a list of Compose's profiles, such as [search]");
     if (!findings_.empty()) return {};
-    HF_TRY(const ComposeProject project, read_compose_project(files, choices.secret_variables));
+    HF_TRY(const ComposeProject project, read_compose_project({files, out_.profiles}, choices.secret_variables));
     HF_TRY(ComposeRelease release, resolve_compose(project, choices, pull));
     for (const std::string& line : release.notes.lines()) warn_(line);
     for (const sealed::ContainerSpec& each : release.spec.containers)

@@ -40,6 +40,7 @@ struct WorkloadFile {
   std::map<std::string, std::string> secret_values{};  ///< the secrets that the project has, by name
   std::map<std::string, std::string> host_folders{};   ///< by volume: the folder with files that it replaces
   std::vector<std::string> inputs{};                   ///< the files that were read, or would be if they existed
+  std::vector<std::string> profiles{};
 };
 
 /// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;

@@ -57,6 +57,15 @@ bool is_image_manifest(const json::value& manifest) {
          std::ranges::all_of(json_items(manifest, "layers"), is_file_system);
 }
 
+/// The OCI's annotation often has only a tag, which names no image.
+std::vector<std::string> annotated_names(const json::value& descriptor) {
+  for (const char* key : {"io.containerd.image.name", "org.opencontainers.image.ref.name"}) {
+    const std::string name = json_string(json_member(descriptor, "annotations"), key);
+    if (name.find(':') != std::string::npos) return {name};
+  }
+  return {};
+}
+
 /// Finds the images in an extracted archive.
 class LayoutReader {
  public:
@@ -111,6 +120,7 @@ class LayoutReader {
 
   Result<void> add_image(const std::string& config_name, const std::vector<std::string>& layer_names) {
     Image image;
+    image.names = names_;
     HF_TRY(image.config_json, read_blob(config_name));
     HF_TRY(image.config, ImageConfig::parse(image.config_json));
     image.id = sha256(image.config_json);
@@ -132,6 +142,8 @@ class LayoutReader {
       HF_CHECK(count_manifest());
       std::vector<std::string> layers;
       append_strings(json_items(each, "Layers"), layers);
+      names_.clear();
+      append_strings(json_items(each, "RepoTags"), names_);
       HF_CHECK(add_image(json_string(each, "Config"), layers));
     }
     return {};
@@ -148,6 +160,7 @@ class LayoutReader {
     }
     for (const json::value& each : json_items(document, "manifests")) {
       HF_CHECK(count_manifest());
+      if (depth == 0) names_ = annotated_names(each);
       HF_CHECK(read_listed(each, depth));
     }
     return {};
@@ -178,6 +191,7 @@ class LayoutReader {
 
   fs::path root_;
   std::vector<Image> images_;
+  std::vector<std::string> names_;  ///< of the entry that is being read
   std::size_t manifests_ = 0;
   std::optional<Error> foreign_error_;  ///< of an image for another architecture; it matters only if there is no other
 };

@@ -26,6 +26,7 @@ struct Image {
   std::string config_json;
   ImageConfig config;
   std::vector<std::string> layer_files;
+  std::vector<std::string> names{};  ///< what it was saved as, such as "shop:1.0". No digest covers them.
 };
 
 /// An OCI layout, as a folder or a tar file, or what `docker save` or `podman save` writes. A tar file may be

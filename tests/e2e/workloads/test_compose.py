@@ -1,9 +1,12 @@
 """A Compose project as a release, with the real Compose and a registry on loopback."""
+import itertools
 import json
 import os
 import pty
+import shlex
 import subprocess
 import sys
+import textwrap
 
 import pytest
 
@@ -39,6 +42,22 @@ def submit(site, *words, **options):
 
 def trial(folder, **options):
     return run("workload", "try", "workload.yaml", "--seconds", 30, cwd=folder, check=False, **options)
+
+
+def save_image(folder, service, **config):
+    (folder / "holdfast-images").mkdir(exist_ok=True)
+    Image(**config).save(folder / f"holdfast-images/{service}.tar")
+
+
+def draft(folder, *words):
+    """What `dev` has printed, and the workload file in one line; None if it has drafted none."""
+    with subprocess.Popen([BINARY, "dev", *words], cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as dev:
+        printed = "".join(itertools.takewhile(lambda line: "reading workload.yaml" not in line, dev.stdout))
+        dev.terminate()
+        dev.communicate()
+    if not (folder / "workload.yaml").exists():
+        return printed, None
+    return printed, " ".join(line.strip() for line in (folder / "workload.yaml").read_text().splitlines() if "#" not in line)
 
 
 def test_a_project_runs_as_under_docker(tmp_path, monkeypatch):
@@ -135,28 +154,90 @@ services:
 
 
 def test_the_draft_publishes_neither_passwords_nor_data(tmp_path):
-    put(tmp_path, {".env": f"X={PASSWORD}\n", "conf/plain": "a", "conf/login": f"as {PASSWORD}", "uploads/cv.txt": "a", "compose.yaml": """
+    put(tmp_path, {".env": f"X={PASSWORD}\nTAG=sha-9f8e7d6c\nFLAGS=serve quietly\n", "conf/plain": "a", "conf/login": f"as {PASSWORD}",
+                   "uploads/cv.txt": "a", "members.json": "{}", "compose.yaml": """
 services:
   app:
-    build: .
+    image: app:${TAG}
+    command: app ${FLAGS}
     ports: [22, 8000]
-    environment: {URL: "db://a:${X}@db", CACHE: "redis://:written-3@cache"}
-    volumes: [./conf:/conf:ro, ./uploads:/uploads, mixed:/more]
+    environment: {URL: "db://a:${X}@db", CACHE: "redis://:written-3@cache", DB_PASS_PROD: $$ABC123, DB_LOGIN: letmein,
+                  DEBUG: "false", WORKERS: 4, SITE: "https://shop.example/", NODE_ENV: production, RELEASE: $TAG}
+    volumes: [./conf:/conf:ro, ./uploads:/uploads, mixed:/more, ./members.json:/members.json]
   db: {build: ., ports: [5432], environment: {POSTGRES_PASSWORD: $X}, volumes: [./db:/var/lib/postgresql/data, ./uploads:/seen:ro]}
+  nightly: {build: ., environment: {POSTGRES_HOST: db, POSTGRES_PASSWORD: $X}, volumes: [/var/lib/postgresql/data]}
   other: {build: ., volumes: [mixed:/var/lib/postgresql]}
 volumes: {mixed: {}}
 """})
-    (tmp_path / "holdfast-images").mkdir()
-    Image().save(tmp_path / "holdfast-images/app.tar")
-    with subprocess.Popen([BINARY, "dev", "compose.yaml"], cwd=tmp_path) as dev:
-        try:
-            wait_until(lambda: (tmp_path / "agreement.yaml").exists() or dev.poll() is not None)
-        finally:
-            dev.terminate()
-    draft = " ".join(line.strip() for line in (tmp_path / "workload.yaml").read_text().splitlines() if "#" not in line)
-    assert draft.endswith("ports: {web: app} secrets: - ./conf/login - CACHE - X files: - ./conf "
-                          "volumes: db: {save: postgresql, container: db} mixed: files uploads: files")
+    save_image(tmp_path, "app")
+    save_image(tmp_path, "db")
+    printed, drafted = draft(tmp_path, "compose.yaml")
+    assert drafted is None and "app.tar has app:1, but the project names app:sha-9f8e7d6c" in printed
+    put(tmp_path, {"compose.yaml": (tmp_path / "compose.yaml").read_text().replace("image: app:", "image: own:")})
+    assert draft(tmp_path, "compose.yaml")[1].endswith(
+        "ports: {web: app} secrets: - ./conf/login - ./members.json - CACHE - DB_LOGIN - DB_PASS_PROD - X files: - ./conf "
+        "volumes: db: {save: postgresql, container: db} mixed: files nightly-var-lib-postgresql-data: files uploads: files")
     assert "port: 8000" in (tmp_path / "agreement.yaml").read_text()
+
+
+def test_a_secret_does_not_change_what_a_container_gets(tmp_path):
+    service = "services: {%s: {build: .., environment: {KEY: $KEY}, command: [sh, -c, 'echo $$KEY | tr a-z A-Z']}}"
+    put(tmp_path, {"workload.yaml": HEAD + "secrets: [KEY, WORDS]\n", ".env": f"WORDS=--password {PASSWORD}\n",
+                   "compose.yaml": "include: [shop/compose.yaml, blog/compose.yaml]\nservices: {cache: {build: ., command: 'true $WORDS'}}",
+                   "shop/compose.yaml": service % "shop", "shop/.env": "KEY=for-shop",
+                   "blog/compose.yaml": service % "blog", "blog/.env": "KEY=for-blog"})
+    save_image(tmp_path, "cache")
+    refused = trial(tmp_path)
+    assert refused.returncode == 2 and "cache: the command would differ" in refused.stderr and PASSWORD not in refused.stderr, refused.stderr
+    put(tmp_path, {"compose.override.yaml": "services: {cache: {command: ['true', $WORDS]}}"})
+    printed = trial(tmp_path).stderr
+    assert "shop: FOR-SHOP" in printed and "blog: FOR-BLOG" in printed, printed
+    assert "provides it as shop.KEY" in printed and "provides it as blog.KEY" in printed, printed
+
+
+def test_a_keys_mode_and_tmp_in_memory_are_named_and_their_remedies_work(tmp_path):
+    put(tmp_path, {"workload.yaml": HEAD + "secrets: [./tls.key]\n", "tls.key": PASSWORD, "compose.yaml": """
+services:
+  app: {build: ., mem_limit: 64m, volumes: [./tls.key:/tls.key:ro],
+        command: [sh, -c, 'echo $$(stat -c %a:%u /tls.key) $$(grep -c "^tmpfs /tmp " /proc/mounts)']}
+"""})
+    (tmp_path / "tls.key").chmod(0o600)
+    save_image(tmp_path, "app")
+    printed = trial(tmp_path).stderr
+    assert "mode of ./tls.key" in printed and "/tmp count towards its memory" in printed and "app: 444:0 1" in printed, printed
+    put(tmp_path, {"compose.override.yaml": "services: {app: {user: app, volumes: [/tmp]}}"})
+    printed = trial(tmp_path).stderr
+    assert "mode of" not in printed and "towards its memory" not in printed and "app: 400:1234 0" in printed, printed
+
+
+def test_dev_takes_files_and_profiles_and_leaves_out_what_is_safe(tmp_path):
+    put(tmp_path, {"prod.yaml": "services: {site: {networks: {default: {ipv4_address: 10.5.0.5}}}}", "compose.yaml": textwrap.indent("""
+services:
+  proxy: {image: traefik, ports: [80, 443, 443/udp], volumes: [/var/run/docker.sock:/var/run/docker.sock]}
+  site: {build: ., depends_on: [proxy], labels: [traefik.http.services.site.loadbalancer.server.port=2368]}
+  search: {build: ., profiles: [search], ports: [443, 443/udp]}
+  debug: {build: ., profiles: [debug], privileged: true}
+""", "  ")})
+    save_image(tmp_path, "site")
+    printed, drafted = draft(tmp_path, "-f", "compose.yaml", "-f", "prod.yaml", "--profile", "search")
+    assert drafted.endswith("compose: [compose.yaml, prod.yaml, compose.holdfast.yaml] ports: {web: site} profiles: [search]")
+    for said in "proxy: left out", "10.5.0.5 is left out", "search: UDP at port 443", "debug (debug)", "port 2368 of 'site'":
+        assert said in printed, printed
+
+
+def test_an_override_that_loses_a_function_waits_for_the_user(tmp_path):
+    put(tmp_path, {"compose.yaml": """
+services:
+  dns: {build: ., ports: [53/udp], networks: {default: {ipv4_address: 10.5.0.5}}}
+  app: {build: ., environment: {DNS: 10.5.0.5}, volumes: [/var/run/docker.sock:/docker.sock, ./data:/data],
+        healthcheck: {test: "wget -q http://localhost:8123/up"}}
+"""})
+    save_image(tmp_path, "app")
+    for _ in range(2):
+        printed, drafted = draft(tmp_path, "compose.yaml")
+        assert drafted is None and all(each in printed for each in ("UDP at port 53", "'environment' of app", "without Docker's socket")), printed
+    printed, drafted = draft(tmp_path, *shlex.split(printed.partition("sudo holdfast dev")[2].partition("[")[0]))
+    assert "port 8123 of 'app'" in printed and drafted.endswith("volumes: data: files")
 
 
 def test_errors_name_the_cause_but_no_password(tmp_path):

@@ -51,6 +51,7 @@ constexpr int kLookMs = 100;  ///< between two looks at the files
 
 struct DevOptions {
   std::string file;
+  ComposeSources given;  ///< all files of the command line, and Compose's profiles
   std::vector<std::string> data, modules;
   std::string subject = "subject", encoding, listen, keep, rules;
   DevAppOptions app;
@@ -555,7 +556,8 @@ Result<int> run_dev(DevOptions options, const std::optional<DevProject>& project
 }
 
 Result<int> dev(DevOptions options, bool as_json) {
-  const std::optional<DevProject> project = find_dev_project(options.file, options.app.secrets);
+  HF_TRY(const std::optional<DevProject> project, find_dev_project(options.given, options.app.secrets));
+  if (!options.given.files.empty()) options.file = options.given.files.front();
   if (project) {
     HF_CHECK(workload::prepare_host());
     HF_CHECK(draft_dev_project(*project, as_json));
@@ -596,8 +598,10 @@ void add_dev(CLI::App& program, Session& session) {
                   "  holdfast dev agreement.yaml --data people.csv --data views=events.ndjson",
                   [&session, options] { return dev(*options, session.json); });
   command->add_option(
-      "FILE", options->file,
-      "Agreement, Compose file or workload file (default: agreement.yaml, created if it does not exist)");
+      "FILE,-f", options->given.files,
+      "Agreement, workload file, or one or more Compose files (default: agreement.yaml, created if it does not exist)");
+  command->add_option("--profile", options->given.profiles, "For an app: also run the services of this Compose profile")
+      ->allow_extra_args(false);
   command->add_option("--data", options->data, "Data to import, as FILE or COLLECTION=FILE; may be repeated")
       ->allow_extra_args(false);
   command

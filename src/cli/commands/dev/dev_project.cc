@@ -45,9 +45,15 @@ bool has_workload_key(const std::string& path) {
 /// A Compose file that the workload file does not list has no effect, which would surprise its author.
 void warn_of_unused_files(const DevProject& project, const WorkloadFile& file,
                           const std::function<void(std::string_view)>& notify) {
-  if (project.compose.empty()) return;
-  const std::string stem = std::filesystem::path(project.compose).replace_extension();
-  for (const std::string& path : {project.compose, stem + ".override.yaml", stem + ".override.yml"}) {
+  if (project.compose.files.empty()) return;
+  for (const std::string& profile : project.compose.profiles) {
+    if (std::ranges::count(file.profiles, profile) == 0)
+      notify(fmt::format("warning: profile {} is not used; list it under 'profiles' in {}", profile, project.workload));
+  }
+  std::vector<std::string> paths = project.compose.files;
+  const std::string stem = std::filesystem::path(paths.front()).replace_extension();
+  if (paths.size() == 1) paths.insert(paths.end(), {stem + ".override.yaml", stem + ".override.yml"});
+  for (const std::string& path : paths) {
     std::error_code absent;
     const auto is_same = [&](const std::string& input) { return std::filesystem::equivalent(input, path, absent); };
     if (is_path_taken(path) && std::ranges::none_of(file.inputs, is_same))
@@ -76,30 +82,45 @@ Result<void> add_secret_files(const DevProject& project, WorkloadFile& file) {
 
 }  // namespace
 
-std::optional<DevProject> find_dev_project(const std::string& file, const std::string& secrets) {
-  if (std::error_code absent; !std::filesystem::is_regular_file(file, absent)) return std::nullopt;
-  const bool is_workload = has_workload_key(file);
-  if (!is_workload && !is_compose_file(file)) return std::nullopt;
+Result<std::optional<DevProject>> find_dev_project(const ComposeSources& given, const std::string& secrets) {
+  const std::string file = given.files.empty() ? "" : given.files.front();
+  std::error_code absent;
+  const bool is_file = std::filesystem::is_regular_file(file, absent);
+  const bool is_workload = is_file && has_workload_key(file);
+  const bool is_compose = is_file && !is_workload && is_compose_file(file);
+  if (given.files.size() > 1 || !given.profiles.empty()) {
+    for (const std::string& each : given.files) HF_CHECK(require_input(each));
+    if (!is_compose)
+      return fail(Code::invalid, "cli.usage", "FILE",
+                  "several files and --profile need a Compose file first; a workload file lists them under 'compose' "
+                  "and 'profiles'");
+  }
+  if (!is_workload && !is_compose) return std::nullopt;
   const std::string folder = file.substr(0, file.rfind('/') + 1);
-  return DevProject{folder, is_workload ? "" : file, is_workload ? file : folder + "workload.yaml",
+  return DevProject{folder, is_workload ? ComposeSources() : given, is_workload ? file : folder + "workload.yaml",
                     folder + "agreement.yaml", secrets.empty() ? folder + "secrets" : secrets};
 }
 
 Result<void> draft_dev_project(const DevProject& project, bool as_json) {
   if (is_path_taken(project.workload) && is_path_taken(project.agreement)) return {};
-  if (project.compose.empty()) {
+  if (project.compose.files.empty()) {
     return fail(Code::not_found, "cli.dev.workload", project.agreement,
                 "the agreement must be beside the workload file; 'holdfast dev compose.yaml' drafts one");
   }
   const DevOutput output(as_json);
-  HF_TRY(const ComposeDraft draft,
-         draft_from_compose({project.compose}, [&output](std::string_view text) { output.say(std::string(text)); }));
-  for (const auto& [path, text] : {std::pair(project.workload, draft.workload), {project.agreement, draft.agreement}}) {
-    if (is_path_taken(path)) continue;
+  const DraftWriter write = [&](const std::string& name, const std::string& text) -> Result<void> {
+    const std::string path = project.folder + name;
+    if (is_path_taken(path)) return {};
     HF_CHECK(write_file(path, text));
     if (!give_to_sudo_user(path)) output.say(fmt::format("warning: {} belongs to root; use chown to edit it", path));
     output.say("wrote " + path);
-  }
+    return {};
+  };
+  HF_TRY(const ComposeDraft draft, draft_from_compose(project.compose, write, [&output](std::string_view text) {
+           output.say(std::string(text));
+         }));
+  HF_CHECK(write("workload.yaml", draft.workload));
+  HF_CHECK(write("agreement.yaml", draft.agreement));
   for (const std::string& note : draft.notes) output.say("note: " + note);
   return {};
 }

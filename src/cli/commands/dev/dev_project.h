@@ -11,13 +11,14 @@
 namespace holdfast::cli {
 
 struct DevProject {
-  std::string folder;   ///< empty, or with a slash at its end
-  std::string compose;  ///< empty if the command line names the workload file
+  std::string folder;      ///< empty, or with a slash at its end
+  ComposeSources compose;  ///< without files if the command line names the workload file
   std::string workload, agreement, secrets;
 };
 
-/// Nothing unless `file` is a Compose file or a workload file. `secrets` is the option's value.
-std::optional<DevProject> find_dev_project(const std::string& file, const std::string& secrets);
+/// Nothing unless the first file is a Compose file or a workload file. `secrets` is the option's value. Errors: invalid
+/// "cli.usage" for several files or a profile without Compose.
+Result<std::optional<DevProject>> find_dev_project(const ComposeSources& given, const std::string& secrets);
 
 /// Writes the workload file and the agreement, where they are absent. Errors: those of draft_from_compose.
 Result<void> draft_dev_project(const DevProject& project, bool as_json);

@@ -2,12 +2,18 @@
 
 #include <fmt/format.h>
 
+#include <boost/json.hpp>
+#include <sstream>
+
 #include "agreement/syntax/yaml.h"
-#include "base/ascii.h"
 #include "base/file.h"
 #include "base/json_access.h"
-#include "sealed/provenance/container_options.h"
+#include "base/plain.h"
+#include "sealed/provenance/secret_template.h"
 #include "workload/client/compose/compose_mounts.h"
+#include "workload/client/compose/compose_override.h"
+#include "workload/client/compose/compose_port.h"
+#include "workload/client/compose/compose_privacy.h"
 #include "workload/client/compose/compose_secrets.h"
 #include "workload/client/compose/compose_volumes.h"
 #include "workload/client/container_terms.h"
@@ -60,7 +66,8 @@ bool is_configuration_folder(const std::string& target) {
                                                      "/etc/prometheus", "/etc/grafana", "/etc/ssl"});
 }
 
-/// A folder that a service may write holds data, unless it is at a well-known place for configuration.
+/// What a service may write holds data, and is never public. A folder becomes a volume, unless it is at a well-known
+/// place for configuration.
 void choose_host_paths(const ComposeProject& project, ComposeChoices& choices) {
   const auto mounts = host_mounts(project);
   std::vector<std::string> data;
@@ -77,34 +84,79 @@ void choose_host_paths(const ComposeProject& project, ComposeChoices& choices) {
     const bool has_data = std::ranges::any_of(data, [&](const std::string& folder) {
       return is_at_or_below(source, folder) || is_at_or_below(folder, source);
     });
+    const bool is_writable = std::ranges::any_of(
+        mounts, [&](const auto& other) { return other.second.is_writable && is_at_or_below(source, other.first); });
     std::error_code unknown;
     if (std::filesystem::is_regular_file(source, unknown)) {
-      (fits && !has_data ? choices.public_paths : choices.secret_paths).insert(source);
+      (fits && !has_data && !is_writable ? choices.public_paths : choices.secret_paths).insert(source);
     } else if (fits && !has_data && trial.files.size() > 1) {
-      choices.public_paths.insert(source);
+      (is_writable ? choices.secret_paths : choices.public_paths).insert(source);
     } else {
       choices.volumes.insert(name_from_text(name_of_host_path(source, project)));
     }
   }
 }
 
-/// Signers cannot read a binary file, and it may be a key store. Rows may be personal.
-bool seems_private_file(const std::string& source, const std::string& content) {
-  const std::string name = ascii_lower(source.substr(source.rfind('/')));
-  return !sealed::is_text_file(content) ||
-         mentions(name, {".env", ".key", "passw", "pgpass", "secret", "credential", "userlist", ".acl", ".csv"}) ||
-         mentions(ascii_lower(content), {"insert into", "from stdin"});
+/// The text of the project's settings, without those of its services that have one of these keys.
+std::string settings_without(const boost::json::value& model, std::initializer_list<std::string_view> keys) {
+  const boost::json::object& services = json_object(model, "services");
+  std::string out;
+  for (const auto& service : services) {
+    for (const auto& each : json_object(services, service.key())) {
+      if (!is_among(each.key(), keys) && !is_among(each.key(), {"environment", "labels", "build", "logging"}) &&
+          !each.key().starts_with("x-"))
+        out += boost::json::serialize(each.value());
+    }
+  }
+  for (const char* key : {"name", "volumes", "networks"}) out += json_display(model, key);
+  return out;
 }
 
-/// A URL can be a credential as a whole. `submit` does not refuse these, but a draft can afford to be cautious.
-bool seems_private_variable(const std::string& name, const std::string& value) {
-  const std::string lower = ascii_lower(name);
-  const std::size_t host = value.find("://");
-  if (mentions(value, {"${"})) return false;
-  if (host == std::string::npos) return lower.ends_with("_auth") && mentions(value, {"/", ":"}) && value.front() != '/';
-  const std::size_t path = value.find('/', host + 3);
-  return value.starts_with("http") &&
-         (value.find('@') < path || (mentions(lower, {"webhook"}) && path < value.size() - 1));
+bool refers_to(const std::string& text, const std::string& name) {
+  for (const std::string& reference : {"$" + name, "${" + name}) {
+    for (std::size_t at = text.find(reference); at != std::string::npos; at = text.find(reference, at + 1)) {
+      const char next = text[at + reference.size()];
+      if (next != '_' && std::isalnum(static_cast<unsigned char>(next)) == 0) return true;
+    }
+  }
+  return false;
+}
+
+/// True if the value is public wherever it is also written out, or would not work as a secret.
+bool is_also_setting(const std::string& name, const std::string& value, const ComposeProject& project) {
+  if (!sealed::is_secret_name(name) || is_guessable_secret(value, project)) return true;
+  const std::string written = settings_without(project.written, {});
+  // Compose splits a command at the spaces of a value.
+  if (mentions(written, {value}) || (mentions(value, {" "}) && refers_to(written, name))) return true;
+  for (const auto& service : json_object(project.rendered, "services")) {
+    for (const auto& each : json_object(service.value(), "environment")) {
+      const std::string other = json_string(each.value());
+      if (mentions(other, {value}) && guess_privacy(each.key(), other) == Privacy::setting) return true;
+    }
+  }
+  return false;
+}
+
+bool is_guessed_secret(const std::string& name, const std::string& value, const ComposeProject& project) {
+  const Privacy privacy = guess_privacy(name, value);
+  if (privacy == Privacy::setting || name.starts_with("COMPOSE_") ||
+      (privacy == Privacy::doubtful && is_also_setting(name, value, project)))
+    return false;
+  // An image's tag can look like a key, but only variables and commands can have a secret.
+  const auto others = [](const boost::json::value& model) {
+    return settings_without(model, {"command", "entrypoint", "healthcheck"});
+  };
+  const bool is_there_by_chance = is_guessable_secret(value, project) && !seems_private_text(value);
+  return !refers_to(others(project.written), name) && (is_there_by_chance || !mentions(others(project.model), {value}));
+}
+
+/// A value without its references to secrets.
+std::string literal_part(const sealed::ContainerSpec& container, const std::string& place, const std::string& text) {
+  const auto parts = container.templates.contains(place) ? sealed::parse_secret_template(text) : std::nullopt;
+  if (!parts) return text;
+  std::string out;
+  for (const sealed::TemplatePart& part : *parts) out += part.literal + " ";
+  return out;
 }
 
 /// The variables that Compose interpolates come first, because they leave the rest of a URL or command readable.
@@ -114,6 +166,9 @@ void choose_interpolated_secrets(const ComposeProject& project, ComposeChoices& 
   for (const EvidentSecret& each : find_evident_secrets({{variables}})) {
     if (each.values.contains(project.values.at(each.setting))) choices.secret_variables.insert(each.setting);
   }
+  for (const auto& [name, value] : project.values) {
+    if (is_guessed_secret(name, value, project)) choices.secret_variables.insert(name);
+  }
   for (const EvidentSecret& each : find_evident_secrets(translate_compose(project, choices).spec)) {
     for (const auto& [name, value] : project.values) {
       if (each.values.contains(value) && !is_guessable_secret(value, project)) choices.secret_variables.insert(name);
@@ -122,14 +177,16 @@ void choose_interpolated_secrets(const ComposeProject& project, ComposeChoices& 
 }
 
 /// Returns true if it has found more. A new secret can show that another value contains it.
-bool choose_remaining_secrets(const ComposeRelease& release, ComposeChoices& choices) {
+bool choose_remaining_secrets(const ComposeProject& project, const ComposeRelease& release, ComposeChoices& choices) {
   std::set<ComposeRelease::Place> places = release.leaks;
   for (const EvidentSecret& each : find_evident_secrets(release.spec)) places.emplace(each.owner, each.setting);
   bool has_more = false;
   for (const sealed::ContainerSpec& each : release.spec.containers) {
-    for (const auto& variable : each.environment) {
-      if (places.contains({each.name, variable.first}) || seems_private_variable(variable.first, variable.second))
-        has_more |= choices.secret_variables.insert(variable.first).second;
+    for (const auto& [name, value] : each.environment) {
+      const std::string literal = literal_part(each, "environment." + name, value);
+      if (places.contains({each.name, name}) ||
+          (literal == value ? is_guessed_secret(name, value, project) : seems_private_text(literal)))
+        has_more |= choices.secret_variables.insert(name).second;
     }
     for (const auto& [path, file] : each.files) {
       const auto source = release.file_sources.find({each.name, path});
@@ -142,66 +199,108 @@ bool choose_remaining_secrets(const ComposeRelease& release, ComposeChoices& cho
   return has_more;
 }
 
-Result<ComposeProject> choose_for_project(const std::vector<std::string>& files, ComposeChoices& choices) {
-  HF_TRY(ComposeProject project, read_compose_project(files, {}));
-  choices.images_folder = project.folder / kImagesFolder;
-  choose_host_paths(project, choices);
+Result<void> choose_secrets(ComposeProject& project, ComposeChoices& choices) {
   choose_interpolated_secrets(project, choices);
+  const std::string written = boost::json::serialize(project.written);
   std::set<std::string> marked;
   ComposeRelease release;
   do {
     const auto needs_marker = [&](const std::string& name) {
-      return project.values.contains(name) && !marked.contains(name);
+      return !marked.contains(name) && (project.values.contains(name) || refers_to(written, name));
     };
     if (std::ranges::any_of(choices.secret_variables, needs_marker)) {
       marked = choices.secret_variables;
-      HF_TRY(project, read_compose_project(files, marked));
+      HF_CHECK(mark_compose_secrets(marked, project));
     }
     release = translate_compose(project, choices);
-  } while (choose_remaining_secrets(release, choices));
+  } while (choose_remaining_secrets(project, release, choices));
   std::erase_if(choices.secret_variables, [&release](const std::string& name) { return !release.used.contains(name); });
-  return project;
+  return {};
 }
 
-struct WebPortGuess {
-  int score = 0;  ///< 0 if no service names a port
-  std::string service;
-  std::uint64_t port = 80;
-};
+/// Like `docker compose` without `-f`, this follows COMPOSE_FILE, provided that it lists the one file given.
+Result<ComposeProject> read_with_listed_files(ComposeSources& sources) {
+  HF_TRY(ComposeProject project, read_compose_project(sources, {}));
+  if (sources.files.size() > 1 || !project.values.contains("COMPOSE_FILE")) return project;
+  const std::string separator = project.values["COMPOSE_PATH_SEPARATOR"] + ":";
+  std::istringstream paths(project.values.at("COMPOSE_FILE"));
+  std::vector<std::string> listed;
+  for (std::string path; std::getline(paths, path, separator.front());)
+    listed.push_back(compose_path(project.folder / path));
+  if (listed.size() < 2 || listed.front() != project.sources.files.front()) return project;
+  sources.files = listed;
+  return read_compose_project(sources, {});
+}
 
-/// A published port counts most. Among those, a proxy and the usual ports for HTTP come first.
-WebPortGuess guess_web_port(const ComposeProject& project, const ComposeRelease& release) {
-  static const std::set<std::uint64_t> not_http{0,    21,   22,   25,   53,   110,  143,  389,  443,   465,   587,
-                                                636,  993,  995,  1025, 1433, 1935, 2222, 3306, 5432,  5672,  6379,
-                                                6432, 7700, 8443, 9042, 9092, 9200, 9300, 9443, 11211, 15672, 27017};
-  WebPortGuess best;
-  int best_rank = -1;
-  for (const auto& each : running_services(project)) {
-    const boost::json::value& service = each.second;
-    const std::string image = json_string(service, "image");
-    const std::string names = each.first + " " + image.substr(0, image.find(':', image.rfind('/') + 1));
-    const bool is_tool = mentions(names, {"minio", "adminer", "pgadmin", "myadmin", "mailhog", "mailpit", "maildev",
-                                          "clickhouse", "prometheus", "exporter", "postgres", "mysql", "redis"});
-    const int rank = (mentions(names, {"nginx", "caddy", "proxy", "traefik"}) ? 8 : 0) +
-                     (mentions(each.first, {"web", "app", "front"}) ? 2 : 0) +
-                     (json_object(service, "depends_on").empty() ? 0 : 4);
-    const auto consider = [&](const std::string& text, int weight) {
-      const std::uint64_t port = std::strtoul(text.c_str(), nullptr, 10);
-      const int score =
-          (is_tool ? 1 : weight + rank) + (port == 80 ? 3 : 0) + (port == 3000 || port == 8000 || port == 8080 ? 1 : 0);
-      if (!not_http.contains(port) && !text.ends_with("udp") && score > best.score) best = {score, each.first, port};
-    };
-    if (best.score == 0 && rank > best_rank) best.service = each.first;
-    best_rank = std::max(best_rank, rank);
-    for (const auto& port : json_items(service, "ports")) consider(json_display(port, "target"), 80);
-    for (const auto& label : json_object(service, "labels")) {
-      if (label.key().ends_with("loadbalancer.server.port")) consider(json_string(label.value()), 60);
-    }
-    for (const auto& port : json_items(service, "expose")) consider(json_string(port), 25);
-    for (const auto& port : json_object(release.images.at(each.first).config, "ExposedPorts"))
-      consider(std::string(port.key()), 20);
+/// Adds an override file to `sources` if the project needs one, and its changes are safe.
+Result<void> apply_drafted_override(const DraftWriter& write, ComposeSources& sources, ComposeProject& project,
+                                    std::vector<std::string>& notes) {
+  ComposeChoices choices;
+  choose_host_paths(project, choices);
+  const ComposeOverride needed = draft_override(project, translate_compose(project, choices));
+  const std::string path = project.folder / kDraftedOverride;
+  if (needed.changes.empty() || std::ranges::count(project.sources.files, path) > 0) return {};
+  HF_CHECK(write(kDraftedOverride, needed.text));
+  sources.files = project.sources.files;
+  sources.files.push_back(path);
+  const bool is_as_drafted = read_file(path).value_or("") == needed.text;
+  if (needed.is_safe && is_as_drafted) {
+    for (const std::string& change : needed.changes) notes.push_back(fmt::format("{} ({})", change, kDraftedOverride));
+    HF_TRY(project, read_compose_project(sources, {}));
+    return {};
   }
-  return best;
+  std::string command = "sudo holdfast dev";
+  for (const std::string& file : sources.files)
+    command += " " + shell_word(std::filesystem::path(file).lexically_proximate(compose_path(".")).string());
+  for (const std::string& profile : sources.profiles) command += " --profile " + shell_word(profile);
+  return fail(Code::invalid, "workload.compose.unsupported", kDraftedOverride,
+              fmt::format("the project needs changes that you must decide on:\n  {}\n{}, then accept it with: {}",
+                          fmt::join(needed.changes, "\n  "),
+                          is_as_drafted ? "This file makes them. Review it"
+                                        : "This file is from an earlier draft. Delete it for a new one, or review it",
+                          command));
+}
+
+void note_unchosen_profiles(const ComposeProject& project, std::vector<std::string>& notes) {
+  std::vector<std::string> absent;
+  for (const auto& each : json_object(project.written, "services")) {
+    const boost::json::array& profiles = json_items(each.value(), "profiles");
+    if (!profiles.empty() && !json_object(project.model, "services").contains(each.key()))
+      absent.push_back(fmt::format("{} ({})", std::string(each.key()), json_string(profiles.front())));
+  }
+  if (!absent.empty())
+    notes.push_back(
+        to_plain(fmt::format("left out until the workload file lists their 'profiles': {}", fmt::join(absent, ", "))));
+}
+
+/// Says where the draft could not keep a value private, and where it was more cautious than the user may want.
+void note_privacy(const ComposeProject& project, const ComposeChoices& choices, const ComposeRelease& release,
+                  std::vector<std::string>& notes) {
+  for (const sealed::ContainerSpec& each : release.spec.containers) {
+    std::string text;
+    for (std::size_t i = 0; i < each.command.size(); ++i)
+      text += literal_part(each, fmt::format("command.{}", i), each.command[i]) + "\n";
+    for (std::size_t i = 0; i < each.health.command.size(); ++i)
+      text += literal_part(each, fmt::format("healthcheck.{}", i), each.health.command[i]) + "\n";
+    for (const auto& [path, file] : each.files) {
+      if (file.kind == sealed::FileSpec::Kind::content && !release.file_sources.contains({each.name, path}))
+        text += file.data + "\n";
+    }
+    if (seems_private_text(text))
+      notes.push_back(each.name +
+                      ": its command, health check or inline config may contain a credential, and becomes public. "
+                      "Write ${NAME} in its place, and list NAME under 'secrets'");
+  }
+  std::vector<std::string> writable;
+  for (const auto& [source, mount] : host_mounts(project)) {
+    if (mount.is_writable && choices.secret_paths.contains(source))
+      writable.push_back(shown_host_path(source, project));
+  }
+  if (!writable.empty())
+    notes.push_back(to_plain(fmt::format(
+        "private, because a mount without ':ro' may hold data: {}. Move configuration from 'secrets' to 'files', so "
+        "that the overseer can review it",
+        fmt::join(writable, ", "))));
 }
 
 void note_drafted_port(const ComposeProject& project, const WebPortGuess& web, std::vector<std::string>& notes) {
@@ -229,18 +328,34 @@ bool is_compose_file(const std::string& path) {
   // Compose files have anchors and tags, which read_yaml refuses.
   std::string text = read_file(path).value_or("");
   agreement::normalise_saved_text(text);
-  text.insert(0, "\n");
-  return mentions(text, {"\nservices:", "\nservices :", "\ninclude:", "\"services\":"}) &&
+  // The whole file may be indented, so the top level is where the first key is.
+  std::string top = "\n";
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    const std::size_t first = line.find_first_not_of(' ');
+    if (first == std::string::npos || line[first] == '#' || line[first] == '%' || line.starts_with("---")) continue;
+    top.append(first, ' ');
+    break;
+  }
+  text = replace_every("\n" + text, top, "\n");
+  return mentions(text, {"\nservices:", "\nservices :", "\n'services':", "\ninclude:", "\"services\":"}) &&
          !mentions(text, {"\nworkload:", "\"workload\":", "\nholdfast:", "\nmanifests:"});
 }
 
-Result<ComposeDraft> draft_from_compose(const std::vector<std::string>& compose_files,
+Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWriter& write,
                                         const std::function<void(std::string_view)>& notify) {
-  notify(fmt::format("reading {}", fmt::join(compose_files, ", ")));
-  ComposeChoices choices;
-  HF_TRY(const ComposeProject project, choose_for_project(compose_files, choices));
-  HF_TRY(const ComposeRelease release, resolve_compose(project, choices, {}));
+  notify(fmt::format("reading {}", fmt::join(sources.files, ", ")));
   ComposeDraft out;
+  HF_TRY(ComposeProject project, read_with_listed_files(sources));
+  HF_CHECK(apply_drafted_override(write, sources, project, out.notes));
+  ComposeChoices choices;
+  choices.is_draft = true;
+  choices.images_folder = project.folder / kImagesFolder;
+  choose_host_paths(project, choices);
+  HF_CHECK(choose_secrets(project, choices));
+  HF_TRY(const ComposeRelease release, resolve_compose(project, choices, {}));
+  note_unchosen_profiles(project, out.notes);
+  note_privacy(project, choices, release, out.notes);
   out.name = name_from_text(replace_every(json_string(project.model, "name").substr(0, 40), "_", "-"));
   if (!sealed::is_release_name(out.name)) out.name.insert(0, "site-");
   const WebPortGuess web = guess_web_port(project, release);
@@ -248,21 +363,25 @@ Result<ComposeDraft> draft_from_compose(const std::vector<std::string>& compose_
   out.agreement = fmt::format(kDraftedAgreement, out.name, web.port);
 
   std::vector<std::string> files;
-  files.reserve(compose_files.size());
-  for (const std::string& each : compose_files)
+  files.reserve(sources.files.size());
+  for (const std::string& each : sources.files)
     files.push_back(drafted_scalar(std::filesystem::path(compose_path(each)).lexically_relative(project.folder)));
   choices.secret_variables.merge(choices.secret_paths);
   out.workload = fmt::format("workload: {}\nversion: 1\ncompose: [{}]\nports: {{web: {}}}\n", out.name,
                              fmt::join(files, ", "), drafted_scalar(web.service));
+  std::ranges::transform(sources.profiles, sources.profiles.begin(), drafted_scalar);
+  if (!sources.profiles.empty()) out.workload += fmt::format("profiles: [{}]\n", fmt::join(sources.profiles, ", "));
   out.workload += drafted_list(
-      "# The trustee provides these. They are a guess, and every other variable becomes public.\nsecrets:\n",
+      "# The trustee provides these. They are a guess, and every other variable becomes public.\n"
+      "# Remove what is only a setting, so that the overseer can review it.\nsecrets:\n",
       choices.secret_variables, project);
   out.workload += drafted_list("# These are signed, public and read-only.\nfiles:\n", choices.public_paths, project);
   out.workload += draft_saved_volumes(project, release, out.notes);
   out.notes.emplace_back(
       "the workload file's 'secrets' are a guess. In production, all other variables and its 'files' become public");
   out.notes.emplace_back(
-      "a service without 'mem_limit' and 'pids_limit' gets 4 GiB and 4,096 processes. What it writes outside volumes "
+      "a service without 'mem_limit' and 'pids_limit' gets 4,096 processes and 4 GiB of memory, which includes its "
+      "files in /tmp. What it writes outside volumes "
       "is lost when it restarts");
   out.notes.emplace_back(
       "the agreement puts the users and all parties in the US. Correct the countries, because they decide what counts "

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
+#include "workload/client/compose/compose_tool.h"
 
 namespace holdfast::cli {
 
@@ -18,8 +18,12 @@ struct ComposeDraft {
   std::vector<std::string> notes;   ///< without the warnings that parse_workload_file gives
 };
 
-/// Pulls the images, and writes nothing else. Errors: those of read_compose_project and resolve_compose.
-Result<ComposeDraft> draft_from_compose(const std::vector<std::string>& compose_files,
+/// Writes a file with this name beside the first Compose file, unless one is there.
+using DraftWriter = std::function<Result<void>(const std::string& name, const std::string& text)>;
+
+/// Pulls the images, and may have `write` create an override file. Errors: invalid "workload.compose.unsupported" if
+/// the user must accept that file; those of read_compose_project and resolve_compose.
+Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWriter& write,
                                         const std::function<void(std::string_view)>& notify);
 
 }  // namespace holdfast::cli

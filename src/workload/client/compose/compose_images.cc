@@ -105,7 +105,7 @@ Result<ServiceImage> open_service_image(const std::string& path, std::uint64_t b
          workload::ImageArchive::open(path, std::filesystem::temp_directory_path(ignored), bytes_max));
   HF_TRY(const workload::Image* const image, archive.choose(std::nullopt));
   const boost::json::value document = boost::json::parse(image->config_json);
-  return ServiceImage{path, image->id, json_member(document, "config")};
+  return ServiceImage{path, image->id, json_member(document, "config"), image->names};
 }
 
 }  // namespace
@@ -142,6 +142,17 @@ std::string without_redundant_tag(std::string reference) {
   const std::size_t tag = reference.find(':', reference.rfind('/', digest) + 1);
   if (tag < digest) reference.erase(tag, digest - tag);
   return reference;
+}
+
+std::pair<std::string, std::string> repository_and_tag(const std::string& reference) {
+  std::string name = reference.substr(0, reference.find('@'));
+  const bool has_digest = name != reference;
+  for (const std::string_view added : {"docker.io/", "index.docker.io/", "library/", "localhost/"}) {
+    if (name.starts_with(added)) name.erase(0, added.size());
+  }
+  const std::size_t colon = name.find(':', name.rfind('/') + 1);
+  if (colon == std::string::npos) return {name, has_digest ? "" : "latest"};
+  return {name.substr(0, colon), name.substr(colon + 1)};
 }
 
 bool is_loopback_registry(const std::string& reference) {

@@ -11,7 +11,8 @@ namespace holdfast::cli {
 struct ServiceImage {
   std::string path;
   Hash id{};
-  boost::json::value config{};  ///< the member `config` of the image's configuration
+  boost::json::value config{};       ///< the member `config` of the image's configuration
+  std::vector<std::string> names{};  ///< as in workload::Image
 };
 using ServiceImages = std::map<std::string, ServiceImage>;
 
@@ -34,6 +35,9 @@ Result<ServiceImages> pull_service_images(const ComposeProject& project, const s
 
 /// skopeo refuses a reference that has both a tag and a digest.
 std::string without_redundant_tag(std::string reference);
+/// The repository and the tag, without what Docker and Podman add to a short name. The tag is empty if the reference
+/// has only a digest.
+std::pair<std::string, std::string> repository_and_tag(const std::string& reference);
 /// Like Docker, Holdfast requires no TLS from such a registry.
 bool is_loopback_registry(const std::string& reference);
 /// Letters, digits and '_', with one '-' for each run of other characters. A long text ends in a digest.

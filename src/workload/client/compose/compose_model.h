@@ -14,6 +14,7 @@ struct ComposeChoices {
   std::set<std::string> volumes;     ///< those that it lists
   std::multiset<std::string> ports;  ///< the service of each port
   std::string images_folder;
+  bool is_draft = false;  ///< A problem with a guessed secret must not keep the user from getting a file to correct.
 };
 
 /// Collects messages, and joins the services that have the same one.

@@ -21,7 +21,7 @@ bool is_time_zone_path(const std::string& path) {
 
 /// Empty if the path can become a volume or a file.
 std::string_view why_not_mountable(const std::string& path, const ComposeProject& project) {
-  if (path.ends_with("docker.sock") || path.ends_with("podman.sock"))
+  if (is_engine_socket(path))
     return "there is no Docker engine, and the gateway replaces a proxy that finds services through Docker's socket";
   if (path != "/" && path != "/tmp" && is_at_or_below(project.folder, path))
     return "this folder holds the whole project, so build the code into the image";
@@ -61,6 +61,7 @@ class MountTranslator {
     for (const auto& [target, mount] : mounts) add_mount(container, target, mount);
     for (const auto& each : json_items(service, "volumes_from")) inherit(container, json_string(each));
     if (!out_.images.contains(container.name)) return;
+    note_opened_files(container);
     for (const auto& each : json_object(out_.images.at(container.name).config, "Volumes"))
       add_image_volume(container, container_path(std::string(each.key())));
   }
@@ -95,6 +96,27 @@ class MountTranslator {
              if (is_at_or_below(source, each)) out_.used.insert(each);
              return is_at_or_below(source, each);
            }) > 0;
+  }
+
+  /// Only a secret in a container that does not start as root is for its owner alone.
+  void note_opened_files(const Container& container) {
+    namespace fs = std::filesystem;
+    const std::string user =
+        container.user.empty() ? json_string(out_.images.at(container.name).config, "User") : container.user;
+    const bool is_root = is_among(user.substr(0, user.find(':')), {"", "0", "root"});
+    std::set<std::string> opened;
+    for (const auto& [path, file] : container.files) {
+      const auto source = out_.file_sources.find({container.name, path});
+      if (source == out_.file_sources.end() || (file.kind == Kind::secret && file.mode == 0 && !is_root)) continue;
+      std::error_code unknown;
+      if ((fs::status(source->second, unknown).permissions() & fs::perms::others_read) == fs::perms::none)
+        opened.insert(shown(source->second));
+    }
+    if (opened.empty()) return;
+    out_.notes.add(container.name,
+                   fmt::format("the owner and mode of {} are not kept, so every user of the container can read it. If "
+                               "the app refuses such a key, set 'user' to the app's own: a secret then has mode 400",
+                               fmt::join(opened, ", ")));
   }
 
   void add_tmpfs(Container& container, const std::string& target, bool has_options) {
@@ -269,8 +291,10 @@ class MountTranslator {
       container.files[target] = {Kind::content, content};
     } else {
       container.files[target] = {Kind::secret, claim("secret", key, fmt::format("{}.{}", kind, key))};
+      // An included project can have another value for the same variable.
+      const std::string rendered = json_string(json_member(json_member(project_.rendered, kind), key), "content");
       if (const auto value = with_secret_values(content.empty() ? secret_marker(variable) : content, project_))
-        out_.secret_values[key] = *value;
+        out_.secret_values[key] = content.empty() || rendered.empty() ? *value : rendered;
     }
     // Like Compose, this applies a mode only to what does not come from a file. Earlier versions print it as a number.
     std::uint64_t& mode = container.files[target].mode;

@@ -10,6 +10,10 @@ struct HostMount {
   bool is_writable = false;
 };
 
+inline bool is_engine_socket(std::string_view path) {
+  return path.ends_with("docker.sock") || path.ends_with("podman.sock");
+}
+
 /// The sources of bind mounts and configs, without the system's paths and the project's own folder.
 std::map<std::string, HostMount> host_mounts(const ComposeProject& project);
 /// The name of the volume or secret that replaces a path of the host.

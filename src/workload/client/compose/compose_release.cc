@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "workload/client/compose/compose_keys.h"
 #include "workload/client/compose/compose_mounts.h"
+#include "workload/client/compose/compose_rendering.h"
 #include "workload/client/compose/compose_secrets.h"
 #include "workload/client/container_terms.h"
 #include "workload/image/stop_signal.h"
@@ -120,11 +121,23 @@ class ServiceTranslator {
     }
   }
 
+  /// True if Docker would keep /tmp in the container's own layer.
+  bool has_tmp_on_disk() const {
+    const auto is_tmp = [](const boost::json::value& mount) {
+      const std::string text = json_string(mount) + json_string(mount, "target");
+      return is_among(text.substr(0, text.find(':')), {"/tmp", "/tmp/"});
+    };
+    return out_.has_writable_root && std::ranges::none_of(json_items(service_, "volumes"), is_tmp) &&
+           std::ranges::none_of(json_items(service_, "tmpfs"), is_tmp);
+  }
+
   void set_limits() {
     constexpr std::uint64_t kDefaultPeriodUs = 100'000;
     const boost::json::object& limits =
         json_object(json_member(json_member(service_, "deploy"), "resources"), "limits");
     out_.memory_bytes = std::max(amount_under(service_, "mem_limit"), amount_under(limits, "memory"));
+    if (out_.memory_bytes != 0 && has_tmp_on_disk())
+      note("files in /tmp count towards its memory limit; for large ones, mount a volume at /tmp");
     if (out_.memory_bytes == 0) out_.memory_bytes = kServiceMemoryBytes;
     out_.processes = std::max(amount_under(service_, "pids_limit"), amount_under(limits, "pids"));
     if (out_.processes == 0)
@@ -207,14 +220,36 @@ class ServiceTranslator {
   ComposeRelease& release_;
 };
 
+/// A saved image stays the same when the project names another one.
+void check_saved_name(const std::string& name, const std::string& image, const std::string& file,
+                      ComposeRelease& release) {
+  if (image.empty() || !release.images.contains(name)) return;
+  const std::vector<std::string>& names = release.images.at(name).names;
+  const auto wanted = repository_and_tag(image);
+  bool has_repository = false;
+  for (const std::string& each : names) {
+    const auto [repository, tag] = repository_and_tag(each);
+    if (repository == wanted.first && (wanted.second.empty() || tag == wanted.second)) return;
+    has_repository |= repository == wanted.first;
+  }
+  if (names.empty()) return;
+  // People often leave out the tag of an image that they build.
+  (has_repository && wanted.second != "latest" ? release.problems : release.notes)
+      .add(name, fmt::format("{0} has {1}, but the project names {2}. Run 'docker save -o {3} {2}', or delete the file "
+                             "to pull the image",
+                             file, names.front().substr(0, 200), image, shell_word(file)));
+}
+
 void check_image_source(const ComposeProject& project, const ComposeChoices& choices, const std::string& name,
                         ComposeRelease& release) {
   const boost::json::object& service = json_object(json_member(project.model, "services"), name);
   const std::string image = json_string(service, "image"),
                     saved = saved_service_image(project, name, choices.images_folder);
-  if (!saved.empty())
-    return release.notes.add(
-        name, fmt::format("the image is {}, so nothing is pulled or built", shown_host_path(saved, project)));
+  if (!saved.empty()) {
+    const std::string file = shown_host_path(saved, project);
+    check_saved_name(name, image, file, release);
+    return release.notes.add(name, fmt::format("the image is {}, so nothing is pulled or built", file));
+  }
   const bool is_built = service.contains("build");
   // A registry's image with the bare name of a local build would be somebody else's.
   if (!is_among(json_string(service, "pull_policy"), {"never", "build"}) && (!is_built || mentions(image, {"/"}))) {
@@ -240,7 +275,7 @@ void check_translated(ComposeRelease& release) {
           "", replace_every(checked.error().where, "containers.", "services.") + ": " + checked.error().what);
   }
   if (release.spec.containers.empty())
-    release.problems.add("", "no service would run. Choose profiles with COMPOSE_PROFILES in .env");
+    release.problems.add("", "no service would run. Pass --profile to 'dev', or list 'profiles' in the workload file");
   if (release.images.empty() || !release.problems.lines().empty()) return;
   if (const Result<void> checked = sealed::check_spec(release.spec); !checked)
     release.problems.add(
@@ -250,13 +285,38 @@ void check_translated(ComposeRelease& release) {
 Result<void> require_supported(const ComposeProject& project, const ComposeRelease& release) {
   const std::vector<std::string> lines = release.problems.lines();
   if (lines.empty()) return {};
-  const std::filesystem::path file = project.inputs.at(0);
+  const std::vector<std::string>& files = project.sources.files;
+  const std::filesystem::path file = files.at(0);
+  // With several files, Compose reads no override file by itself.
+  const std::string last = files.size() > 1 ? shown_host_path(files.back(), project)
+                                            : file.stem().string() + ".override" + file.extension().string();
   return fail(
       Code::invalid, "workload.compose.unsupported", file.filename(),
-      fmt::format(
-          "{} to change:\n  {}\nChanges to services can go into {}.override{}. There, 'scale: 0' leaves a service out",
-          counted(lines.size(), "thing", "things"), fmt::join(lines, "\n  "), file.stem().string(),
-          file.extension().string()));
+      fmt::format("{} to change:\n  {}\nChanges to services can go into {}. There, 'scale: 0' leaves a service out",
+                  counted(lines.size(), "thing", "things"), fmt::join(lines, "\n  "), last));
+}
+
+/// The containers' commands and variables as Compose itself gives them, with the secrets' values.
+std::map<std::string, sealed::ContainerSpec> rendered_containers(const ComposeProject& project,
+                                                                 const ServiceImages& images) {
+  ComposeRelease unused;
+  unused.images = images;
+  const auto services = running_services({project.rendered, project.folder});
+  std::map<std::string, sealed::ContainerSpec> out;
+  for (const auto& each : services) {
+    out[each.first].name = each.first;
+    ServiceTranslator(services, out[each.first], unused).translate();
+  }
+  return out;
+}
+
+void translate_secrets(const ComposeProject& project, const ComposeChoices& choices, ComposeRelease& release) {
+  const ComposeMessages others = release.problems;
+  const auto rendered = rendered_containers(project, release.images);
+  separate_differing_variables(project, rendered, release);
+  refer_to_secrets(project, choices, release);
+  compare_with_rendering(project, rendered, release);
+  if (choices.is_draft) release.problems = others;
 }
 
 }  // namespace
@@ -285,7 +345,7 @@ ComposeRelease translate_compose(const ComposeProject& project, const ComposeCho
   }
   check_compose_networks(project, out);
   translate_mounts(project, choices, out);
-  refer_to_secrets(project, choices, out);
+  translate_secrets(project, choices, out);
   for (const auto* listed : {&choices.secret_variables, &choices.secret_paths, &choices.public_paths}) {
     for (const std::string& each : *listed) {
       if (out.used.contains(each)) continue;

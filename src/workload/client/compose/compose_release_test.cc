@@ -4,6 +4,8 @@
 
 #include <boost/json.hpp>
 
+#include "workload/client/compose/compose_override.h"
+#include "workload/client/compose/compose_port.h"
 #include "workload/client/compose/compose_volumes.h"
 
 namespace holdfast::cli {
@@ -84,15 +86,86 @@ TEST(Compose, ACopyOfASecretIsRefusedUnlessItIsAPublicName) {
   EXPECT_EQ(weak.notes.lines().size(), 1U);
 }
 
+/// `rendered` has the same services as Compose itself gives them.
+ComposeRelease compared(const std::string& services, const std::string& rendered, const std::string& password) {
+  ComposeProject project = project_of(services);
+  project.rendered = project_of(rendered).model;
+  project.values["PW"] = password;
+  ComposeChoices choices;
+  choices.secret_variables = {"PW"};
+  return translate_compose(project, choices);
+}
+
+TEST(Compose, EachServiceKeepsItsOwnValueOfASecret) {
+  const ComposeRelease release =
+      compared("'a': {'environment': {'PW': '<PW>'}}, 'b': {'environment': {'URL': 'b:<PW>'}}",
+               "'a': {'environment': {'PW': 'first-1\\n'}}, 'b': {'environment': {'URL': 'b:second-2'}}", "first-1\n");
+  EXPECT_EQ(release.problems.lines(), Texts{});
+  EXPECT_EQ(release.spec.containers[0].environment, (TextsByName{{"PW", "${PW}\n"}}));
+  EXPECT_EQ(release.secret_values, (TextsByName{{"PW", "first-1\n"}, {"b.URL", "b:second-2"}}));
+}
+
+TEST(Compose, ADifferenceFromComposeIsRefusedOrNamed) {
+  const Texts split =
+      compared("'a': {'command': ['serve', '<PW>']}", "'a': {'command': ['serve', '-p', 'made-up']}", "-p made-up")
+          .problems.lines();
+  ASSERT_EQ(split.size(), 1U);
+  EXPECT_TRUE(mentions(split[0], {"secret PW"}) && !mentions(split[0], {"made-up"})) << split[0];
+  // This is "${PW:+on}" with an empty PW.
+  const ComposeRelease unset = compared("'a': {'environment': {'PW': '<PW>', 'AUTH': 'on'}}",
+                                        "'a': {'environment': {'PW': '', 'AUTH': ''}}", "");
+  EXPECT_EQ(unset.problems.lines(), Texts{});
+  EXPECT_TRUE(unset.notes.lines().at(0).starts_with("a: AUTH differs"));
+}
+
+TEST(Compose, ThePortComesFromRoutesPortsAndHealthChecks) {
+  const auto port_of = [](const std::string& services, const std::string& image = "{}") {
+    const WebPortGuess guess = guess_web_port(project_of(services), translated(services, {}, image));
+    return guess.service + ":" + std::to_string(guess.port);
+  };
+  EXPECT_EQ(port_of("'a': {'ports': [{'target': 80}]}, 'b': {'labels': "
+                    "{'traefik.http.services.b.loadbalancer.server.port': '2368'}}"),
+            "b:2368");
+  EXPECT_EQ(port_of("'a': {'labels': {'caddy': 'a.example', 'caddy.reverse_proxy': '{{upstreams 5006}}'}}"), "a:5006");
+  EXPECT_EQ(port_of("'a': {'environment': {'VIRTUAL_HOST': 'a.example', 'VIRTUAL_PORT': '4000'}}"), "a:4000");
+  const std::string checked = "'a': {'healthcheck': {'test': ['CMD', 'curl', 'http://localhost:9000/up']}}";
+  EXPECT_EQ(port_of(checked), "a:9000");
+  EXPECT_EQ(port_of(checked, "{'ExposedPorts': {'80/tcp': {}, '9000/tcp': {}}}"), "a:9000");
+  EXPECT_EQ(port_of(checked + ", 'b': {'ports': [{'target': 5000}]}"), "b:5000");
+}
+
+TEST(Compose, AnOverrideIsSafeOnlyIfTheAppLosesNothing) {
+  const auto override_of = [](const std::string& services) {
+    return draft_override(project_of(services), translated(services));
+  };
+  const std::string socket = "'volumes': [{'type': 'bind', 'source': '/var/run/docker.sock', 'target': '/s'}]",
+                    proxy = "'p': {'image': 'traefik:3', " + socket + "}, ",
+                    fixed = "'a': {'networks': {'n': {'ipv4_address': '10.0.0.1'}}}, ";
+  EXPECT_EQ(override_of("'a': {}").changes, Texts{});
+  for (const std::string& services : Texts{"'a': {'image': 'containrrr/watchtower', " + socket + "}",
+                                           proxy + "'a': {'labels': {'traefik.http.routers.a.rule': 'Host(`a`)'}}",
+                                           fixed + "'b': {'command': ['10.0.0.12']}",
+                                           "'a': {'ports': [{'target': 443}, {'target': 443, 'protocol': 'udp'}]}"}) {
+    const ComposeOverride drafted = override_of(services);
+    EXPECT_TRUE(drafted.is_safe && drafted.changes.size() == 1) << services;
+  }
+  for (const std::string& services :
+       Texts{"'a': {'image': 'runner', " + socket + "}",
+             proxy + "'a': {'labels': {'traefik.http.routers.a.rule': 'Host(`a`)', "
+                     "'traefik.http.routers.a.middlewares': 'login'}}",
+             fixed + "'b': {'command': ['10.0.0.1:80']}", "'a': {'ports': [{'target': 53, 'protocol': 'udp'}]}"})
+    EXPECT_FALSE(override_of(services).is_safe) << services;
+}
+
 TEST(Compose, NoSettingIsDroppedInSilence) {
   for (const std::string setting :
        {"'privileged': true", "'from_the_future': 1", "'scale': 2", "'network_mode': 'host'",
         "'cap_add': ['NET_ADMIN']", "'build': {'context': '.'}", "'networks': {'n': {'ipv4_address': '10.0.0.1'}}",
         "'volumes': [{'type': 'volume', 'source': 'v', 'volume': {'subpath': 's'}}]"})
     EXPECT_EQ(translated("'a': {" + setting + "}").problems.lines().size(), 1U) << setting;
-  for (const std::string setting :
-       {"'ulimits': {'nproc': 1}", "'tty': true", "'labels': {'traefik.enable': 'true'}",
-        "'environment': {'A': null, 'B': null}", "'networks': {'a': null, 'b': null}", "'tmpfs': ['/a:size=1m']"})
+  for (const std::string setting : {"'ulimits': {'nproc': 1}", "'tty': true", "'labels': {'traefik.enable': 'true'}",
+                                    "'environment': {'A': null, 'B': null}", "'networks': {'a': null, 'b': null}",
+                                    "'tmpfs': ['/a:size=1m']", "'mem_limit': '67108864'"})
     EXPECT_EQ(translated("'a': {" + setting + "}").notes.lines().size(), 1U) << setting;
 }
 
@@ -123,6 +196,9 @@ TEST(Compose, OnlyAServerGetsTheCommandsForPostgres) {
 }
 
 TEST(Compose, ImageReferences) {
+  EXPECT_EQ(repository_and_tag("docker.io/library/shop:1.0"), repository_and_tag("localhost/shop:1.0"));
+  EXPECT_EQ(repository_and_tag("host:5000/shop"), std::pair(std::string("host:5000/shop"), std::string("latest")));
+  EXPECT_EQ(repository_and_tag("shop@sha256:00").second, "");
   EXPECT_EQ(without_redundant_tag("host:5000/a:1@sha256:00"), "host:5000/a@sha256:00");
   EXPECT_EQ(without_redundant_tag("host:5000/a@sha256:00"), "host:5000/a@sha256:00");
   EXPECT_TRUE(is_loopback_registry("127.0.0.1:5000/a"));

@@ -69,9 +69,14 @@ void report_leaks(const std::string& secret, std::string value, const ComposePro
   }
 }
 
-void turn_markers_into_templates(sealed::ContainerSpec& container) {
-  const auto convert = [&container](const std::string& place, std::string& text) {
+void turn_markers_into_templates(const std::map<std::string, std::string>& secrets, sealed::ContainerSpec& container) {
+  const auto convert = [&](const std::string& place, std::string& text) {
     if (!mentions(text, {kMarkerStart})) return;
+    // The gateway drops the line ends of a secret's file, but Compose keeps those of a value, such as a PEM key's.
+    for (const auto& [name, value] : secrets) {
+      const std::string marker = secret_marker(name);
+      text = replace_every(text, marker, marker + value.substr(value.find_last_not_of("\r\n") + 1));
+    }
     text = replace_every(replace_every(replace_every(text, "$", "$$"), kMarkerStart, "${"), kMarkerEnd, "}");
     container.templates.insert(place);
   };
@@ -118,7 +123,7 @@ void refer_to_secrets(const ComposeProject& project, const ComposeChoices& choic
   for (const auto& [name, value] : release.secret_values) report_leaks(name, value, project, release);
   std::set<std::string> needed;
   for (sealed::ContainerSpec& each : release.spec.containers) {
-    turn_markers_into_templates(each);
+    turn_markers_into_templates(release.secret_values, each);
     needed.merge(each.all_secrets());
   }
   std::erase_if(release.secret_values, [&needed](const auto& each) { return !needed.contains(each.first); });

@@ -35,14 +35,17 @@ std::string compose_failure(const std::string& errors) {
   return replace_every(replace_every(to_plain(out.substr(0, 2000)), kMarkerStart, "${"), kMarkerEnd, "}");
 }
 
-/// A name in lower case is probably the rest of a password with a dollar sign, so it is not shown.
+/// A name in lower case, or one such as ABC123, is probably the rest of a password with a dollar sign, so it is not
+/// shown.
 void note_unset_variables(const std::string& errors, std::vector<std::string>& notes) {
   constexpr std::string_view kUnset = "\\\" variable is not set";
   std::set<std::string> names;
   for (std::size_t end = errors.find(kUnset); end != std::string::npos; end = errors.find(kUnset, end + 1)) {
     const std::size_t start = errors.rfind('"', end) + 1;
     const std::string name = errors.substr(start, end - start);
-    const bool is_shown = name.find_first_not_of(kVariableCharacters.substr(26)) == std::string::npos;
+    const bool is_shown =
+        name.find_first_not_of(kVariableCharacters.substr(26)) == std::string::npos &&
+        (name.find('_') != std::string::npos || name.find_first_of("0123456789") == std::string::npos);
     names.insert(is_shown ? name : "a name after '$' (write $$ for a dollar sign)");
   }
   if (!names.empty())
@@ -52,28 +55,17 @@ void note_unset_variables(const std::string& errors, std::vector<std::string>& n
 
 class ComposeProgram {
  public:
-  explicit ComposeProgram(const std::filesystem::path& file) : file_(file), folder_(file.parent_path()) {}
-
-  Result<void> find() {
-    for (const auto& words : std::vector<std::vector<std::string>>{{"docker", "compose"}, {"docker-compose"}}) {
-      program_ = words;
-      const Result<std::string> version = run({"version", "--short"}, {}, "");
-      if (version && !version->starts_with("1.")) return {};
-    }
-    return fail(Code::unavailable, "workload.tool.missing", "docker compose",
-                "Docker Compose 2 or later is not on PATH, which sudo resets. Run 'apt install docker-compose' on "
-                "Debian 13, or "
-                "'apt install docker-compose-v2' on Ubuntu. Debian 12 has only version 1, so see "
-                "https://docs.docker.com/compose/install/linux/. No Docker engine is needed");
-  }
+  explicit ComposeProgram(const ComposeSources& sources)
+      : file_(sources.files.at(0)), folder_(std::filesystem::path(file_).parent_path()), profiles_(sources.profiles) {}
 
   Result<boost::json::value> config(const std::vector<std::string>& files, const std::set<std::string>& secrets = {},
                                     const std::string& option = "", const std::string& input = "") {
     std::vector<std::string> words{"--project-directory", folder_};
     for (const std::string& file : files) words.insert(words.end(), {"-f", file});
+    for (const std::string& profile : profiles_) words.push_back("--profile=" + profile);
     words.insert(words.end(), {"config", "--format", "json"});
     if (!option.empty()) words.push_back(option);
-    HF_TRY(const std::string text, run(words, secrets, input));
+    HF_TRY(const std::string text, find_and_run(words, secrets, input));
     boost::system::error_code malformed;
     boost::json::value out = boost::json::parse(replace_every(text, "$$", option.empty() ? "$" : ""), malformed);
     if (out.is_object()) return out;
@@ -84,6 +76,25 @@ class ComposeProgram {
   const std::string& errors() const { return errors_; }
 
  private:
+  /// Each start of Compose takes time, so it is asked for its version only after a failure.
+  Result<std::string> find_and_run(const std::vector<std::string>& arguments, const std::set<std::string>& secrets,
+                                   const std::string& input) {
+    if (!program_.empty()) return run(arguments, secrets, input);
+    for (const auto& words : std::vector<std::vector<std::string>>{{"docker", "compose"}, {"docker-compose"}}) {
+      program_ = words;
+      Result<std::string> out = run(arguments, secrets, input);
+      if (out) return out;
+      if (errors_.find("unknown flag: --project-directory") != std::string::npos) continue;  // Docker lacks the plugin.
+      const Result<std::string> version = run({"version", "--short"}, {}, "");
+      if (version && !version->starts_with("1.")) return out;
+    }
+    return fail(Code::unavailable, "workload.tool.missing", "docker compose",
+                "Docker Compose 2 or later is not on PATH, which sudo resets. Run 'apt install docker-compose' on "
+                "Debian 13, or "
+                "'apt install docker-compose-v2' on Ubuntu. Debian 12 has only version 1, so see "
+                "https://docs.docker.com/compose/install/linux/. No Docker engine is needed");
+  }
+
   /// The environment is cleared, so that a project means the same for each user and under sudo.
   Result<std::string> run(const std::vector<std::string>& arguments, const std::set<std::string>& secrets,
                           const std::string& input) {
@@ -115,7 +126,7 @@ class ComposeProgram {
   }
 
   std::string file_, folder_, errors_;
-  std::vector<std::string> program_;
+  std::vector<std::string> profiles_, program_;
 };
 
 /// Adds each name that follows a dollar sign, with its default if that is plain text.
@@ -177,18 +188,38 @@ Result<void> read_project_values(ComposeProgram& compose, std::map<std::string, 
 }
 
 /// A value can also come from a nested default, or from the .env of an included project.
-void read_remaining_secrets(ComposeProgram& compose, const std::vector<std::string>& files,
-                            std::set<std::string> secrets, ComposeProject& project) {
-  const std::string text = boost::json::serialize(project.model);
-  std::erase_if(secrets, [&](const std::string& name) {
-    return project.values.contains(name) || text.find(secret_marker(name)) == std::string::npos;
-  });
-  if (secrets.empty()) return;
-  // This fails if only the trustee has a required secret.
-  const boost::json::value plain = compose.config(files).value_or(boost::json::value());
+void read_remaining_secrets(const std::set<std::string>& secrets, ComposeProject& project) {
   for (const std::string& name : secrets) {
-    if (std::string value = value_behind_marker(project.model, plain, secret_marker(name)); !value.empty())
-      project.values[name] = std::move(value);
+    if (project.values.contains(name)) continue;
+    std::string value = value_behind_marker(project.model, project.rendered, secret_marker(name));
+    if (value.empty()) continue;
+    project.values[name] = std::move(value);
+    project.inferred.insert(name);
+  }
+}
+
+void read_rendering(ComposeProgram& compose, std::set<std::string> secrets, ComposeProject& project) {
+  Result<boost::json::value> rendered = secrets.empty() ? project.model : compose.config(project.sources.files);
+  if (!rendered) {
+    // Only the trustee has a required secret, so that one keeps its marker.
+    std::erase_if(secrets, [&project](const std::string& name) {
+      return project.values.contains(name) && !project.values.at(name).empty();
+    });
+    rendered = compose.config(project.sources.files, secrets);
+  }
+  project.rendered = rendered.value_or(boost::json::value());
+  if (!rendered)
+    project.notes.emplace_back("Compose cannot read the project with its own secrets, so the values are not compared");
+}
+
+/// Compose ignores a profile that no service has, which hides a typing error.
+void note_unknown_profiles(ComposeProject& project) {
+  for (const std::string& profile : project.sources.profiles) {
+    const auto has_it = [&profile](const auto& service) {
+      return std::ranges::count(json_items(service.value(), "profiles"), boost::json::value(profile)) > 0;
+    };
+    if (profile != "*" && std::ranges::none_of(json_object(project.model, "services"), has_it))
+      project.notes.push_back(fmt::format("no service has the profile '{}'", profile));
   }
 }
 
@@ -216,8 +247,8 @@ std::string invoking_home() {
   return home ? home : "/root";
 }
 
-Result<ComposeProject> read_compose_project(const std::vector<std::string>& files,
-                                            const std::set<std::string>& secrets) {
+Result<ComposeProject> read_compose_project(const ComposeSources& sources, const std::set<std::string>& secrets) {
+  const std::vector<std::string>& files = sources.files;
   std::vector<std::string> paths;
   for (const std::string& file : files) {
     HF_CHECK(read_file(file, kComposeBytesMax));
@@ -236,29 +267,37 @@ Result<ComposeProject> read_compose_project(const std::vector<std::string>& file
     }
   }
   out.inputs.push_back(out.folder / ".env");
-  ComposeProgram compose(first);
-  HF_CHECK(compose.find());
+  out.sources = {paths, sources.profiles};
+  ComposeProgram compose(out.sources);
   HF_TRY(out.model, compose.config(paths, secrets));
   note_unset_variables(compose.errors(), out.notes);
+  note_unknown_profiles(out);
 
   // Some projects are valid only after interpolation.
-  const boost::json::value written = compose.config(paths, {}, "--no-interpolate").value_or(boost::json::value());
-  for (const auto& service : json_object(written, "services")) {
+  out.written = compose.config(paths, {}, "--no-interpolate").value_or(boost::json::value());
+  for (const auto& service : json_object(out.written, "services")) {
     for (const auto& file : json_items(service.value(), "env_file"))
       out.inputs.push_back(out.folder / (json_string(file) + json_string(file, "path")));
   }
-  std::map<std::string, std::string> defaults{{"COMPOSE_FILE", ""}};
+  std::map<std::string, std::string> defaults{{"COMPOSE_FILE", ""}, {"COMPOSE_PATH_SEPARATOR", ""}};
   for (const std::string& file : out.inputs)
     add_mentioned_variables(read_file(file, kComposeBytesMax).value_or(""), defaults);
   // A default in a file's text may be in a comment, or overridden.
   for (auto& each : defaults) each.second.clear();
-  add_mentioned_variables(boost::json::serialize(written), defaults);
+  add_mentioned_variables(boost::json::serialize(out.written), defaults);
   for (const std::string& name : secrets) defaults[name];
   HF_CHECK(read_project_values(compose, std::move(defaults), out));
-  read_remaining_secrets(compose, paths, secrets, out);
+  read_rendering(compose, secrets, out);
+  read_remaining_secrets(secrets, out);
   if (files.size() == 1 && out.values.contains("COMPOSE_FILE"))
     out.notes.emplace_back("COMPOSE_FILE in .env is not used; list those files under 'compose' in the workload file");
   return out;
+}
+
+Result<void> mark_compose_secrets(const std::set<std::string>& secrets, ComposeProject& project) {
+  HF_TRY(project.model, ComposeProgram(project.sources).config(project.sources.files, secrets));
+  read_remaining_secrets(secrets, project);
+  return {};
 }
 
 }  // namespace holdfast::cli
