@@ -87,6 +87,13 @@ def test_whoever_has_a_certificate_of_before_is_the_same_person(shared, tmp_path
         assert export.status == 200 and b"94105" in export.body
 
 
+def test_a_new_host_name_keeps_the_local_ones(talking):
+    issued = json.loads(run("key", "certificate", "--server", "--host", "vault.example", "--dir", talking.dir, "--json").stdout)
+    assert issued["hosts"] == ["vault.example", "localhost", "127.0.0.1"]
+    reload(talking)
+    assert talking.cli("status", profile="oracle").returncode == 0
+
+
 def test_a_server_certificate_that_ended_is_said_to_have_ended(talking):
     status = json.loads(talking.cli("status", "--json", profile="oracle").stdout)
     assert "warnings" not in status and status["certificates"]["server-until"] < status["certificates"]["authority-until"]

@@ -189,10 +189,7 @@ Result<void> make_certificates(const WorkDir& dir, const InitOptions& options) {
   HF_TRY(const PemPair authority_pem, Authority::create(options.trust_domain, kAuthorityDays));
   HF_CHECK(write_pair(dir.authority_certificate(), dir.authority_key(), authority_pem));
   HF_TRY(const Authority authority, Authority::open(authority_pem));
-  std::vector<std::string> hosts = options.hosts;
-  for (const char* own : {"localhost", "127.0.0.1"}) {  // by which the tools on this machine call
-    if (std::find(hosts.begin(), hosts.end(), own) == hosts.end()) hosts.emplace_back(own);
-  }
+  const std::vector<std::string> hosts = with_local_hosts(options.hosts);
   HF_TRY(const PemPair server, authority.issue({hosts.front(), "", hosts, kCertificateDays}));
   HF_CHECK(write_pair(dir.server_certificate(), dir.server_key(), server));
   for (const std::string& party : parties_of(options)) {
@@ -282,6 +279,13 @@ Result<int> init(InitOptions options, const SuccessorOptions& successor, bool as
 }
 
 }  // namespace
+
+std::vector<std::string> with_local_hosts(std::vector<std::string> hosts) {
+  for (const char* own : {"localhost", "127.0.0.1"}) {
+    if (std::ranges::count(hosts, own) == 0) hosts.emplace_back(own);
+  }
+  return hosts;
+}
 
 std::string console_beside(const std::string& evidence_listen) {
   constexpr std::uint16_t kAbove = 10;

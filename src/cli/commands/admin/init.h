@@ -36,4 +36,7 @@ Result<VerifierKey> make_workdir(InitOptions& options);
 /// The text of its holdfast.yaml.
 std::string configuration_of(const InitOptions& options);
 
+/// Adds the names by which commands and services on the server's machine call it.
+std::vector<std::string> with_local_hosts(std::vector<std::string> hosts);
+
 }  // namespace holdfast::cli

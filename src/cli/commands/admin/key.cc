@@ -11,6 +11,7 @@
 #include "base/key_kind.h"
 #include "base/note.h"
 #include "base/secret.h"
+#include "cli/commands/admin/init.h"
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
@@ -150,7 +151,7 @@ Result<std::vector<std::string>> server_hosts(const KeyOptions& options, const s
                 "this certificate was not issued by this directory's authority; renew it where it was issued, or move "
                 "it elsewhere");
   }
-  if (!options.hosts.empty()) return options.hosts;
+  if (!options.hosts.empty()) return with_local_hosts(options.hosts);
   if (!present) {
     return fail(Code::invalid, "certificate.hosts", path,
                 "there is no certificate to copy the host names from; give each name with --host");
