@@ -12,11 +12,25 @@ namespace {
 
 using agreement::Node;
 
+const Node* find_mail_relay(const Node& root) {
+  const Node* node = &root;
+  for (const char* term : {"subjects", "mail-sign-in", "relay"}) {
+    const Node::Member* const member = node->find(term);
+    if (!member) return nullptr;
+    node = &member->value;
+  }
+  return node;
+}
+
 /// Collects replacements by their position in the original text.
 class VersionEditor {
  public:
   VersionEditor(const std::string& text, Node& root, const std::string& former)
-      : text_(text), root_(root), former_(former), digests_(agreement::digest_sections(root, former)) {}
+      : text_(text),
+        root_(root),
+        former_(former),
+        digests_(agreement::digest_sections(root, former)),
+        relay_(find_mail_relay(root)) {}
 
   void replace_value(std::string_view term, const std::string& value) {
     if (const Node::Member* const member = root_.find(term)) replace(member->value, 0, value);
@@ -27,6 +41,11 @@ class VersionEditor {
     for (std::vector<Node*> open{&section}; !open.empty();) {
       Node& node = *open.back();
       open.pop_back();
+      if (&node == relay_) {
+        if (const Node::Member* const party = node.find("party"); party && party->value.text == former_)
+          replace(party->value, 0, name);
+        continue;
+      }
       for (Node& item : node.items) open.push_back(&item);
       for (Node::Member& member : node.members) open.push_back(&member.value);
       if (node.text == "subject via " + former_) replace(node, node.text.size() - former_.size(), name);
@@ -75,6 +94,7 @@ class VersionEditor {
   Node& root_;
   const std::string& former_;
   const std::vector<std::pair<std::string, Hash>> digests_;
+  const Node* const relay_;  ///< The digests omit the trustee's own relay, so they cannot tell what it names.
   std::map<std::size_t, std::pair<std::size_t, std::string>, std::greater<>> edits_;
 };
 

@@ -37,5 +37,22 @@ TEST(NextVersion, KeepsStaffAndRenamesOnlyTheirParties) {
             "  forum: {staff: {to: [newco], approved-by: overseer, rights: none}}\n");
 }
 
+TEST(NextVersion, RenamesOnlyThePartyOfTheTrusteesMailRelay) {
+  agreement::Plan plan;
+  plan.parties.emplace_back().name = "oracle";
+  plan.parties.back().role = agreement::Role::trustee;
+  const VerifierKey key = SigningKey::generate("newco").value().verifier();
+  const auto relay_after = [&](const std::string& party) {
+    const std::string next =
+        draft_next_version(plan,
+                           "parties:\n  oracle: {role: trustee}\nsubjects:\n  mail-sign-in: {relay: {party: " + party +
+                               ", host: oracle}}\n",
+                           {"newco", "NO", key, key});
+    return next.substr(next.find("{party:"));
+  };
+  EXPECT_EQ(relay_after("oracle"), "{party: newco, host: oracle}}\n");
+  EXPECT_EQ(relay_after("mailer"), "{party: mailer, host: oracle}}\n");
+}
+
 }  // namespace
 }  // namespace holdfast::succession

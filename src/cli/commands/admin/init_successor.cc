@@ -70,6 +70,8 @@ Result<std::string> write_next_version(const Predecessor& before, const Successo
              !agreement::changed_sections(*before.plan, *next.checked.plan).empty()) {
     print_warning(
         "the next version could not be drafted exactly; correct it with the help of 'holdfast agreement diff'");
+  } else if (const auto fits = agreement::check_offline_adoption(*before.plan, *next.checked.plan); !fits) {
+    print_warning("edit the next version before it is signed: " + fits.error().text());
   }
   return path;
 }
