@@ -211,9 +211,29 @@ void print_routes(const workload::Ingresses& ingresses) {
   }
 }
 
+/// Each line of a text gets a line of its own, in quotes.
+std::string changed_value_text(const boost::json::value& value) {
+  if (value.is_null()) return "(absent)";
+  if (!value.is_string()) return visible_json(value);
+  std::string out;
+  std::string_view rest = value.get_string();
+  do {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
+    out.append(out.empty() ? "" : "\n                 ").append(visible_json(boost::json::string(line)));
+    rest.remove_prefix(line.size());
+  } while (!rest.empty());
+  return out;
+}
+
+}  // namespace
+
 /// A chart puts its version into labels of every object. Equal changes of a label are printed once, and last, so that
 /// they do not bury the others.
-void print_release_changes(const boost::json::array& changes) {
+void print_release_changes(const boost::json::value& shown) {
+  const boost::json::array& changes = json_items(shown, "changes");
+  const std::uint64_t before = json_number(shown, "compared_with");
+  print_line(before == 0 ? "This is the first release:"
+                         : fmt::format("Changes since version {}:{}", before, changes.empty() ? " none" : ""));
   std::map<std::vector<std::string>, std::string> relabelled;
   const auto print = [](const std::string& change, const std::string& objects, const std::vector<std::string>& field) {
     print_line(fmt::format("  {:8}{}{}{}", change, objects, field[0].empty() ? "" : ": ", field[0]));
@@ -223,8 +243,7 @@ void print_release_changes(const boost::json::array& changes) {
   };
   for (const boost::json::value& each : changes) {
     std::vector<std::string> field{json_text(each, "field")};
-    for (const char* side : {"before", "after"})
-      field.push_back(json_member(each, side).is_null() ? "(absent)" : visible_json(json_member(each, side)));
+    for (const char* side : {"before", "after"}) field.push_back(changed_value_text(json_member(each, side)));
     if (field[0].starts_with("metadata.labels.") || field[0].starts_with("spec.template.metadata.labels.")) {
       std::string& objects = relabelled[field];
       objects.append(objects.empty() ? "" : ", ").append(json_text(each, "object"));
@@ -234,8 +253,6 @@ void print_release_changes(const boost::json::array& changes) {
   }
   for (const auto& [field, objects] : relabelled) print("changed", objects, field);
 }
-
-}  // namespace
 
 Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
                                                        std::uint64_t image_bytes_max) {
@@ -264,11 +281,6 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
     print_line("warning       " + to_plain(json_string(each)));
   if (shown.is_null()) return;
   print_release_jobs(json_items(shown, "jobs"));
-  const boost::json::array& changes = json_items(shown, "changes");
-  const std::uint64_t before = json_number(shown, "compared_with");
-  print_line(before == 0 ? "This is the first release:"
-                         : fmt::format("Changes since version {}:{}", before, changes.empty() ? " none" : ""));
-  print_release_changes(changes);
   print_line("--manifests prints all objects.");
 }
 

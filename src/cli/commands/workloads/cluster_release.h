@@ -10,7 +10,9 @@ namespace holdfast::cli {
 Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
                                                        std::uint64_t image_bytes_max);
 
-/// Prints the images, the Secrets and what has changed. `shown` is the response of GET /v1/modules/HASH.
+/// Prints `changes` and `compared_with`. `shown` is the response of GET /v1/modules/HASH.
+void print_release_changes(const boost::json::value& shown);
+/// Prints the images, the Secrets and the Jobs.
 void print_cluster_release(const workload::ClusterRelease& release, const boost::json::value& shown);
 /// Prints the `jobs` of that response.
 void print_release_jobs(const boost::json::array& jobs);

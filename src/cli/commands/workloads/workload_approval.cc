@@ -20,6 +20,7 @@
 #include "cli/frame/signing_key.h"
 #include "sealed/provenance/container_options.h"
 #include "workload/client/confined_mirror.h"
+#include "workload/client/release_changes.h"
 #include "workload/client/workload_file.h"
 #include "workload/databases/postgres.h"
 #include "workload/image/archive.h"
@@ -405,10 +406,47 @@ std::string joined_names(const boost::json::value& object, std::string_view name
   return names.empty() ? "nobody" : fmt::format("{}", fmt::join(names, ", "));
 }
 
+/// It reads the public statement, because viewing a release would be logged.
+Result<sealed::WorkloadSpec> fetch_released_spec(Client& client, const boost::json::value& release) {
+  HF_TRY(const auto response, client.call("GET", "/log/statement/" + json_text(release, "statement")));
+  HF_TRY(const auto envelope, sealed::Envelope::parse(response.body));
+  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  return statement.workload.value_or(sealed::WorkloadSpec{});
+}
+
+/// Adds what a submission changes in the release in force. The server has compared only a cluster's manifests.
+boost::json::value with_changes(Client& client, const sealed::ModuleStatement& statement, boost::json::value shown,
+                                const boost::json::value& listed) {
+  const boost::json::value& in_force = json_member(listed, "release");
+  if (json_text(shown, "state") != "submitted" || !in_force.is_object()) return shown;
+  if (statement.cluster() && json_number(shown, "compared_with") != json_number(in_force, "version")) return shown;
+  // A damaged release must not prevent the one that replaces it.
+  const Result<sealed::WorkloadSpec> before = fetch_released_spec(client, in_force);
+  if (!before) {
+    print_warning("the release in force cannot be compared with this one, so review every setting: " +
+                  before.error().text());
+    return shown;
+  }
+  boost::json::array changes = json_items(shown, "changes");
+  for (const boost::json::value& each : compare_specs(*before, statement.workload.value_or(sealed::WorkloadSpec{})))
+    changes.push_back(each);
+  shown.as_object()["changes"] = std::move(changes);
+  shown.as_object()["compared_with"] = json_number(in_force, "version");
+  return shown;
+}
+
 Result<void> print_for_review(const sealed::ModuleStatement& statement, const boost::json::value& shown,
                               const boost::json::array& machines) {
   print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
+  if (json_member(shown, "changes").is_array()) {
+    print_release_changes(shown);
+    print_line("\nThe whole release:");
+  }
   HF_CHECK(print_release(statement, json_string(shown, "manifests"), shown));
+  // On a terminal, the list may have scrolled away.
+  if (const std::uint64_t before = json_number(shown, "compared_with"); before != 0)
+    print_line(fmt::format("changes       {} since version {}, listed at the top", json_items(shown, "changes").size(),
+                           before));
   print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
                          json_text(shown, "needs"), joined_names(shown, "shown_to")));
   if (json_text(shown, "state") == "submitted") {
@@ -432,7 +470,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
   const boost::json::array machines = machines_prepared(listed, hash);
   if (as_json) {
-    boost::json::object out = shown.as_object();
+    boost::json::object out = with_changes(client, statement, shown, listed).as_object();
     if (json_text(shown, "state") == "submitted") out["machines"] = machines;
     print_json(out);
     return exit_ok;
@@ -447,7 +485,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
     print_manifests(release);
     return exit_ok;
   }
-  HF_CHECK(print_for_review(statement, shown, machines));
+  HF_CHECK(print_for_review(statement, with_changes(client, statement, shown, listed), machines));
   return exit_ok;
 }
 
@@ -488,7 +526,9 @@ Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_jso
                 "no release is waiting for signatures; 'holdfast workload submit' submits one");
   }
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
-  if (!as_json) HF_CHECK(print_for_review(statement, shown, machines_prepared(listed, hash)));
+  if (!as_json)
+    HF_CHECK(
+        print_for_review(statement, with_changes(client, statement, shown, listed), machines_prepared(listed, hash)));
   std::fflush(stdout);
   if (!options.is_confirmed && (as_json || isatty(STDIN_FILENO) != 1 || !signer_agrees("Sign and release this?"))) {
     return fail(Code::invalid, "workload.release.unconfirmed", options.name,

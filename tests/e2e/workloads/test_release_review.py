@@ -1,0 +1,42 @@
+"""A signer first sees what a release changes. No container runs here."""
+import json
+
+from workload_api import Release, approve, container, with_workload
+
+SETTINGS = {f"OPTION_{number}": "kept" for number in range(40)}
+
+
+def web(reports, line):
+    return container(environment=SETTINGS | {"REPORTS": reports}, files={"/start": {"text": f"migrate\n{line}\nserve\n"}})
+
+
+def test_the_review_begins_with_the_changes_to_the_release_in_force(holdfast):
+    def show(*options):
+        return holdfast.cli("workload", "show", "site", *options, profile="treasury").stdout
+
+    holdfast.adopt(2, edit=with_workload)
+    approve(holdfast, containers=[web("local", "collect")])
+    assert "Changes" not in show()
+    # A submission that was never released must not hide a change.
+    for version in 2, 3:
+        assert Release(holdfast, version, [web("all\n  forged", "dump\nupload"), container(f"job{version}")]).submit().status < 300
+    expected = """site version 3: submitted
+Changes since version 1:
+  changed container/web: environment.REPORTS
+          before "local"
+          after  "all\\n"
+                 "  forged"
+  added   container/job3
+  changed container/web: files./start:2
+          before "collect\\n"
+          after  "dump\\n"
+                 "upload\\n"
+
+The whole release:
+"""
+    assert show().startswith(expected) and "OPTION_7=kept" in show()
+    shown = json.loads(show("--json"))
+    assert shown["compared_with"] == 1 and [each["change"] for each in shown["changes"]] == ["changed", "added", "changed"]
+    signed = holdfast.cli("workload", "release", "site", "--sign", holdfast.folder / "treasury.key", "--yes", "-o", holdfast.folder / "3.statement",
+                          profile="treasury").stdout
+    assert signed.startswith(expected) and "3 since version 1, listed at the top" in signed
