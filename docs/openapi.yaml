@@ -4487,6 +4487,7 @@ components:
                 report_only: {type: boolean}
                 isolated: {type: boolean}
                 app_redirects: {type: array, items: {type: string}, description: 'Schemes such as `app.shop://`, and `loopback`'}
+                external_links: {const: true, description: Only if pages may navigate to any site}
                 staff: {const: true, description: Only for a staff port}
                 staff_paths: {type: array, items: {type: string}, description: Only if the port closes any}
                 state:

@@ -10,6 +10,8 @@
 namespace holdfast::analysis {
 
 bool has_browser_border(const agreement::PublishedPort& port);
+/// Each as "port 'web' of workload 'site'".
+std::vector<std::string> ports_with_external_links(const agreement::Plan& plan);
 /// How the port's terms let data reach any country. Each text continues the port's name: "is report-only, so …".
 std::vector<std::string> open_ways(const agreement::PublishedPort& port);
 /// Adds an assurance for each HTTPS port that is not report-only.

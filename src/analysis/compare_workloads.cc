@@ -125,6 +125,16 @@ void compare_app_redirects(const HttpsTerms& was, const HttpsTerms& now, Kind ga
   }
 }
 
+void compare_external_links(const HttpsTerms& was, const HttpsTerms& now, Kind gain, const WorkloadChanges& changes) {
+  if (now.has_external_links && !was.has_external_links) {
+    changes.add(gain,
+                "gains 'external-links': its pages can send any data to any site in a link's address, and no "
+                "prohibition covers that");
+  }
+  if (was.has_external_links && !now.has_external_links)
+    changes.add(now.is_report_only ? Kind::alters : Kind::narrows, "loses 'external-links'");
+}
+
 void compare_https(const PublishedPort& was, const PublishedPort& now, const WorkloadChanges& changes) {
   if (!now.https) {
     if (was.https)
@@ -133,6 +143,7 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
   }
   if (!was.https) {
     compare_app_redirects({}, *now.https, Kind::alters, changes);
+    compare_external_links({}, *now.https, Kind::alters, changes);
     return changes.add(
         now.https->is_report_only ? Kind::alters : Kind::narrows,
         fmt::format("gains 'https' for {} (check who controls each name): {}", fmt::join(now.https->hosts, ", "),
@@ -149,6 +160,7 @@ void compare_https(const PublishedPort& was, const PublishedPort& now, const Wor
   if (https.is_isolated && !old.is_isolated)
     changes.add(https.is_report_only ? Kind::alters : Kind::narrows, "gains 'isolated'");
   compare_app_redirects(old, https, Kind::widens, changes);
+  compare_external_links(old, https, Kind::widens, changes);
   for (const std::string& host : https.hosts) {
     if (std::ranges::count(old.hosts, host) == 0)
       changes.add(Kind::widens,
@@ -283,10 +295,14 @@ void add_unblocked_origins(const Plan& before, const Workload& was, const Worklo
   const std::vector<PortOrigin> listed = port_origins(now);
   for (const PortOrigin& old : port_origins(was)) {
     const PublishedPort* port = now.find_port(old.port);
-    if (!port || (port->https && !port->https->is_report_only)) continue;
+    if (!port) continue;
+    const bool has_border = port->https && !port->https->is_report_only;
+    if (has_border && !port->https->has_external_links) continue;
     if (std::ranges::count(listed, old.name, &PortOrigin::name) > 0) continue;
     const WorkloadChanges changes{endpoint_name(was, old), before, old.party, port->line, old.line, out};
-    changes.add(Kind::alters, "is unlisted but not blocked, because the port has no border in the browser");
+    changes.add(Kind::alters, has_border
+                                  ? "is unlisted, but external links still reach it"
+                                  : "is unlisted but not blocked, because the port has no border in the browser");
   }
 }
 

@@ -252,6 +252,8 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
         claims.push_back("the pages of " + name + ", which is report-only, contact no unlisted site");
       if (port.https && !port.https->is_report_only && !port.https->is_isolated)
         claims.push_back(name + ", which is not isolated, lets no unlisted site read its pages");
+      if (port.https && port.https->has_external_links)
+        claims.push_back("the pages of " + name + ", which may link to any site, put no data into those links");
       if (port.https && !port.https->app_redirects.empty())
         claims.push_back("the apps to which " + name + " redirects pass nothing on");
     }

@@ -99,7 +99,7 @@ class WayLister {
     item.channel = channel.kind;
     // A suspension stops fetches, but does not take back a copy.
     item.while_suspended = !closes_on_suspension(channel.kind) || channel.kind == Channel::Kind::escrow ||
-                           is_report_only_origin(plan_, channel);
+                           is_unblockable_origin(plan_, channel);
     item.while_restricted = !closes_on_restriction(plan_, channel);
     ways_[place->second].items.push_back(std::move(item));
   }

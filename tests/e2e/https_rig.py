@@ -14,11 +14,13 @@ from holdfast import HANG_SECONDS
 HOST, APP_PORT = "git.example", 8001
 
 
-def https_port(hosts=(HOST,), origins=(), report_only=False, port=APP_PORT, limit="1GiB", isolated=False, apps=()):
+def https_port(hosts=(HOST,), origins=(), report_only=False, port=APP_PORT, limit="1GiB", isolated=False, apps=(), links=False):
     """The port of a workload_rig.Site. The origins belong to the party `mailer`."""
     terms = {"hosts": hosts, "report-only": report_only}
     if isolated:
         terms["isolated"] = True
+    if links:
+        terms["external-links"] = True
     if apps:
         terms["app-redirects"] = apps
     if origins:

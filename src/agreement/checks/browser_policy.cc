@@ -16,6 +16,8 @@ std::vector<HttpHeader> border_headers(const BrowserPolicy& policy) {
   };
   for (const std::string& host : policy.hosts) allow("https://" + host);
   for (const std::string& origin : policy.origins) allow(origin);
+  // An allowlist cannot tell a navigation from a request. With these patterns, only the other policy stops requests.
+  if (policy.has_external_links) patterns += R"( "https://*:*" "http://*:*")";
   sources += "; form-action " + sites;
   // A consent page posts a form, and browsers check each redirect that follows against form-action.
   for (const std::string& target : policy.app_redirects)
@@ -73,7 +75,8 @@ bool is_narrowed(const BrowserPolicy& previous, const BrowserPolicy& next) {
   if (previous.is_staff != next.is_staff || loses_one(next.staff_paths, previous.staff_paths)) return true;
   if (next.is_report_only) return false;
   return previous.is_report_only || (next.is_isolated && !previous.is_isolated) ||
-         loses_one(previous.origins, next.origins) || loses_one(previous.app_redirects, next.app_redirects);
+         (previous.has_external_links && !next.has_external_links) || loses_one(previous.origins, next.origins) ||
+         loses_one(previous.app_redirects, next.app_redirects);
 }
 
 }  // namespace holdfast::agreement

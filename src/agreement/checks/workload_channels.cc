@@ -193,9 +193,9 @@ const BrowserOrigin* browser_origin_of(const Plan& plan, const Channel& channel)
   return https ? &https->origins[channel.origin] : nullptr;
 }
 
-bool is_report_only_origin(const Plan& plan, const Channel& channel) {
+bool is_unblockable_origin(const Plan& plan, const Channel& channel) {
   const HttpsTerms* https = https_of_origin(plan, channel);
-  return https && https->is_report_only;
+  return https && (https->is_report_only || https->has_external_links);
 }
 
 std::string describe_workload_channel(const Plan& plan, const Channel& channel) {

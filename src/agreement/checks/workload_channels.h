@@ -17,8 +17,8 @@ std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel)
 std::string describe_workload_channel(const Plan& plan, const Channel& channel);
 /// Null unless the channel is a browser_origin.
 const BrowserOrigin* browser_origin_of(const Plan& plan, const Channel& channel);
-/// True for an origin of a report-only port. Browsers still contact it when it has left the list.
-bool is_report_only_origin(const Plan& plan, const Channel& channel);
+/// True for an origin that pages still reach when it has left the list: its port is report-only, or has external links.
+bool is_unblockable_origin(const Plan& plan, const Channel& channel);
 
 /// Marks the parties whose data can arrive at a target: by ownership, operation or sharing, or through workloads.
 std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::vector<PartyIndex> targets);

@@ -146,7 +146,8 @@ HttpsTerms read_https(const Node::Member& term, Draft& draft) {
   HttpsTerms out;
   out.line = term.at.line;
   const Terms terms(term.value, "an HTTPS port",
-                    {"hosts", "origins", "report-only", "isolated", "app-redirects", "staff-paths"}, draft.findings);
+                    {"hosts", "origins", "report-only", "isolated", "external-links", "app-redirects", "staff-paths"},
+                    draft.findings);
   if (const Node* node = terms.required("hosts", "the names that browsers use for it, such as [app.example.com]"))
     read_hosts(*node, out, draft.findings);
   if (const Node* node = terms.optional("origins")) read_origins(*node, out, draft);
@@ -154,6 +155,8 @@ HttpsTerms read_https(const Node::Member& term, Draft& draft) {
   if (const Node* node = terms.optional("staff-paths")) read_staff_paths(*node, out, draft.findings);
   if (const Node* node = terms.optional("isolated"))
     out.is_isolated = boolean_of(*node, "agreement.term.type", draft.findings);
+  if (const Node* node = terms.optional("external-links"))
+    out.has_external_links = boolean_of(*node, "agreement.term.type", draft.findings);
   if (const Node* node = terms.optional("report-only"))
     out.is_report_only = boolean_of(*node, "agreement.term.type", draft.findings);
   return out;

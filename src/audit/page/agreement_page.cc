@@ -14,6 +14,7 @@
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"
 #include "analysis/custody_terms.h"
+#include "analysis/browser_border.h"
 #include "audit/page/agreement_sheet.h"
 #include "audit/page/channel_rows.h"
 #include "audit/page/template.h"
@@ -339,6 +340,7 @@ std::string agreement_page(const Sheet& sheet, std::string_view document) {
                     {"budgets", budget_rows(sheet)},
                     {"collections", collection_rows(plan)},
                     {"has_prohibitions", !plan.prohibitions.empty()},
+                    {"has_external_links", !analysis::ports_with_external_links(plan).empty()},
                     {"prohibitions", prohibition_rows(plan)},
                     {"parties", party_rows(sheet)},
                     {"changes", change_rows(plan)},

@@ -230,8 +230,9 @@ class AccessTracker final : public verify::Listener {
         if (!each.https) continue;
         const agreement::HttpsTerms& https = *each.https;
         for (const agreement::BrowserOrigin& origin : https.origins) {
-          // On a report-only port, the suspension of an origin's party blocks nothing.
-          add(each.name, origin.party, true, !open || https.is_report_only ? open : ledger.may_send(workload, origin.party, at));
+          // The suspension of an origin's party blocks nothing on a report-only port, and never a link.
+          const bool follows_port = !open || https.is_report_only || https.has_external_links;
+          add(each.name, origin.party, true, follows_port ? open : ledger.may_send(workload, origin.party, at));
           out.back().origin = origin.origin;
         }
       }

@@ -11,9 +11,10 @@ std::vector<https_check::Port> https_ports(const ledger::Ledger& ledger, UnixMil
     for (const agreement::PublishedPort& port : workload.ports) {
       if (!port.https) continue;
       const agreement::HttpsTerms& terms = *port.https;
-      agreement::BrowserPolicy policy{
-          terms.hosts,       {},           terms.is_report_only, terms.is_isolated, terms.app_redirects,
-          terms.staff_paths, port.is_staff};
+      agreement::BrowserPolicy policy{terms.hosts,          {},
+                                      terms.is_report_only, terms.is_isolated,
+                                      terms.app_redirects,  terms.staff_paths,
+                                      port.is_staff,        terms.has_external_links};
       for (const agreement::BrowserOrigin& each : terms.origins) {
         if (ledger.may_send(workload, each.party, now)) policy.origins.push_back(each.origin);
       }

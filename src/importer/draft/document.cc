@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "agreement/drafted_terms.h"
 #include "agreement/sections/references.h"
 #include "agreement/sections/transfers.h"
 #include "base/hash.h"
@@ -243,6 +244,7 @@ void write_rules(std::string& out, const Answers& answers) {
                        answers.rules->name, answers.rules->version, to_hex(answers.rules->hash->view()));
   }
   out += "\nchanges:\n  agreement: {signed-by: [operator, trustee, overseer]}\n  suspend: {signed-by: overseer}\n";
+  out += agreement::kDraftedSuccession;
 }
 
 }  // namespace

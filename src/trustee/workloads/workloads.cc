@@ -84,6 +84,7 @@ json::object describe_https(const ledger::Ledger& ledger, const agreement::Workl
                    {"report_only", https.is_report_only},
                    {"isolated", https.is_isolated},
                    {"app_redirects", json::value_from(https.app_redirects)}};
+  if (https.has_external_links) out["external_links"] = true;
   if (is_staff) out["staff"] = true;
   if (!https.staff_paths.empty()) out["staff_paths"] = json::value_from(https.staff_paths);
   return out;

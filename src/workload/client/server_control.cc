@@ -94,6 +94,7 @@ agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
   out.app_redirects = parse_texts<std::vector<std::string>>(https, "app_redirects");
   out.staff_paths = parse_texts<std::vector<std::string>>(https, "staff_paths");
   out.is_staff = json_member(https, "staff") == true;
+  out.has_external_links = json_member(https, "external_links") == true;
   out.is_isolated = json_member(https, "isolated") == true;
   out.is_report_only = json_member(https, "report_only") == true;
   return out;

@@ -46,6 +46,15 @@ sub_filter $status_start $bad_gateway;
 sub_filter $tag_start $bad_gateway;
 )conf";
 
+/// Many apps count a click on their own host, and then redirect. Only a window's GET may leave that way, so that no
+/// form's content follows it, and no frame, image or script.
+constexpr std::string_view kLinkRedirects =
+    R"conf(map "$request_method\n$http_sec_fetch_dest\n$upstream_http_location" $link_location {{
+  "~*^GET\ndocument\n(?:https?:)?//[^\x00-\x1f]+\z" $upstream_http_location;
+  default {};
+}}
+)conf";
+
 /// Defines the variable `name` with a text of any length that has no dollar sign or backslash.
 std::string define_text(const std::string& name, std::string_view text) {
   const bool continues = text.size() > kWordBytesMax;
@@ -135,9 +144,12 @@ std::string redirect_directives(const agreement::BrowserPolicy& policy) {
       accept("(?:https:)?" + regex_literal(authority) + (authority.find(':') == std::string::npos ? "(?::443)?" : ""));
     }
   }
-  return out +
-         fmt::format("  default {};\n}}\nproxy_hide_header Location;\nadd_header Location $checked_location always;\n",
-                     policy.is_report_only ? "$upstream_http_location" : kRefusedRedirect);
+  const std::string_view otherwise = policy.is_report_only       ? "$upstream_http_location"
+                                     : policy.has_external_links ? "$link_location"
+                                                                 : kRefusedRedirect;
+  out += fmt::format("  default {};\n}}\nproxy_hide_header Location;\nadd_header Location $checked_location always;\n",
+                     otherwise);
+  return policy.has_external_links ? out + fmt::format(kLinkRedirects, kRefusedRedirect) : out;
 }
 
 }  // namespace

@@ -197,6 +197,37 @@ def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
     assert "another key" in holdfast(tmp_path, "agreement", "add-keys", path, "--party", "other.vkey", check=False).stderr
 
 
+def test_the_operator_and_the_overseer_can_replace_the_drafted_trustee(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    holdfast(tmp_path, "init", "hf", "--trustee", "keeper")
+    keys = [word for name in PARTIES[1::2] for word in ("--party", holdfast(tmp_path, "key", "new", name).stdout.strip())]
+    without_log = Draft(tmp_path, "people.csv", *PARTIES, *keys)
+    assert without_log.report["keys_needed"] == [] and "changes.trustee" in [each["where"] for each in without_log.report["to_check"]]
+    path = tmp_path / "agreement.yaml"
+    path.write_text(without_log.text.replace("# trustee:", "trustee:"))
+    assert "needs the log's key" in holdfast(tmp_path, "agreement", "check", path).stdout
+
+    draft = Draft(tmp_path, "people.csv", *PARTIES, *keys, "--log-key", "hf/keys/log.vkey", "--force")
+    assert "only the trustee has the data" in holdfast(tmp_path, "agreement", "check", path, "--strict").stdout
+    holdfast(tmp_path, "agreement", "sign", path, "--key", "acme.key", "-o", "first.signed")
+    for name in "keeper", "dpo":
+        holdfast(tmp_path, "agreement", "sign", "first.signed", "--key", f"{name}.key")
+    holdfast(tmp_path, "init", "new", "--trustee", "newco", "--succeed", "first.signed", "--country", "DE")
+    holdfast(tmp_path, "agreement", "sign", "new/next.yaml", "--in-force", "first.signed", "--key", "acme.key", "-o", "next.signed")
+    signed = holdfast(tmp_path, "agreement", "sign", "next.signed", "--in-force", "first.signed", "--key", "dpo.key").stdout
+    assert "all who must sign have signed" in signed
+
+    path.write_text(draft.text.replace("# escrow:", "escrow:"))
+    assert "only the trustee has the data" not in holdfast(tmp_path, "agreement", "check", path, "--strict").stdout
+
+
+def test_a_missing_rule_pack_is_reported(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    first = Draft(tmp_path, "people.csv", "--rules", tmp_path).report["to_check"][0]
+    assert first["where"] == "rules" and f"no rule pack gdpr-transfers in {tmp_path}" in first["reason"]
+    assert "rules" not in [each["where"] for each in Draft(tmp_path, "people.csv", "--force").report["to_check"]]
+
+
 def test_a_party_in_a_third_country_is_reported(tmp_path):
     (tmp_path / "people.csv").write_text(PEOPLE)
     assert "rules: gdpr-transfers@" in Draft(tmp_path, "people.csv").text

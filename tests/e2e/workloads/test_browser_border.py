@@ -172,3 +172,59 @@ def test_only_listed_sites_read_an_isolated_port_and_a_sign_in_returns_to_an_app
         site.adopt(2)
         wait_until(lambda: "allows fewer sites" in instance.printed(), instance.printed)
         assert read_by(sister) == ["cookie", *ways]
+
+
+def test_external_links_open_navigation_and_nothing_that_a_page_embeds_or_sends(tmp_path):
+    certificates, tls = Certificates(tmp_path), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    certificates.issue(HOST)
+    tls.load_cert_chain(certificates.cert, certificates.key)
+    with contextlib.ExitStack() as stack:
+        other = stack.enter_context(App(tls.wrap_socket(socket.socket(), True, False), ("127.0.0.1", 0)))
+        plain = stack.enter_context(App(socket.socket(), ("127.0.0.1", 0)))
+        stun, turn = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)), Mock("127.0.0.1", Mock.swallow)
+        stun.bind(("127.0.0.1", 0))
+        site = stack.enter_context(contextlib.closing(Site(tmp_path, {}, https_port(isolated=True, links=True))))
+        site.release(Image())
+        instance = site.launch(options=certificates.flags)
+        app, home = stack.enter_context(App(instance.socket())), f"https://{HOST}:{instance.published()[1]}/"
+        to = f"https://other.example:{other.port}"
+        app.pages |= {path: (status, [("Location", to + path)])
+                      for path, status in {"/redirected-fetch": 302, "/away": 302, "/redirected-form": 307}.items()}
+        app.pages["/"] = 200, [("Content-Type", "text/html")], b"<!doctype html><body>home"
+        app.pages["/worker.js"] = (200, [("Content-Type", "text/javascript")],
+                                   f"fetch('{to}/worker', {{mode: 'no-cors'}}).finally(() => postMessage(0))".encode())
+        browser = stack.enter_context(contextlib.closing(Browser(tmp_path, arguments=OPTIONS)))
+
+        def add(tag, then="", **properties):
+            browser.open(home)
+            browser.run(f"document.body.appendChild(Object.assign(document.createElement('{tag}'), arguments[0])){then}", properties)
+
+        def has_left():
+            return browser.run("return location.href") != home
+
+        browser.open(home)
+        with contextlib.suppress(WebDriverError):
+            browser.run(CALL, stun.getsockname()[1], turn.port)
+        browser.run(CONTACT, to)
+        add("form", ".submit()", action=to + "/get-form")
+        add("form", ".submit()", action="/redirected-form", method="post")
+        wait_until(has_left)
+        add("a", ".click()", href=to + "/link", ping=to + "/ping")
+        wait_until(has_left)
+        add("a", ".click()", href=to + "/tab", target="_blank")
+        for target in "/away", f"http://plain.example:{plain.port}/link":
+            add("a", ".click()", href=target)
+            wait_until(has_left)
+        opened = {"/link", "/tab", "/away"}
+        wait_until(lambda: opened <= other.seen.keys() and "/link" in plain.seen, lambda: (other.seen.keys(), plain.seen.keys()))
+        assert other.seen.keys() - {"/favicon.ico"} == opened and not turn.connections and not select.select([stun], [], [], 0)[0]
+
+        # The control: without the term, the same links fail.
+        site.port = https_port(isolated=True)
+        site.adopt(2)
+        wait_until(lambda: "allows fewer sites" in instance.printed(), instance.printed)
+        other.seen.clear()
+        for target in to + "/link", "/away":
+            add("a", ".click()", href=target)
+            wait_until(has_left)
+        assert not other.seen

@@ -267,6 +267,10 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
         directory = pathlib.Path(database.split("=")[1]).parent
         assert page(url, directory) == "hello\n"
         drafts = [folder / "workload.yaml", folder / "agreement.yaml"]
+        assert "add 'external-links: true' under workloads.site.ports.web.https" in dev.log.read_text()
+        offered = tmp_path / "offered.yaml"
+        offered.write_text(drafts[1].read_text().replace("# external-links:", "external-links:").replace("# escrow:", "escrow:"))
+        assert all(text in run("agreement", "show", offered).stdout for text in ("with links to any site", "a new trustee", "escrow"))
         assert {each.stat().st_uid for each in [*drafts, *folder.glob("holdfast-images/**/*")]} == {1234}
         assert b"password" in subprocess.run(["psql", "-w", database.split("?")[0], "-c", ""], capture_output=True).stderr
         table = "create table users (id int primary key, email text, is_admin boolean); insert into users values (7, 'ana@example.org', true)"

@@ -41,6 +41,21 @@ def site(tmp_path):
 
 
 @needs_root
+def test_external_links_pass_only_while_they_are_agreed(site):
+    site.port = https_port(port=8000, links=True)
+    site.adopt(2)
+    site.release(Image())
+    port = site.launch(options=site.certificates.flags).published()[1]
+    assert site.doctor(port).startswith("ok") and site.watch(port) == []
+    headers = [each for each in fetch(site.certificates.connect(port)).getheaders() if each[0] != "Content-Length"]
+    site.port = https_port(port=8000)
+    site.adopt(3)
+    with site.other_server() as other:
+        other.pages["/"] = 200, headers
+        assert "Connection-Allowlist differs" in site.doctor(other.port) and site.watch(other.port) == ["watch.https-headers"]
+
+
+@needs_root
 def test_the_gateway_passes_and_a_copy_of_its_headers_fails_after_a_suspension(site):
     site.release(Image())
     instance = site.launch(options=site.certificates.flags)

@@ -221,6 +221,23 @@ def test_redirects_reach_listed_apps_and_refusals_are_counted_without_their_targ
         port.site.assert_good()
 
 
+def test_with_external_links_only_a_windows_get_is_redirected_to_another_site(tmp_path):
+    with Port(tmp_path, links=True) as port:
+        def location(target, destination="document", method="GET"):
+            port.app.pages["/away"] = 302, [("Location", target)]
+            connection = port.connect()
+            connection.request(method, "/away", headers={"Sec-Fetch-Dest": destination})
+            return connection.getresponse().getheader("Location")
+
+        kept = ["https://other.example/a?b", "http://other.example:8080", "//other.example", "/own", CDN]
+        assert [location(each) for each in kept] == kept
+        assert {location("app.shop://done"), location(kept[0], "iframe"), location(kept[0], ""), location(kept[0], method="POST")} == {REFUSED}
+        headers = port.passed(200).headers
+        assert headers["Content-Security-Policy"] == POLICY
+        assert headers["Connection-Allowlist"] == ALLOWLIST.replace(")", ' "https://*:*" "http://*:*")')
+        assert "links        to any site" in port.site.cli("workload", "list", profile="bytedance").stdout
+
+
 def test_an_isolated_port_keeps_the_apps_stricter_headers_and_follows_a_suspension(tmp_path):
     cors, opener = "Access-Control-Allow-Origin", "Cross-Origin-Opener-Policy"
     with Port(tmp_path, isolated=True) as port:

@@ -15,6 +15,7 @@ HTTPS = f"      https:\n{HOSTS}        origins:\n{MAPS}{ORIGIN}"
 PORT = f"    web:\n      port: 8000\n      to: subjects\n      limit: 1MiB per address and hour\n{HTTPS}"
 REPORT_ONLY = (HOSTS, HOSTS + "        report-only: true\n")
 ISOLATED = (HOSTS, HOSTS + "        isolated: true\n")
+LINKS = (HOSTS, HOSTS + "        external-links: true\n")
 APPS = (HOSTS, HOSTS + "        app-redirects: [loopback, App.Shop://]\n")
 
 
@@ -108,14 +109,14 @@ def test_ask_assures_only_an_enforced_border_and_states_its_limits(document):
         told = ask(*change)
         assert f"no border in the browser, because {reason}" in told and "tells browsers" not in told
         assert "contact no" in told.splitlines()[0]
-    for change, expected in (((), False), (REPORT_ONLY, True)):
+    for change, expected in (((), False), (REPORT_ONLY, True), (LINKS, True)):
         [way] = agreement("ask", "can IE learn user.name", document(*change))[1]["ways"]
         assert {item["while_suspended"] for item in way["carries"]} == {expected}
 
 
 @pytest.mark.parametrize("change, forward, backward", [
     (REPORT_ONLY, {"widens"}, {"narrows"}), (ISOLATED, {"narrows"}, {"widens"}), (APPS, {"widens"}, {"narrows"}),
-    (("git.example", "git.example, www.example"), {"widens"}, {"narrows"}),
+    (LINKS, {"widens"}, {"narrows"}), (("git.example", "git.example, www.example"), {"widens"}, {"narrows"}),
     ((ORIGIN, ORIGIN + ORIGIN.replace("cdn.", "img.")), {"opens"}, {"closes"}),
     (("8443: {to: mailer", "8443: {to: cdn"), {"opens", "closes"}, {"opens", "closes"}),
     (("use: functional", "use: analytics"), {"opens", "closes"}, {"opens", "closes"}),
@@ -126,6 +127,21 @@ def test_diff_reports_each_change_to_the_border(document, change, forward, backw
     for pair, kinds in (((before, after), forward), ((after, before), backward)):
         code, told = agreement("diff", *pair)
         assert {each["kind"] for each in told["changes"]} == kinds and code == bool(kinds & {"opens", "widens"})
+
+
+def test_no_answer_lets_a_prohibition_cover_external_links(document):
+    path = document(*LINKS)
+    told = run("agreement", "check", path).stdout
+    assert "abroad: the external links of port 'web' of workload 'site' can carry any data to any country, despite any prohibition" in told
+    assert "prohibition (line" in told and "contact only" not in told and "confine scripts, images, frames, forms and requests" in told
+    assert "which may link to any site, put no data into those links" in agreement("ask", "can FR learn user.name", path)[1]["sentence"]
+    assert agreement("show", path)[1]["workloads"][0]["ports"][0]["https"]["external_links"]
+    for form in ([], ["--md"], ["--html"]):
+        assert "with links to any site" in run("agreement", "show", path, *form).stdout
+    assert "They do not cover external links" in run("agreement", "show", path, "--html").stdout
+    unlisted = agreement("diff", path, document(ORIGIN, "        external-links: true\n", name="after.yaml"))[1]
+    assert any("external links still reach it" in each["text"] for each in unlisted["changes"])
+    assert "external links" not in run("agreement", "check", document(HOSTS, HOSTS + "        external-links: false\n")).stdout
 
 
 def test_unlisting_an_origin_of_a_report_only_port_is_no_restriction(document):

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "analysis/browser_border.h"
 #include "cli/frame/command.h"
 
 namespace holdfast::cli {
@@ -31,8 +32,13 @@ std::vector<analysis::Way> ways_abroad(const agreement::PlanPtr& plan) {
 
 void print_ways_abroad(const agreement::PlanPtr& plan) {
   const std::vector<analysis::Way> ways = ways_abroad(plan);
-  if (ways.empty()) print_line(fmt::format("  abroad: no channel carries personal data out of {}", plan->home_name));
+  const std::vector<std::string> linking = analysis::ports_with_external_links(*plan);
+  if (ways.empty() && linking.empty())
+    print_line(fmt::format("  abroad: no channel carries personal data out of {}", plan->home_name));
   for (const analysis::Way& way : ways) print_line("  abroad: " + way.text);
+  for (const std::string& port : linking)
+    print_line("  abroad: the external links of " + port +
+               " can carry any data to any country, despite any prohibition");
 }
 
 std::vector<std::string> categories_kept_from(const agreement::PlanPtr& plan, const std::string& country) {

@@ -105,8 +105,13 @@ Result<int> report_findings(const std::string& path, const agreement::Checked& c
 }
 
 /// What is allowed but most likely not meant: with --strict it fails.
-Result<int> report_lint(const std::string& path, const agreement::PlanPtr& plan, bool as_json) {
-  const auto findings = analysis::lint(analysis::analyse(plan));
+Result<int> report_lint(const AgreementFile& file, bool as_json) {
+  const std::string& path = file.path;
+  const agreement::PlanPtr& plan = file.checked.plan;
+  auto findings = analysis::lint(analysis::analyse(plan));
+  // An escrow that stands as a comment was not forgotten. The note about it remains.
+  if (file.note.text.find("\n# escrow:") != std::string::npos)
+    std::erase_if(findings, [](const agreement::Finding& each) { return each.slug == "analysis.escrow.missing"; });
   if (!findings.empty()) {
     return report_findings(path, {plan, findings, nullptr, {}}, as_json, {},
                            "to review before you sign; the check passes without --strict");
@@ -134,7 +139,7 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
   if (!checked.plan) return report_findings(path, checked, as_json, newer);
   const Plan& plan = *checked.plan;
   if (strict) {
-    HF_TRY(const int code, report_lint(path, checked.plan, as_json));
+    HF_TRY(const int code, report_lint(file, as_json));
     if (code != exit_ok) return code;
   }
   if (as_json) {

@@ -146,7 +146,9 @@ std::vector<agreement::Finding> excuse_missing_keys(AgreementFile& file, const s
   if (!draft.findings.empty()) draft.plan = nullptr;
   std::ranges::stable_sort(draft.findings, {}, [](const auto& each) { return std::tuple(each.line, each.column); });
   file.checked = std::move(draft);
-  return list_missing_keys(file.note.text);
+  std::vector<agreement::Finding> out = list_missing_keys(file.note.text);
+  if (out.empty()) return missing;  // Only a term's need for the log's key is left.
+  return out;
 }
 
 Result<std::string> read_document(const std::string& path) {

@@ -10,6 +10,7 @@
 #include <memory>
 #include <utility>
 
+#include "agreement/drafted_terms.h"
 #include "agreement/syntax/yaml.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/abroad.h"
@@ -192,8 +193,17 @@ std::vector<importer::draft::Remark> remarks_on_abroad(const importer::draft::An
 
 /// Adopts the rules on transfers where they apply, and prohibits what does not reach a foreign party's country anyway.
 Result<std::string> write_draft(Drafted& drafted, importer::draft::Answers answers, const std::string& rules) {
-  if (importer::draft::is_in_eea(answers.country)) answers.rules = server::newest_pack_in(rules, "gdpr-transfers");
-  if (answers.country == "US") answers.rules = server::newest_pack_in(rules, "us-28cfr202");
+  if (answers.country == "US" || importer::draft::is_in_eea(answers.country)) {
+    const std::string pack = answers.country == "US" ? "us-28cfr202" : "gdpr-transfers";
+    answers.rules = server::newest_pack_in(rules, pack);
+    if (!answers.rules) {
+      drafted.proposal.doubts.insert(
+          drafted.proposal.doubts.begin(),
+          {"rules", fmt::format("found no rule pack {} in {}, so nothing checks the draft against the law on sending "
+                                "data abroad. Name the packs' folder with --rules",
+                                pack, rules)});
+    }
+  }
   std::string document = importer::draft::write_document(drafted.source, drafted.proposal, answers);
   if (document.size() > agreement::kDocumentBytesMax) {
     return fail(Code::invalid, "cli.draft.source", drafted.source.name,
@@ -209,6 +219,20 @@ Result<std::string> write_draft(Drafted& drafted, importer::draft::Answers answe
   const std::vector<importer::draft::Remark> remarks = remarks_on_abroad(answers, plan);
   drafted.proposal.doubts.insert(drafted.proposal.doubts.begin(), remarks.begin(), remarks.end());
   return importer::draft::write_document(drafted.source, drafted.proposal, answers);
+}
+
+/// A draft that has all signing keys can be signed at once. Without the log's key, 'changes.trustee' would prevent
+/// that.
+Result<void> add_known_keys(Drafted& drafted, std::string document, const NewOptions& options) {
+  const std::string name = "the draft, which was not written";
+  HF_TRY(drafted.keyed, with_keys(document, name, options.keys, options.rules));
+  if (drafted.keyed.has_log_key || drafted.keyed.missing.size() > 1) return {};
+  document.insert(document.rfind(agreement::kDraftedSuccession) + 2, "# ");
+  HF_TRY(drafted.keyed, with_keys(document, name, options.keys, options.rules));
+  drafted.proposal.doubts.push_back({"changes.trustee",
+                                     "this term needs the log's key, so it is only a comment, and the trustee must "
+                                     "consent to its own replacement. Draft again with --dir or --log-key"});
+  return {};
 }
 
 void add_commands(Drafted& drafted, const NewOptions& options, const std::string& depositor) {
@@ -450,7 +474,7 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   answers.has_mirror = drafted.source.is_database() && options.script.empty() && !answers.withholds_from_depositor();
   drafted.has_mirror = answers.has_mirror;
   HF_TRY(const std::string document, write_draft(drafted, answers, options.rules));
-  HF_TRY(drafted.keyed, with_keys(document, "the draft, which was not written", options.keys, options.rules));
+  HF_CHECK(add_known_keys(drafted, document, options));
   add_commands(drafted, options, answers.depositor);
   // The questions may have taken long.
   HF_CHECK(require_new_outputs(options));

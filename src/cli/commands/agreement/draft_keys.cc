@@ -222,6 +222,9 @@ void print_keys(const KeyedDraft& draft, const std::string& path) {
   print_line(fmt::format("  holdfast agreement add-keys {} --dir DIR", file));
   print_line(fmt::format(
       "  holdfast agreement add-keys {} --party NAME.vkey     # from: holdfast key new NAME > NAME.vkey", file));
+  if (draft.missing.back() == "the log")
+    print_line(
+        fmt::format("  holdfast agreement add-keys {} --log-key log.vkey    # the trustee's keys/log.vkey", file));
 }
 
 void add_agreement_add_keys(CLI::App& group, Session& session) {

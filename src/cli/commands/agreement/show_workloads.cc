@@ -23,6 +23,7 @@ json::object agreed_https_json(const agreement::Plan& plan, const agreement::Htt
                    {"report_only", https.is_report_only},
                    {"isolated", https.is_isolated},
                    {"app_redirects", json::value_from(https.app_redirects)}};
+  if (https.has_external_links) out["external_links"] = true;
   if (!https.staff_paths.empty()) out["staff_paths"] = json::value_from(https.staff_paths);
   return out;
 }

@@ -25,6 +25,16 @@ std::string address_with_hint(const std::string& url) {
   return host.ends_with("localhost") ? url : fmt::format("{} (needs '127.0.0.1 {}' in /etc/hosts)", url, host);
 }
 
+std::vector<std::string> terms_that_block_links(const agreement::Workload* workload) {
+  std::vector<std::string> out;
+  if (!workload) return out;
+  for (const agreement::PublishedPort& port : workload->ports) {
+    if (port.is_for_subjects() && port.https && !port.https->is_report_only && !port.https->has_external_links)
+      out.push_back(fmt::format("workloads.{}.ports.{}.https", workload->name, port.name));
+  }
+  return out;
+}
+
 }  // namespace
 
 void DevApp::explain_missing_staff_mapping() const {
@@ -68,6 +78,9 @@ void DevApp::print_summary() {
     if (declared->staff->has_rights) row("administrator", ask + " --account ID");
     if (declared->has_staff_port()) row("staff link", ask);
   }
+  // Browsers do not report a blocked link, so this advice cannot wait for one.
+  for (const std::string& term : terms_that_block_links(plan_->find_workload(released_.name)))
+    row("links", fmt::format("to other sites are blocked; to allow them, add 'external-links: true' under {}", term));
   for (const auto& [name, url] : layout_.databases) {
     row("database " + name, url);
     if (plan_->collections.empty())

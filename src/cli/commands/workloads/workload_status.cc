@@ -66,6 +66,8 @@ void print_https(const boost::json::value& https) {
                          is_report_only                           ? "; REPORT-ONLY: browsers block nothing"
                          : json_member(https, "isolated") == true ? "; isolated"
                                                                   : "; not isolated"));
+  const bool has_links = json_member(https, "external_links") == true;
+  if (has_links) print_line("  links        to any site, not counted");
   for (const boost::json::value& path : json_items(https, "staff_paths"))
     print_line(fmt::format("  staff path   {} gets 404", to_plain(json_string(path))));
   for (const boost::json::value& target : json_items(https, "app_redirects")) {
@@ -75,7 +77,9 @@ void print_https(const boost::json::value& https) {
   for (const boost::json::value& each : json_items(https, "origins")) {
     std::string closed = json_text(each, "closed");
     if (!closed.empty())
-      closed.insert(0, is_report_only ? "; NOT BLOCKED, although unlisted: " : "; CLOSED for new pages: ");
+      closed.insert(0, is_report_only ? "; NOT BLOCKED, although unlisted: "
+                       : has_links    ? "; CLOSED for new pages, except to links: "
+                                      : "; CLOSED for new pages: ");
     print_line(fmt::format("  origin       {} of {}, no byte limit and not counted{}", json_text(each, "origin"),
                            json_text(each, "to"), closed));
   }

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <sstream>
 
+#include "agreement/drafted_terms.h"
 #include "agreement/syntax/yaml.h"
 #include "base/file.h"
 #include "base/json_access.h"
@@ -53,12 +54,14 @@ workloads:
         https:
           hosts: [{0}.localhost]
           isolated: true
+          # Links to other sites work only with the next line. Pages can then send any data there, in a link's address.
+          # external-links: true
 
 changes:
   agreement: {{signed-by: [operator, trustee, overseer]}}
   workload:  {{signed-by: [operator, overseer]}}
   suspend:   {{signed-by: overseer}}
-)yaml";
+{2})yaml";
 
 bool is_configuration_folder(const std::string& target) {
   return target.ends_with(".d") || mentions(target, {"/docker-entrypoint", "/etc/nginx", "/etc/caddy", "/etc/apache2",
@@ -360,7 +363,7 @@ Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWrite
   if (!sealed::is_release_name(out.name)) out.name.insert(0, "site-");
   const WebPortGuess web = guess_web_port(project, release);
   note_drafted_port(project, web, out.notes);
-  out.agreement = fmt::format(kDraftedAgreement, out.name, web.port);
+  out.agreement = fmt::format(kDraftedAgreement, out.name, web.port, agreement::kDraftedSuccession);
 
   std::vector<std::string> files;
   files.reserve(sources.files.size());
