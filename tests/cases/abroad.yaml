@@ -6,6 +6,7 @@
 #   administrators        they can read data without a ticket
 #   former administrators they could, until the term took effect
 #   pages                 a port's pages can send data anywhere
+#   links                 its external links can
 #   staff                 the agreement lets staff abroad ask for a ticket
 #   ticket                they had one
 #   unticketed            an account had rights without a ticket
@@ -19,6 +20,8 @@ cases:
   - {name: no privileged accounts on the operator's word, log: [[no rights]], reasons: []}
   - {name: a ticket at home, log: [[], confirmed, asked, approved, granted], reasons: []}
   - {name: the term does not isolate a port, log: [[not isolated], confirmed], reasons: [pages]}
+  - {name: external links, log: [[external links], confirmed], reasons: [links]}
+  - {name: such links in an earlier version, log: [[external links], confirmed, []], reasons: [links]}
 
   - {name: staff abroad without a ticket, log: [[staff abroad], confirmed, asked], reasons: [staff]}
   - {name: staff abroad with a ticket, log: [[staff abroad], confirmed, asked, approved], reasons: [staff, ticket]}
@@ -45,6 +48,7 @@ edits:
   no staff port: {"      desk: {": "      # {"}
   no rights: {"rights: mirror": "rights: none"}
   not isolated: {"[app.example], isolated: true": "[app.example]"}
+  external links: {"[app.example], isolated: true": "[app.example], isolated: true, external-links: true"}
   port to a party: {"to: subjects,": "to: support, use: essential.service,"}
   party named staff: {"to: staff,": "to: staff, use: essential.service,", "  mirror: {role": "  staff: {role: recipient, country: US}\n  mirror: {role"}
   staff abroad: {"support: {role: recipient, country: US": "support: {role: recipient, country: IE", "    logs: {": "    # {"}

@@ -17,7 +17,9 @@ const { findUncounted } = await vite.ssrLoadModule("/src/pages/report/uncounted.
 
 const filesIn = (folder, prefix = "") =>
   readdirSync(join(folder, prefix), { withFileTypes: true }).flatMap((file) =>
-    file.isDirectory() ? filesIn(folder, `${prefix}${file.name}/`) : [[prefix + file.name, new Blob([readFileSync(join(folder, prefix, file.name))])]],
+    file.isDirectory()
+      ? filesIn(folder, `${prefix}${file.name}/`)
+      : [[prefix + file.name, new Blob([readFileSync(join(folder, prefix, file.name))])]],
   );
 
 const out = [];
@@ -34,6 +36,7 @@ for (const { folder, from = "2026-01-01", to = "2026-12-31" } of JSON.parse(proc
   const reasons = [
     abroad.administrators && (abroad.administrators.lastDay ? "former administrators" : "administrators"),
     abroad.hasOpenPort && "pages",
+    abroad.hasLinkingPort && "links",
     ...ways.map(({ way }) => way),
     abroad.ways.some(({ way }) => way === "staff") && "ticket",
     abroad.hasUnticketed && "unticketed",

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { showAll } from "./my-data-page.mjs";
 import { given } from "./visitor.mjs";
-import { check, chooseKey, figure, go, row } from "./workload-pages.mjs";
+import { check, chooseKey, figure, go, picture, row } from "./workload-pages.mjs";
 
 const review = (page) => page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
 
@@ -91,4 +91,20 @@ check("an origin has no figures, and counts as a recipient", { path: "#/border" 
   await go(page, "#/agreement");
   await page.getByText("site → cdn.example").first().waitFor();
   await page.getByText("phone apps ignore it").waitFor();
+});
+
+check("the agreement and the report say what external links open", { as: "party:treasury", path: "#/agreement" }, async (page) => {
+  await page.getByText("May link to any site", { exact: true }).waitFor();
+  await page.locator(".rules + p").getByText("No prohibition covers this").waitFor();
+  await picture(page, "links-agreement");
+  await go(page, "#/report");
+  await page.locator(".possible-transfers").getByText("pass them data in the link").waitFor();
+  await picture(page, "links-report");
+});
+
+check("My data says so in each language", { as: "subject:u-1", path: "#/my-data" }, async (page) => {
+  await page.locator(".transfers").getByText("pass them data in the link").waitFor();
+  await page.getByLabel("Language", { exact: true }).selectOption("fr");
+  await page.locator(".transfers").getByText("des données dans le lien").waitFor();
+  await picture(page, "links-my-data");
 });

@@ -18,7 +18,7 @@ from test_verdicts import WRITER  # noqa: E402
 TABLE = yaml.load((ROOT / "tests/cases/abroad.yaml").read_text(), yaml.SafeLoader)
 #: The first of these that a sentence of the program's report contains names its reason.
 REASONS = {"UTC, the administrators": "former administrators", "the administrators": "administrators", "lacks 'isolated'": "pages",
-           "administers workload": "staff", "had a ticket": "ticket", "without a ticket": "unticketed"}
+           "has 'external-links'": "links", "administers workload": "staff", "had a ticket": "ticket", "without a ticket": "unticketed"}
 pytestmark = packages.needs_node
 
 

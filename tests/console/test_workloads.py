@@ -27,7 +27,7 @@ HTTPS_PORT = """      shop:
         port: 8000
         to: subjects
         limit: 100MiB per address and hour
-        https: {hosts: Shop.example, isolated: true, app-redirects: [App.Shop://],
+        https: {hosts: Shop.example, isolated: true, external-links: true, app-redirects: [App.Shop://],
                 origins: {"https://CDN.example:443/": {to: cdn, use: essential.service}}}
 """
 
@@ -42,14 +42,16 @@ def add_history(holdfast):
     check = {"command": ["ping", "${key}"], "interval_s": 10, "timeout_s": 30, "start_period_s": 0, "start_interval_s": 5, "retries": 3}
     database = container("database", templates=["healthcheck.1"], healthcheck=check, depends_on={"web": "started"}, writable_root=True, millicpus=500,
                          files={"/etc/db.conf": {"text": f"limits {{\n  {MARKUP}\n}}\n"}, "/etc/key": {"secret": "key", "mode": 0o600}})
-    release = approve(holdfast, containers=[container(environment={"MODE": "quiet"}, **web)])
+    script = "#!/bin/sh\nmigrate\n{}\nserve\n"
+    release = approve(holdfast, containers=[container(environment={"MODE": "quiet"}, files={"/start": {"text": script.format("collect")}}, **web)])
     gateway = Gateway(holdfast)
     answers = [
         holdfast.deposit(holdfast.client("app-us"), "u-1"),
         gateway.start(release), gateway.connect(4000), gateway.connect(9000, "pay"), gateway.connect(0, "pay"),
         gateway.report({"dns telemetry.example": 3, f"server-name {MARKUP} at pay": 1},
                        pay={"connections": 2, "sent_bytes": 7000}, web={"connections": 41, "sent_bytes": 250_000}),
-        Release(holdfast, 2, [container(environment={"MODE": MARKUP}, **web), database]).submit(),
+        Release(holdfast, 2, [container(environment={"MODE": MARKUP}, files={"/start": {"text": script.format("dump\nupload")}}, **web),
+                              database]).submit(),
     ]
     assert [answer.body for answer in answers if answer.status >= 300] == []
     return gateway

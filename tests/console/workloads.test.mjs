@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 
 import { showAll, showsWholeExport } from "./my-data-page.mjs";
 import { given, looksGood } from "./visitor.mjs";
-import { check, chooseKey, figure, go, row } from "./workload-pages.mjs";
+import { check, chooseKey, figure, go, picture, row } from "./workload-pages.mjs";
 
 check("the public sees connections abroad and what the assurances rest on, but no byte counts", { path: "#/border" }, async (page) => {
   await figure(page, "pay.example.ie:443", "Connections", "2");
@@ -68,6 +68,15 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await looksGood(page);
   await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
   await page.getByText("No report on images").waitFor();
+  const changes = page.getByRole("region", { name: "Changes since version 1" });
+  await changes.waitFor();
+  assert.deepEqual(await changes.locator("tbody tr").allTextContents(), [
+    `container/webenvironment.MODE"quiet""${given.markup}"`,
+    "container/database–Added",
+    'container/webfiles./start:3"collect\\n""dump\\n"\n"upload\\n"',
+  ]);
+  assert.ok((await changes.boundingBox()).y < (await page.locator(".container").first().boundingBox()).y);
+  await picture(page, "release-changes");
   const environment = page.locator(".container .facts > div", { hasText: "MODE=" });
   await environment.getByText("Changed.").waitFor();
   assert.equal(await environment.locator("dd").textContent(), `MODE=${given.markup}Changed. The release in force has: MODE=quiet`);

@@ -23,7 +23,7 @@ export interface Endpoint {
   /** True if a port tells the workload each client's address. */
   hasProxyProtocol: boolean;
   /** Set for an HTTPS port and its origins. */
-  https?: { hosts: string[]; isReportOnly: boolean; isIsolated: boolean; appRedirects: string[]; staffPaths: string[] };
+  https?: { hosts: string[]; isReportOnly: boolean; isIsolated: boolean; hasExternalLinks: boolean; appRedirects: string[]; staffPaths: string[] };
 }
 
 /** Who approves a ticket, and for how much at most. `subjects` is 0 for a workload's output, which can be about anybody. */
@@ -94,6 +94,7 @@ function readEndpoints(workload: string, node: Node, isParty: (name: string) => 
       hosts: names("hosts"),
       isReportOnly: textAt(terms, "report-only") === "true",
       isIsolated: textAt(terms, "isolated") === "true",
+      hasExternalLinks: textAt(terms, "external-links") === "true",
       appRedirects: names("app-redirects").map((target) => target.replace(/:\/?$/, "://")),
       staffPaths: names("staff-paths").map((path) => path.replace(/\/+$/, "")),
     };
@@ -172,6 +173,8 @@ export const logReadersOf = ({ endpoints }: Workload): string[] => endpoints.fil
 export const staffPartiesOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "staff").map(({ party }) => party);
 
 export const isForSubjects = ({ kind, party, isStaffPort }: Endpoint): boolean => kind === "port" && party === "" && !isStaffPort;
+
+export const hasExternalLinks = ({ endpoints }: Workload): boolean => endpoints.some(({ https }) => https?.hasExternalLinks);
 
 export const hasStaffPort = ({ endpoints }: Workload): boolean => endpoints.some(({ isStaffPort }) => isStaffPort);
 

@@ -5,6 +5,7 @@ import { categoryOf } from "../agreement/data-model";
 import { endsOf, lastDayOf } from "../agreement/ends";
 import { linkedFiles } from "../agreement/files";
 import type { Party, Plan, Prohibition, Quorum } from "../agreement/plan";
+import { hasExternalLinks } from "../agreement/workloads";
 import { type Cell, isAbroad, makeSheet, type Sheet } from "../agreement/sheet";
 import type { Adoption } from "../log/api";
 import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
@@ -200,6 +201,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
           <h2>{t.agreement.prohibitions}</h2>
           <p class="soft">{t.agreement.prohibitionsText}</p>
           <ul class="rules">{plan.prohibitions.map((rule) => <Forbidden key={rule.line} rule={rule} show={show} />)}</ul>
+          {plan.workloads.some(hasExternalLinks) && <p class="refused">{t.workloads.browser.linksOpen}</p>}
         </>
       )}
       {plan.packs.length > 0 && <p>{t.agreement.packs} {plan.packs.map((pack) => <code key={pack}>{plain(pack)} </code>)}</p>}

@@ -27,6 +27,8 @@ export const mySummary = {
       `${lastDay ? `Until ${lastDay}, the app’s administrators could` : "The app’s administrators can"} read your data from any country, unrecorded.`,
     unticketed: "An administrator without approval could see your data from any country.",
     pages: "The app’s pages can or could send data to any country.",
+    externalLinks:
+      "The app’s pages can or could open sites in any country, even without a click, and pass them data in the link. Nothing records this.",
     restored: (day: string) => `The service was restored from a backup on ${day}, so earlier releases may be missing here.`,
     app: "This does not cover the app’s own copy.",
     explain: "What this means",

@@ -28,6 +28,8 @@ export const mySummary: typeof english = {
       `${lastDay ? `Jusqu’au ${lastDay}, les administrateurs de l’application pouvaient` : "Les administrateurs de l’application peuvent"} lire vos données depuis tout pays, sans trace.`,
     unticketed: "Un administrateur sans autorisation a pu voir vos données depuis tout pays.",
     pages: "Les pages de l’application peuvent ou pouvaient envoyer des données vers tout pays.",
+    externalLinks:
+      "Les pages de l’application peuvent ou pouvaient ouvrir des sites de tout pays, même sans clic, et leur transmettre des données dans le lien. Rien ne l’enregistre.",
     restored: (day) => `Le service a été restauré depuis une sauvegarde le ${day}. Des remises antérieures peuvent donc manquer ici.`,
     app: "Cela ne couvre pas la copie de l’application.",
     explain: "Ce que cela signifie",

@@ -67,6 +67,9 @@ export const workloads = {
     reportOnly: "Report-only: browsers do not block other sites",
     isolated: "Isolated from unlisted sites",
     notIsolated: "Not isolated from unlisted sites",
+    links: "May link to any site",
+    linksOpen:
+      "A port that may link to any site lets its pages send any data there, in the link’s address. No prohibition covers this, and nothing counts it.",
     apps: (targets: string) => `May redirect to apps: ${targets}`,
     appsWord: "The apps that a port redirects to pass no data on.",
     otherSites: "A port that is not isolated can let other sites read a signed-in person’s data. Scripts can always share cookies within a domain.",
@@ -76,6 +79,7 @@ export const workloads = {
     because: (origin: string, workload: string, use: string) =>
       `The pages of the workload “${workload}” can send this data to ${origin}, for ${use}. Holdfast does not limit or count it.`,
     enforced: "An HTTPS port tells browsers to contact only the listed sites, unless it is report-only.",
+    enforcedWithLinks: "An HTTPS port tells browsers to confine scripts, images, forms and requests to the listed sites, unless it is report-only.",
     dns: "The host names of an HTTPS port lead only to that port.",
     gaps: "Some browsers apply the list of sites only in part, and phone apps ignore it. Open or cached pages keep their old list.",
     none: "Pages can contact any site if their port is report-only or is not declared as HTTPS.",
@@ -228,7 +232,7 @@ export const workloads = {
     changes: (version: number) => `Changes since version ${version}`,
     changesText: "The server computed this comparison. The signatures cover the complete manifests below.",
     first: "There is no earlier release for this cluster, so every object is new.",
-    unchanged: "The manifests and images are the same.",
+    unchanged: "The settings and images are the same.",
     columns: { object: "Object and field", before: "Before", after: "After" },
     added: "Added",
     removed: "Removed",
@@ -280,7 +284,7 @@ export const workloads = {
     fromImage: "as in the image",
     changed: "Changed. The release in force has:",
     added: "New in this release",
-    removed: (containers: string) => `Removed in this release: ${containers}`,
+    changesText: "Your browser compared this statement with that of the release in force. The signatures cover the whole release below.",
     termsText: "The current agreement sets these for every release of this workload.",
     undeclared: "The current agreement declares no workload with this name.",
   },
@@ -345,7 +349,8 @@ export const workloads = {
     passed: (workload: string, party: string) => `The cluster of “${workload}” passed a border check by ${party}`,
     failed: (workload: string, party: string) => `The cluster of “${workload}” failed a border check by ${party}`,
   },
-  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too. It cannot read a workload’s logs, and its staff’s tickets end.",
+  suspension:
+    "Workloads that run as this party, and destinations and ports that lead to it, are closed too. It cannot read a workload’s logs, and its staff’s tickets end.",
 
   /** Simple words, for My data. */
   mine: {

@@ -69,6 +69,9 @@ export const workloads: typeof english.workloads = {
     reportOnly: "Signalement seul : les navigateurs ne bloquent rien",
     isolated: "Isolé des sites non prévus",
     notIsolated: "Non isolé des sites non prévus",
+    links: "Peut mener à tout site par un lien",
+    linksOpen:
+      "Un port dont les liens peuvent mener à tout site laisse ses pages y envoyer toute donnée, dans l’adresse du lien. Aucune interdiction ne s’y applique, et rien ne le compte.",
     apps: (targets) => `Peut rediriger vers des applications : ${targets}`,
     appsWord: "Les applications vers lesquelles un port redirige ne transmettent aucune donnée.",
     otherSites:
@@ -79,6 +82,8 @@ export const workloads: typeof english.workloads = {
     because: (origin, workload, use) =>
       `Les pages du service confiné « ${workload} » peuvent envoyer ces données à ${origin}. Finalité : ${use}. Holdfast ne limite ni ne compte ces envois.`,
     enforced: "Un port HTTPS ordonne aux navigateurs de ne contacter que les sites prévus, sauf en signalement seul.",
+    enforcedWithLinks:
+      "Un port HTTPS ordonne aux navigateurs de limiter scripts, images, formulaires et requêtes aux sites prévus, sauf en signalement seul.",
     dns: "Les noms d’hôte d’un port HTTPS ne mènent qu’à ce port.",
     gaps: "Certains navigateurs n’appliquent la liste des sites qu’en partie, et les applications mobiles l’ignorent. Les pages ouvertes ou en cache gardent l’ancienne liste.",
     none: "Les pages peuvent contacter tout site si leur port est en signalement seul ou n’est pas déclaré HTTPS.",
@@ -232,7 +237,7 @@ export const workloads: typeof english.workloads = {
     changes: (version) => `Modifications depuis la version ${version}`,
     changesText: "Le serveur a calculé cette comparaison. Les signatures couvrent les manifestes complets ci-dessous.",
     first: "Ce cluster n’a pas de version antérieure : tous les objets sont nouveaux.",
-    unchanged: "Les manifestes et les images sont identiques.",
+    unchanged: "Les réglages et les images sont identiques.",
     columns: { object: "Objet et champ", before: "Avant", after: "Après" },
     added: "Ajouté",
     removed: "Supprimé",
@@ -284,7 +289,8 @@ export const workloads: typeof english.workloads = {
     fromImage: "comme dans l’image",
     changed: "Modifié. Dans la version en vigueur :",
     added: "Nouveau dans cette version",
-    removed: (containers) => `Supprimé dans cette version : ${containers}`,
+    changesText:
+      "Votre navigateur a comparé cette déclaration à celle de la version en vigueur. Les signatures couvrent la version complète ci-dessous.",
     termsText: "L’accord en vigueur fixe ces règles pour toutes les versions de ce service.",
     undeclared: "L’accord en vigueur ne déclare aucun service confiné de ce nom.",
   },

@@ -160,7 +160,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
       {shown.kind === "workload" && shown.state === "submitted" && <Preparation name={shown.module} hash={shown.hash} />}
-      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} hash={shown.hash} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
+      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} isSubmitted={shown.state === "submitted"} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (
         <>

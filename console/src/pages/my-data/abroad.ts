@@ -1,7 +1,7 @@
 // Whether a person's data went abroad, as far as their export and the agreement show. src/analysis/abroad.h has the same rule.
 import { findSpread } from "../../agreement/control";
 import type { Plan } from "../../agreement/plan";
-import { hasUncountedAdministrators } from "../../agreement/workloads";
+import { hasExternalLinks, hasUncountedAdministrators } from "../../agreement/workloads";
 import type { Held, Received } from "./held";
 
 /** From the most certain and complete to the least. Only the first two are known of this person. */
@@ -22,6 +22,8 @@ export interface Abroad {
   hasLinks: boolean;
   /** A workload's pages could give data to any site, or to an app on the person's device. */
   hasOpenPort: boolean;
+  /** A workload's pages could open any site, with data in the address. */
+  hasLinkingPort: boolean;
   /** Set if an app's administrators could read data without a ticket. `lastDay` is "" if they still can. */
   administrators?: { lastDay: string };
   /** An account was found with administrator's rights but no ticket. */
@@ -100,14 +102,16 @@ export function judgeAbroad(evidence: Evidence, plans: Plan[]): Abroad {
   const hasOpenPort = endpoints.some(
     ({ kind, https }) => kind === "port" && (!https?.isIsolated || https.isReportOnly || https.appRedirects.length > 0),
   );
+  const hasLinkingPort = plans.some(({ workloads }) => workloads.some(hasExternalLinks));
   const staff = judgeAdministrators(evidence, plans);
-  const isAnywhere = hasLinks || hasOpenPort || staff.hasUnticketed || staff.administrators !== undefined;
+  const isAnywhere = hasLinks || hasOpenPort || hasLinkingPort || staff.hasUnticketed || staff.administrators !== undefined;
   const isPossible = isAnywhere || found.staff.length + found.reachable.length + found.lost.length > 0;
   return {
     verdict: found.held.length + found.released.length > 0 ? "yes" : isPossible ? "possible" : "unrecorded",
     ways: ways.filter(({ countries }) => countries.length > 0),
     hasLinks,
     hasOpenPort,
+    hasLinkingPort,
     ...staff,
   };
 }

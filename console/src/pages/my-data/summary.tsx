@@ -13,7 +13,7 @@ export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
   const t = all.mySummary;
   const plan = plans[0]!;
   const trustee = trusteeOf(plan);
-  const { verdict, ways, hasLinks, hasOpenPort, administrators, hasUnticketed } = judgeAbroad(held, plans);
+  const { verdict, ways, hasLinks, hasOpenPort, hasLinkingPort, administrators, hasUnticketed } = judgeAbroad(held, plans);
   const mayHaveCopy = Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
   return (
     <>
@@ -32,6 +32,7 @@ export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
           {administrators && <li>{t.abroad.administrators(administrators.lastDay && day(`${administrators.lastDay}T12:00`))}</li>}
           {hasUnticketed && <li>{t.abroad.unticketed}</li>}
           {hasOpenPort && <li>{t.abroad.pages}</li>}
+          {hasLinkingPort && <li>{t.abroad.externalLinks}</li>}
           {held.restored && <li>{t.abroad.restored(day(held.restored.at))}</li>}
           {mayHaveCopy && verdict === "unrecorded" && <li>{t.abroad.app}</li>}
         </ul>

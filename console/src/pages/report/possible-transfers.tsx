@@ -34,6 +34,7 @@ function Ways({ made, plans, country }: Properties): VNode | null {
     ...new Set(admitted.map((one) => all.admins.report.admitted(plain(one.to ?? ""), countries(one.countries ?? [])))),
     ...shown.map((one) => `${plain(one.party)} ${t.ways[one.way]} (${countries(one.countries)}).`),
     abroad.hasOpenPort && all.mySummary.abroad.pages,
+    abroad.hasLinkingPort && all.mySummary.abroad.externalLinks,
     hasLinks && t.links,
     lost.length > 0 && all.mySummary.abroad.ways.lost(countries(lost)),
   ].filter(Boolean);

@@ -2,7 +2,8 @@ import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
-import type { Change, Cluster, JobRun } from "./cluster-statement";
+import { asJson } from "./changes";
+import type { Cluster, JobRun } from "./cluster-statement";
 
 /** The document of src/workload/manifests/release.h. */
 interface Release {
@@ -10,48 +11,6 @@ interface Release {
   services?: Record<string, string>;
   trustee_keys?: Record<string, string[]>;
   objects?: { kind: string; metadata: { name: string } }[];
-}
-
-const asJson = (value: unknown): string => JSON.stringify(value, null, 2).split("\n").map(plain).join("\n");
-
-function Changes({ changes, since }: { changes: Change[]; since: number }): VNode {
-  const t = useWords().t.workloads.cluster;
-  const show = (value: unknown): VNode | string => (value === undefined || value === null ? "–" : <code>{asJson(value)}</code>);
-  return (
-    <>
-      <h2>{t.changes(since)}</h2>
-      <p class="soft">{t.changesText}</p>
-      {changes.length === 0 ? (
-        <p>{t.unchanged}</p>
-      ) : (
-        <div class="scroll" tabIndex={0} role="region" aria-label={t.changes(since)}>
-          <table class="stacked endpoints">
-            <thead>
-              <tr>
-                {Object.values(t.columns).map((head) => (
-                  <th key={head} scope="col">
-                    {head}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {changes.map(({ object, change, field, before, after }, i) => (
-                <tr key={i}>
-                  <th scope="row">
-                    {plain(object)}
-                    {field && <small>{plain(field)}</small>}
-                  </th>
-                  <td data-label={t.columns.before}>{show(before)}</td>
-                  <td data-label={t.columns.after}>{change === "changed" ? show(after) : <span class="changed">{t[change]}</span>}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
-    </>
-  );
 }
 
 function Jobs({ jobs }: { jobs: JobRun[] }): VNode {
@@ -71,10 +30,10 @@ function Jobs({ jobs }: { jobs: JobRun[] }): VNode {
   );
 }
 
-/** The manifests and images of a cluster's release, and what changed since the one before. */
+/** The manifests and images of a cluster's release. */
 export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
   const t = useWords().t.workloads.cluster;
-  const { isIntact, manifests, changes = [], jobs = [], warnings = [], compared_with: since } = cluster;
+  const { isIntact, manifests, jobs = [], warnings = [], compared_with: since } = cluster;
   if (!isIntact)
     return (
       <p class="verdict bad" role="alert">
@@ -92,7 +51,6 @@ export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
         </p>
       ))}
       {jobs.length > 0 && <Jobs jobs={jobs} />}
-      {since !== undefined && <Changes changes={changes} since={since} />}
       <h2>{t.manifests}</h2>
       <p class="good">✓ {t.intact}</p>
       {since === undefined && <p>{t.first}</p>}

@@ -41,10 +41,14 @@ export interface Container {
 
 const optional = (value: string | number | true | undefined, unit = ""): string[] => (value ? [`${value === true ? "✓" : value}${unit}`] : []);
 
-/** A bar marks each line of content, so that it cannot pass for another file. One odd byte must not hide a script, so base64 is decoded. */
-function fileLines([path, { text, base64, secret, folder, mode }]: [string, SignedFile]): string[] {
+/** One odd byte must not hide a script, so base64 is decoded. */
+export const contentOf = ({ text, base64 }: SignedFile): string => text ?? atob(base64 ?? "");
+
+/** A bar marks each line of content, so that it cannot pass for another file. */
+function fileLines([path, file]: [string, SignedFile]): string[] {
+  const { secret, folder, mode } = file;
   const heading = `${secret ? `${secret} → ` : ""}${path}${folder ? "/" : ""}${mode ? ` (0${mode.toString(8)})` : ""}`;
-  const content = text ?? atob(base64 ?? "");
+  const content = contentOf(file);
   const lines = content ? content.replace(/\r?\n$/, "").split(/\r?\n/) : [];
   return [heading, ...lines.map((line) => `│ ${line.replaceAll("\t", "    ")}`)];
 }

@@ -16,8 +16,8 @@ import { isStopped } from "../orders/standing";
 export function closedBy(standing: Standing[], plan: Plan, { workload, party, kind, https }: Endpoint): "expired" | "suspended" | undefined {
   if (hasEnded(plan.until, Date.now())) return "expired";
   const parties = [plan.workloads.find(({ name }) => name === workload)?.party ?? ""];
-  // In report-only mode, browsers still contact a suspended party's origin.
-  if (kind !== "origin" || !https?.isReportOnly) parties.push(party);
+  // In report-only mode, and by an external link, browsers still contact a suspended party's origin.
+  if (kind !== "origin" || !(https?.isReportOnly || https?.hasExternalLinks)) parties.push(party);
   return parties.some((to) => isStopped(standing, plan, { name: "", to, module: "", runsWith: "" })) ? "suspended" : undefined;
 }
 
@@ -153,7 +153,9 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   {plain(endpoint.name)}
                   <small>
                     {request
-                      ? (endpoint.kind === "staff" ? common.admins.endpoint : t.logs.access)
+                      ? endpoint.kind === "staff"
+                        ? common.admins.endpoint
+                        : t.logs.access
                       : endpoint.kind === "port"
                         ? t.port(address)
                         : endpoint.kind === "origin"
@@ -163,6 +165,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
                   {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
                   {hosts && !endpoint.https?.isReportOnly && <small>{endpoint.https?.isIsolated ? t.browser.isolated : t.browser.notIsolated}</small>}
+                  {hosts && endpoint.https?.hasExternalLinks && <small class="refused">{t.browser.links}</small>}
                   {hosts && apps.length > 0 && <small>{t.browser.apps(list(apps.map(plain)))}</small>}
                   {hosts && staffPaths.length > 0 && <small>{common.admins.paths(list(staffPaths.map(plain)))}</small>}
                   {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}

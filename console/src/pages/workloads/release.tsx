@@ -6,15 +6,16 @@ import { plain } from "../../parts/plain";
 import { callJson, useCall } from "../../session/session";
 import { useWords } from "../../state";
 import { type Envelope, payloadText } from "../modules/envelope";
+import { Changes } from "./changes";
 import { ClusterRelease } from "./cluster-release";
 import type { Cluster } from "./cluster-statement";
+import { compareStatements, type Predicate } from "./compare-statements";
 import { type Container, optionsOf, type Setting, settingsOf } from "./container-settings";
 import { Assurances, Terms } from "./terms";
 import { Volumes } from "./volumes";
 
 /** Reads the bytes that a party signs, not the server's description of them. */
-const containersOf = (envelope: Envelope): Container[] =>
-  (JSON.parse(payloadText(envelope)) as { predicate: { containers?: Container[] } }).predicate.containers ?? [];
+const predicateOf = (envelope: Envelope): Predicate => (JSON.parse(payloadText(envelope)) as { predicate: Predicate }).predicate;
 
 /** These come from the image if the statement leaves them empty. */
 const FROM_IMAGE: Setting[] = ["command", "environment", "user", "workdir"];
@@ -67,54 +68,51 @@ function ContainerCard({ container, before }: { container: Container; before: Co
   );
 }
 
-/** The containers of the workload's release in force. Nothing if there is none, or if it is the release `hash`. */
-async function fetchInForce(name: string, hash: string): Promise<Container[] | undefined> {
-  const { workloads } = await callJson<{ workloads: { workload: string; release?: { hash: string; statement: string } }[] }>("v1/workloads");
+/** The workload's release in force. Nothing if there is none. */
+async function fetchInForce(name: string): Promise<{ version: number; predicate: Predicate } | undefined> {
+  const { workloads } = await callJson<{ workloads: { workload: string; release?: { version: number; statement: string } }[] }>("v1/workloads");
   const release = workloads.find(({ workload }) => workload === name)?.release;
-  if (!release || release.hash === hash) return undefined;
-  return containersOf(JSON.parse(await ask("statement", { hash: release.statement })) as Envelope);
+  if (!release) return undefined;
+  return { version: release.version, predicate: predicateOf(JSON.parse(await ask("statement", { hash: release.statement })) as Envelope) };
 }
 
 interface Reviewed {
   name: string;
-  hash: string;
   envelope: Envelope;
+  /** True if it waits for signatures. */
+  isSubmitted: boolean;
+  plan: Plan;
+  cluster: Cluster | undefined;
 }
 
-function Containers({ name, hash, envelope }: Reviewed): VNode {
+/** What a party reviews before it signs a workload's release. The changes come first. */
+export function Release({ name, envelope, isSubmitted, plan, cluster }: Reviewed): VNode {
   const {
-    t: {
-      workloads: { release: t },
-    },
-    list,
-  } = useWords();
-  const containers = containersOf(envelope);
-  const { value: before, refusal } = useCall(() => fetchInForce(name, hash), [hash]);
-  const removed = (before ?? []).filter((one) => !containers.some((other) => other.name === one.name));
-  return (
-    <>
-      <h2>{t.containers}</h2>
-      <p class="soft">{t.containersText}</p>
-      {refusal && <p class="refused">{t.uncompared}</p>}
-      {containers.map((container) => (
-        <ContainerCard key={container.name} container={container} before={before} />
-      ))}
-      {removed.length > 0 && <p class="changed">{t.removed(list(removed.map((one) => plain(one.name))))}</p>}
-    </>
-  );
-}
-
-/** What a party reviews before it signs a workload's release. */
-export function Release({ plan, cluster, ...reviewed }: Reviewed & { plan: Plan; cluster: Cluster | undefined }): VNode {
-  const {
-    workloads: { release: t },
+    workloads: { release: t, cluster: ofCluster },
     modules,
   } = useWords().t;
-  const workload = plan.workloads.find(({ name }) => name === reviewed.name);
+  const workload = plan.workloads.find((one) => one.name === name);
+  const predicate = predicateOf(envelope);
+  const { value: inForce, refusal } = useCall(async () => (isSubmitted ? fetchInForce(name) : undefined), [name, envelope.payload]);
+  // Only the server can compare a cluster's manifests.
+  const since = cluster ? cluster.isIntact && cluster.compared_with : inForce?.version;
+  const changes = [...(cluster?.changes ?? []), ...(inForce && inForce.version === since ? compareStatements(inForce.predicate, predicate) : [])];
   return (
     <>
-      {cluster ? <ClusterRelease cluster={cluster} /> : <Containers {...reviewed} />}
-      <Volumes envelope={reviewed.envelope} />
+      {refusal && <p class="refused">{t.uncompared}</p>}
+      {since && <Changes changes={changes} since={since} source={cluster ? ofCluster.changesText : t.changesText} />}
+      {cluster ? (
+        <ClusterRelease cluster={cluster} />
+      ) : (
+        <>
+          <h2>{t.containers}</h2>
+          <p class="soft">{t.containersText}</p>
+          {predicate.containers?.map((container) => (
+            <ContainerCard key={container.name} container={container} before={inForce?.predicate.containers} />
+          ))}
+        </>
+      )}
+      <Volumes envelope={envelope} />
       <h2>{modules.does}</h2>
       <p class="soft">{workload ? t.termsText : t.undeclared}</p>
       {workload && (

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { holdingsOf } from "../../agreement/holdings";
 import type { Plan } from "../../agreement/plan";
 import { markOf, MARKS } from "../../agreement/sheet";
-import { hasStaffPort, hasUncountedAdministrators, isForSubjects, staffPartiesOf, type Workload } from "../../agreement/workloads";
+import { hasExternalLinks, hasStaffPort, hasUncountedAdministrators, isForSubjects, staffPartiesOf, type Workload } from "../../agreement/workloads";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
@@ -99,13 +99,17 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
 
 /** Says which assurances Holdfast enforces, which rest on a party's word, and what confinement does not cover. */
 export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
-  const { workloads: { rests: t, browser }, admins: { rests: admins } } = useWords().t;
+  const {
+    workloads: { rests: t, browser },
+    admins: { rests: admins },
+  } = useWords().t;
   const hasStaff = workloads.some(({ staff }) => staff);
   const hasRights = workloads.some(({ staff }) => staff?.hasRights);
   const endpoints = workloads.flatMap((one) => one.endpoints);
   const hasCluster = workloads.some(({ isKubernetes }) => isKubernetes);
   const borders = endpoints.filter(({ kind }) => kind === "port").map(({ https }) => https?.isReportOnly === false);
   const hasBorder = borders.includes(true);
+  const hasLinks = workloads.some(hasExternalLinks);
   const words = [
     t.trustee,
     hasCluster && t.cluster,
@@ -121,7 +125,15 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
     workloads.some(({ staff }) => staff?.hasRights === false) && admins.noRights,
   ].filter(Boolean);
   const groups = [
-    [t.enforced, [...t.enforcedItems, ...(hasBorder ? [browser.enforced] : []), ...(hasRights ? [admins.rights] : []), ...(workloads.some(hasStaffPort) ? [admins.port] : [])]],
+    [
+      t.enforced,
+      [
+        ...t.enforcedItems,
+        ...(hasBorder ? [hasLinks ? browser.enforcedWithLinks : browser.enforced] : []),
+        ...(hasRights ? [admins.rights] : []),
+        ...(workloads.some(hasStaffPort) ? [admins.port] : []),
+      ],
+    ],
     [t.word, words],
     [
       t.open,
@@ -130,6 +142,7 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
         ...(workloads.some(hasUncountedAdministrators) ? [admins.uncounted] : []),
         ...(hasStaff ? [admins.open] : []),
         ...(hasCluster ? t.openInCluster : []),
+        ...(hasLinks ? [browser.linksOpen] : []),
         ...(hasBorder ? [browser.gaps, browser.otherSites] : []),
         ...(borders.includes(false) ? [browser.none] : []),
       ],
