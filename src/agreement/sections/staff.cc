@@ -69,6 +69,11 @@ std::string_view advice_for_staff_path(std::string_view path) {
              : "expected at most 200 ASCII characters, without spaces, ';' or '\\'";
 }
 
+bool shares_host(const PublishedPort& one, const PublishedPort& other) {
+  return one.https && other.https &&
+         std::ranges::find_first_of(one.https->hosts, other.https->hosts) != one.https->hosts.end();
+}
+
 }  // namespace
 
 void read_staff_access(const Node& node, Workload& workload, Draft& draft) {
@@ -106,14 +111,14 @@ void check_staff_access(const Workload& workload, Draft& draft) {
     if (!port.https) add(port.line, "a port for staff needs 'https', because a ticket's link sets a cookie");
     if (port.https && !port.https->staff_paths.empty())
       add(port.line, "'staff-paths' are closed where they are listed; move them to the port for subjects");
-    for (const PublishedPort& other : workload.ports) {
-      if (other.is_staff || !other.https || !port.https ||
-          std::ranges::find_first_of(port.https->hosts, other.https->hosts) == port.https->hosts.end()) {
-        continue;
+    // Browsers send a cookie to every port of its host, whichever workload serves it.
+    for (const Workload& owner : draft.plan.workloads) {
+      for (const PublishedPort& other : owner.ports) {
+        if (&other == &port || !shares_host(port, other)) continue;
+        add(port.line, fmt::format("port '{}' of workload '{}' has the same host, and would receive the staff's "
+                                   "cookie; give the staff port a host of its own",
+                                   other.name, owner.name));
       }
-      add(port.line, fmt::format("port '{}' has the same host, and would receive the staff's cookie; give the staff "
-                                 "port a host of its own",
-                                 other.name));
     }
   }
   if (!workload.staff || workload.staff->readers.empty()) return;
