@@ -9,8 +9,8 @@ set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/
   trustee/read/exit.cc vault/keys/cipher.cc
   vault/keys/key_tree_shred.cc vault/records/reading.cc vault/lifecycle/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION
   ON)
-set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES
-  SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc
+  ledger/governance/staff_rights.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(audit/verify/auditor.cc mirror/server_report.cc mirror/erasure/erasures.cc
   trustee/workloads/snapshots.cc workload/sandbox/pod.cc workload/snapshots/saver.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers

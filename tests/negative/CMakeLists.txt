@@ -57,6 +57,7 @@ holdfast_mutant(killed-container-not-restarted workload_sandbox src/workload/san
 holdfast_mutant(view-after-pause workload src/workload/snapshots/saver.cc)
 holdfast_mutant(files-after-mirror workload src/workload/snapshots/saver.cc)
 holdfast_mutant(gap-misplaced verify src/audit/verify/auditor.cc)
+holdfast_mutant(unconfirmed-end-stays-open ledger src/ledger/governance/staff_rights.cc)
 
 get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)
 list(JOIN mutants "," names)
