@@ -20,8 +20,8 @@ const ticketRow = (page, purpose) => page.locator(".tickets li", { hasText: purp
 async function ask(page, purpose, account) {
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Request a ticket …" }).click();
-  await dialog.getByLabel("Engineer").fill(given.markup);
-  await dialog.getByLabel("Account").fill(account);
+  await dialog.getByLabel(/^Engineer/).fill(given.markup);
+  await dialog.getByLabel(/^Account/).fill(account);
   await dialog.getByLabel("Purpose").fill(purpose);
   await picture(page, "ask");
   await dialog.getByRole("button", { name: "Send to oracle" }).click();
@@ -63,6 +63,7 @@ check("the approver sees the engineer and the account, approves one and refuses 
   await ticketRow(page, "spam wave").getByText("The account has administrator’s rights").waitFor();
   await ticketRow(page, "monthly figures").getByRole("button", { name: /^Refuse/ }).click();
   await dialog.getByLabel("Reason").fill("not now");
+  await chooseKey(dialog, "oracle");
   await dialog.getByRole("button", { name: "Sign and refuse as oracle" }).click();
   await page.getByText(/You refused ticket/).waitFor();
   await go(page, "#/workloads");

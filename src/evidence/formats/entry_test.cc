@@ -157,6 +157,7 @@ const std::vector<Event>& one_of_each() {
       SignInMailed{kSubject, "mailer"},
       WorkloadRestored{"web", 90, 80, true},
       WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}},
+      WorkloadRights{"web", "granted", 1041, kSubject},
       WorkloadAccessed{"web", "east-1", "exec", kDigest}};
   return events;
 }
@@ -244,6 +245,7 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.restored", ""},
       {"workload.tested", ""},
       {"workload.accessed", ""},
+      {"workload.rights", "salt subject "},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);

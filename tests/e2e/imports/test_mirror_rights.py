@@ -99,6 +99,7 @@ def test_rights_begin_and_end_with_a_ticket(shop):
     shown = shop.server.client("treasury").call("GET", "/v1/workloads/site/activity").json()["tickets"]
     assert [(each["engineer"], each["account"]) for each in shown] == [(ENGINEER, "2")]
     assert shop.findings() == {"staff.admitted": "info"}
+    assert "no port 'to: staff'" in shop.server.cli("ticket", "open", ticket, profile="mailer", check=False).stderr
 
     shop.sql("UPDATE users SET is_admin = true WHERE id = 3")
     shop.await_administrators(2, 7)
@@ -202,4 +203,4 @@ def test_a_stopped_mirror_is_a_finding(shop):
     begun = time.monotonic()
     shop.server.wait_for(lambda: shop.findings() == {"staff.unwatched": "warning"})
     assert time.monotonic() - begun > 50 and shop.is_open()
-    shop.start().server.wait_for(lambda: not shop.findings())
+    shop.start().server.wait_for(lambda: shop.findings() == {"staff.unwatched": "info"})

@@ -277,9 +277,10 @@ def test_an_earlier_gateway_sees_closed_ports(desk):
         assert levels[-1]["staff"] == {"open": True}
 
 
-def test_a_new_staff_path_closes_for_open_connections_and_a_link_needs_a_staff_port(tmp_path):
+def test_a_new_staff_path_closes_for_open_connections_and_a_ticket_needs_a_staff_port(tmp_path):
     with Desk(tmp_path, staff_paths=(), has_desk=False) as desk:
-        assert "no port 'to: staff'" in desk.open(desk.ticket()).stderr
+        with pytest.raises(AssertionError, match="a ticket would open nothing"):
+            desk.ticket()
         visitor = desk.connect("web")
         assert fetch(visitor, "/admin").status == 200
         desk.site.port = ports(has_desk=False)
