@@ -27,12 +27,13 @@ constexpr std::size_t kHeldBytesMax = 32u << 20;
 constexpr std::string_view kSettings = R"(
   SET SESSION sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,STRICT_ALL_TABLES,ERROR_FOR_DIVISION_BY_ZERO',
     character_set_client = 'utf8mb4', character_set_results = 'utf8mb4', time_zone = '+00:00', autocommit = 1,
-    completion_type = 0, sql_notes = 0, max_error_count = 64, foreign_key_checks = 1, sql_auto_is_null = 0,
+    completion_type = 0, sql_notes = 0, foreign_key_checks = 1, sql_auto_is_null = 0,
     sql_safe_updates = 0, sql_big_selects = 1, sql_select_limit = 18446744073709551615, max_sort_length = 16384,
     group_concat_max_len = 16777216, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, net_write_timeout = 86400,
     wait_timeout = 2147483, {})";
 constexpr std::string_view kMariadbSettings =
-    "collation_connection = 'utf8mb4_nopad_bin', max_statement_time = 0, idle_transaction_timeout = 0";
+    "collation_connection = 'utf8mb4_nopad_bin', max_statement_time = 0, idle_transaction_timeout = 0, "
+    "max_error_count = 64";  // MySQL lets only an administrator set it.
 constexpr std::string_view kMysqlSettings =
     "collation_connection = 'utf8mb4_0900_bin', max_execution_time = 0, information_schema_stats_expiry = 0";
 
@@ -221,6 +222,10 @@ tl::unexpected<Error> Connection::last_error() const {
 Result<void> Connection::check_warnings() {
   if (mysql_warning_count(handle_.get()) == 0) return {};
   HF_TRY(const auto warnings, query_leniently("SHOW WARNINGS"));
+  if (warnings.empty()) {
+    return fail(Code::invalid, "cli.mysql.query", display_,
+                "the database gave a warning, but does not show it; raise the server's max_error_count");
+  }
   for (const Row& warning : warnings) {
     const auto number = static_cast<unsigned>(std::strtoul(warning.at(1).value_or("").c_str(), nullptr, 10));
     if (warning[0] != "Note" && !is_harmless_warning(number))
