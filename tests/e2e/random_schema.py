@@ -159,16 +159,17 @@ class Schema:
     def add_inviter(self) -> None:
         self.link(self.people, self.people, "mention", "invited_by_id", is_optional=True)
 
-    def sql(self) -> str:
+    def sql(self, is_mysql: bool = False) -> str:
         tables, rows, keys = [], [], []
+        id_type = "char(36)" if is_mysql and self.id_type == "uuid" else self.id_type
         for table in self.tables:
-            links = {link.column: self.id_type + " NOT NULL" * link.is_required for link in table.links}
+            links = {link.column: id_type + " NOT NULL" * link.is_required for link in table.links}
             others = {name: "integer" if name in COUNTERS else "text" for name in table.rows[0].values if name not in ("id", *links)}
-            columns = {"id": self.id_type, **links, **others}
+            columns = {"id": id_type, **links, **others}
             tables.append(f"CREATE TABLE {table.name} ({', '.join(map(' '.join, columns.items()))}, {table.constraint});")
             values = (", ".join("NULL" if row.values[name] is None else repr(row.values[name]) for name in columns) for row in table.rows)
             rows.append(f"INSERT INTO {table.name} VALUES ({'), ('.join(values)});")
-            keys += [f"ALTER TABLE {table.name} ADD FOREIGN KEY ({link.column}) REFERENCES {link.target.name} ON DELETE {link.on_delete};"
+            keys += [f"ALTER TABLE {table.name} ADD FOREIGN KEY ({link.column}) REFERENCES {link.target.name} (id) ON DELETE {link.on_delete};"
                      for link in table.links if link.on_delete]
         return "\n".join(tables + rows + keys) + "\n"
 
@@ -235,9 +236,9 @@ class SchemaWithoutKeys(Schema):
     def delete_sql(self, rows: set[Row]) -> str:
         return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};" for row in self.rows if row in rows)
 
-    def sql(self) -> str:
-        return super().sql() + "".join(f"ALTER TABLE {table.name} RENAME {old} TO {new};\n"
-                                       for table, names in self.names.items() for old, new in names.items())
+    def sql(self, is_mysql: bool = False) -> str:
+        return super().sql(is_mysql) + "".join(f"ALTER TABLE {table.name} RENAME COLUMN {old} TO {new};\n"
+                                               for table, names in self.names.items() for old, new in names.items())
 
     def owner_options(self, share: float = 0.8, with_targets: bool = False) -> list[str]:
         """What somebody who knows that share of the app would give to --owner."""

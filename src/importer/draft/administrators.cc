@@ -10,6 +10,7 @@
 #include "importer/draft/import_query.h"
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
 
 namespace holdfast::importer::draft {
@@ -80,13 +81,16 @@ struct RoleColumn {
 
 std::optional<RoleColumn> flag_column(const SourceTable& table, std::size_t at) {
   const SourceColumn& column = table.columns[at];
-  const std::string name = sql_identifier(column.name);
-  if (column.type == FieldType::boolean) return RoleColumn{"t." + name, name + " = true", name + " = false"};
+  const std::string name = sql_identifier(table.engine, column.name);
+  // MySQL's boolean is a small number.
+  if (column.type == FieldType::boolean && !table.is_mysql())
+    return RoleColumn{"t." + name, name + " = true", name + " = false"};
   // A number may also be a level, or the id of the person's administrator.
   const std::vector<std::string> values = column.all_values.value_or(std::vector<std::string>());
   const bool is_key = std::ranges::count(table.foreign_keys, Columns{at}, &ForeignKey::columns) > 0;
-  const bool is_flag = any_listed(split_words(column.name), kFlagWords) || std::ranges::count(values, "0") > 0;
-  if (is_key || !is_flag || !column.all_values ||
+  const bool is_flag = column.type == FieldType::boolean || any_listed(split_words(column.name), kFlagWords) ||
+                       std::ranges::count(values, "0") > 0;
+  if (is_key || !is_flag || (!column.all_values && column.type != FieldType::boolean) ||
       !std::ranges::all_of(values, [](const std::string& value) { return is_listed(value, "0 1"); })) {
     return std::nullopt;
   }
@@ -101,7 +105,8 @@ std::string role_of_value(const std::string& value) {
   return is_privileged_role(out) || is_listed(out, kOrdinaryRoles) ? out : "";
 }
 
-std::optional<RoleColumn> role_column(const SourceColumn& column) {
+std::optional<RoleColumn> role_column(const SourceTable& table, std::size_t at) {
+  const SourceColumn& column = table.columns[at];
   std::vector<std::string> privileged, ordinary;
   for (const std::string& value : column.all_values.value_or(std::vector<std::string>())) {
     const std::string role = role_of_value(value);
@@ -112,7 +117,7 @@ std::optional<RoleColumn> role_column(const SourceColumn& column) {
   std::ranges::sort(privileged, {}, [](const std::string& value) {
     return std::pair(std::ranges::find(kPrivilegedRoles, role_of_value(value)), value);
   });
-  const std::string name = sql_identifier(column.name);
+  const std::string name = sql_identifier(table.engine, column.name);
   return RoleColumn{fmt::format("t.{} IN ('{}')", name, fmt::join(privileged, "', '")),
                     fmt::format("{} = '{}'", name, privileged.front()),
                     fmt::format("{} = '{}'", name, ordinary.front())};
@@ -120,7 +125,7 @@ std::optional<RoleColumn> role_column(const SourceColumn& column) {
 
 std::optional<RoleColumn> certain_column(const SourceTable& table, std::size_t at, RoleName name) {
   if (name == RoleName::flag) return flag_column(table, at);
-  return name == RoleName::role ? role_column(table.columns[at]) : std::nullopt;
+  return name == RoleName::role ? role_column(table, at) : std::nullopt;
 }
 
 Remark doubtful_role(std::string where) {
@@ -182,7 +187,8 @@ Administrators find_administrators(const Source& source, const Proposal& proposa
 
 bool needs_role_values(const SourceTable& table, std::size_t column) {
   const RoleName name = classify_role_name(table, column);
-  return name == RoleName::role || (name == RoleName::flag && table.columns[column].type == FieldType::integer);
+  return name == RoleName::role ||
+         (name == RoleName::flag && (table.columns[column].type == FieldType::integer || table.is_mysql()));
 }
 
 }  // namespace holdfast::importer::draft

@@ -7,7 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "importer/draft/deletion_order.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
 
 namespace holdfast::importer::draft {
@@ -23,10 +25,10 @@ struct Rows {
   bool are_own = false;
 };
 
-/// Deletions that share one statement. PostgreSQL checks foreign keys at its end, so their order does not matter.
+/// Deletions that need each other. In PostgreSQL they share one statement, at whose end foreign keys are checked.
 struct Batch {
   std::string question{};  ///< what the reviewer must confirm; empty if nothing
-  std::vector<std::string> deletions{};
+  std::vector<Deletion> deletions{};
 };
 
 /// Walks from the person's row to the rows that reference it, and on from every row that will be deleted.
@@ -53,20 +55,61 @@ class ErasurePlanner {
   void add_statement(const Rows& rows, std::string question) {
     Batch batch{std::move(question)};
     remove(rows, batch);
+    if (source_.is_mysql()) return add_separately(std::move(batch));
     // A statement that is to be uncommented has one line.
     const std::string_view gap = batch.question.empty() ? "\n" : " ";
     std::string sql;
     for (std::size_t i = 1; i < batch.deletions.size(); ++i) {
-      sql += fmt::format("{}d{} AS ({}){}{}", i == 1 ? "WITH " : "", i, batch.deletions[i - 1],
+      sql += fmt::format("{}d{} AS ({}){}{}", i == 1 ? "WITH " : "", i, statement(batch.deletions[i - 1]),
                          i + 1 < batch.deletions.size() ? "," : "", gap);
     }
-    steps_.push_back({batch.question, sql + batch.deletions.back(), !batch.question.empty()});
+    steps_.push_back({batch.question, sql + statement(batch.deletions.back()), !batch.question.empty()});
+  }
+
+  void add_separately(Batch batch) {
+    const auto add = [&](std::string sql) {
+      steps_.push_back({batch.question, std::move(sql), !batch.question.empty()});
+    };
+    std::vector<std::string> statements;
+    for (const Deletion& each : in_deletion_order(source_, std::move(batch.deletions))) {
+      if (!each.follows_holder) {
+        statements.push_back(statement(each));
+        continue;
+      }
+      // Variables keep the row's key, because the row that leads to it is deleted first.
+      const SourceTable& table = source_.tables[each.table];
+      const auto [from, where] = person_rows(source_, proposal_, each.table, each.path);
+      std::string sql = fmt::format("DELETE t FROM {} t WHERE ", sql_name(table));
+      for (const std::size_t at : each.path.front().columns) {
+        add(fmt::format("SELECT (SELECT {} FROM {} WHERE {}) INTO @key{}", sql_column(table, at), from, where,
+                        ++variables_));
+        sql += fmt::format("{} = @key{} AND ", sql_column(table, at), variables_);
+      }
+      const PersonRows holder =
+          person_rows(source_, proposal_, each.path.front().target, {each.path.begin() + 1, each.path.end()});
+      statements.push_back(
+          fmt::format("{}NOT EXISTS (SELECT 1 FROM {} WHERE {}){}", sql, holder.from, holder.where, each.also));
+    }
+    for (std::string& sql : statements) add(std::move(sql));
   }
 
   void remove(const Rows& rows, Batch& batch) {
     const bool may_be_in_use = !rows.path.empty() && rows.path.front().is_reversed && !owner_of(rows.table);
     if (!may_be_in_use) follow_links_to(rows, batch);
-    batch.deletions.push_back(deletion(rows) + (may_be_in_use ? unless_in_use(rows) : ""));
+    batch.deletions.push_back({rows.table, rows.path, may_be_in_use ? unless_in_use(rows) : ""});
+    if (!source_.is_mysql() || rows.path.empty() || !rows.path.front().is_reversed || !rows.path.front().declared)
+      return;
+    batch.deletions.back().follows_holder = may_be_in_use || owner_of(rows.table)->is_one_per_person;
+    if (batch.deletions.back().follows_holder || !is_held_in_place(rows)) return;
+    batch.deletions.pop_back();
+    add_note(fmt::format("Rows of {} stay, because MySQL cannot delete them before the rows that lead to them.",
+                         source_.tables[rows.table].label));
+  }
+
+  bool is_held_in_place(const Rows& rows) const {
+    return std::ranges::any_of(links_to_[rows.table], [&](const Link& link) {
+      return is_way_back(rows, link) && link.key->on_delete == OnDelete::refuse;
+    });
   }
 
   void follow_links_to(const Rows& rows, Batch& batch) {
@@ -131,10 +174,12 @@ class ErasurePlanner {
         std::find_if(columns.rbegin(), columns.rend(), [&](std::size_t at) { return !table.columns[at].required; });
     if (nullable != columns.rend()) {
       std::string question = is_confirmed(rows) ? batch.question : guess_question(rows);
-      std::string sql = fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
-                                    sql_identifier(table.columns[*nullable].name), condition(rows));
-      // The last statement must still find the person's own rows.
-      if (batch.question.empty() && !own.empty()) sql += fmt::format(" AND ({}) IS NOT TRUE", own);
+      const auto [from, where] = person_rows(source_, proposal_, rows.table, rows.path);
+      std::string sql = fmt::format("UPDATE {} SET {}{} = NULL WHERE {}", from, table.is_mysql() ? "t." : "",
+                                    sql_identifier(table.engine, table.columns[*nullable].name), where);
+      // The last statement must still find the person's own rows. In MySQL, their other references would block it.
+      if (batch.question.empty() && !own.empty() && (!table.is_mysql() || leads_to_own_rows(rows.table, *nullable)))
+        sql += fmt::format(" AND ({}) IS NOT TRUE", own);
       // Without their owner, the rows would stay for good and no pending erasure would name them.
       if (is_owner_key && own.empty() && question.empty()) {
         question = fmt::format(
@@ -152,23 +197,34 @@ class ErasurePlanner {
                             link_name(rows), rows.path.front().declared ? "blocks the erasure" : "has no foreign key"));
       // The person's own rows would block a statement that runs before the last.
       if (!batch.question.empty() && !own.empty() && rows.path.front().declared)
-        batch.deletions.push_back(fmt::format("{} AND {}", deletion(rows), own));
+        batch.deletions.push_back({rows.table, rows.path, " AND " + own, owner_of(rows.table)->path});
     }
+  }
+
+  bool leads_to_own_rows(std::size_t table, std::size_t column) const {
+    return std::ranges::any_of(proposal_.owned, [&](const Owned& each) {
+      if (each.path.empty()) return false;
+      const ForeignKey& key = each.path.front();
+      return (key.is_reversed ? key.target : each.table) == table &&
+             std::ranges::count(key.is_reversed ? key.target_columns : key.columns, column) > 0;
+    });
   }
 
   /// Keeps an address, for example, that a row of somebody else references too.
   std::string unless_in_use(const Rows& rows) const {
     const auto values = [this](std::size_t table, const Columns& columns) {
       std::vector<std::string> out;
-      for (const std::size_t at : columns) out.push_back("t." + sql_identifier(source_.tables[table].columns[at].name));
+      for (const std::size_t at : columns) out.push_back(sql_column(source_.tables[table], at));
       return fmt::format("{}", fmt::join(out, ", "));
     };
     std::string out;
     for (const auto& [table, key] : links_to_[rows.table]) {
       const std::string own = own_condition(table);
-      out += fmt::format(" AND (({}) IN (SELECT {} FROM {} t{})) IS NOT TRUE", values(rows.table, key->target_columns),
-                         values(table, key->columns), sql_name(source_.tables[table]),
-                         own.empty() ? "" : fmt::format(" WHERE ({}) IS NOT TRUE", own));
+      std::string users = fmt::format("{} FROM {} t{}", values(table, key->columns), sql_name(source_.tables[table]),
+                                      own.empty() ? "" : fmt::format(" WHERE ({}) IS NOT TRUE", own));
+      // MySQL reads the table that it changes only from a copy, which DISTINCT forces.
+      if (source_.is_mysql() && table == rows.table) users = fmt::format("* FROM (SELECT DISTINCT {}) t", users);
+      out += fmt::format(" AND (({}) IN (SELECT {})) IS NOT TRUE", values(rows.table, key->target_columns), users);
     }
     return out;
   }
@@ -231,8 +287,9 @@ class ErasurePlanner {
     return std::ranges::count(proposal_.people, table, &PersonTable::table) > 0;
   }
   std::string condition(const Rows& rows) const { return person_condition(source_, proposal_, rows.table, rows.path); }
-  std::string deletion(const Rows& rows) const {
-    return fmt::format("DELETE FROM {} t WHERE {}", sql_name(source_.tables[rows.table]), condition(rows));
+  std::string statement(const Deletion& deletion) const {
+    const auto [from, where] = person_rows(source_, proposal_, deletion.table, deletion.path);
+    return fmt::format("DELETE {}FROM {} WHERE {}{}", source_.is_mysql() ? "t " : "", from, where, deletion.also);
   }
   std::string link_name(const Rows& rows) const {
     return source_.tables[rows.table].label_of(rows.path.front().columns.back());
@@ -251,6 +308,7 @@ class ErasurePlanner {
   std::vector<std::vector<Link>> links_to_;  ///< for each table
   std::map<std::pair<std::size_t, bool>, unsigned> visits_;
   std::vector<ErasureStep> steps_;
+  unsigned variables_ = 0;
 };
 
 }  // namespace

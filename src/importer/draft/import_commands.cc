@@ -7,6 +7,7 @@
 
 #include "base/plain.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 
@@ -94,6 +95,7 @@ ImportCommands import_commands(const Source& source, const Proposal& proposal, c
       if (column.needs_zone && any_listed(split_words(column.name), "utc gmt"))
         out.named_utc.push_back(table.label_of(field.column));
     }
+    if (source.is_mysql()) return;  // Only the mirror reads it.
     if (source.is_database() && collection.rows.path.empty()) words.emplace_back("--people");
     words.insert(words.end(), caller.begin(), caller.end());
     const bool has_query = source.is_database() && !is_plain_table(source, proposal, collection, fields);

@@ -5,24 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
-#include "importer/postgres/connection.h"
 
 namespace holdfast::importer::draft {
 namespace {
-
-/// The key words that cannot name a table or column without quotes (PostgreSQL manual, appendix C).
-constexpr std::string_view kReservedWords =
-    "all analyse analyze and any array as asc asymmetric authorization binary both case cast check collate collation "
-    "column concurrently constraint create cross current_catalog current_date current_role current_schema current_time "
-    "current_timestamp current_user default deferrable desc distinct do else end except false fetch for foreign freeze "
-    "from full grant group having ilike in initially inner intersect into is isnull join lateral leading left like "
-    "limit localtime localtimestamp natural not notnull null offset on only or order outer overlaps placing primary "
-    "references returning right select session_user similar some symmetric system_user table tablesample then to "
-    "trailing true union unique user using variadic verbose when where window with";
-
-/// Dollar quotes keep the command readable inside the shell's single quotes. `text` has no dollar sign.
-std::string literal(std::string_view text) { return fmt::format("$${}$$", text); }
 
 const std::string& id_prefix(const Proposal& proposal, std::size_t table) {
   return std::ranges::find(proposal.people, table, &PersonTable::table)->id_prefix;
@@ -73,11 +60,18 @@ class QueryBuilder {
   }
 
   std::string condition(const Path& path) {
-    checks_people_ = true;
-    std::string out = unprefixed_id(path, "") + " = $1";
-    for (auto each = joined_.rbegin(); each != joined_.rend(); ++each)
-      out = fmt::format("EXISTS (SELECT FROM {} {} WHERE {} AND {})", each->table, each->alias, each->on, out);
+    std::string out = id_condition(path);
+    for (auto each = joined_.rbegin(); each != joined_.rend(); ++each) {
+      out = fmt::format("EXISTS (SELECT {}FROM {} {} WHERE {} AND {})", source_.is_mysql() ? "1 " : "", each->table,
+                        each->alias, each->on, out);
+    }
     return out;
+  }
+
+  /// MySQL refuses a subquery on the table that a statement changes (its error 1093), but accepts a join.
+  PersonRows rows(const Path& path) {
+    std::string where = source_.is_mysql() ? id_condition(path) : condition(path);
+    return {sql_name(source_.tables[root_.table]) + " t" + (source_.is_mysql() ? joins_ : ""), std::move(where)};
   }
 
   std::string environment() const {
@@ -97,12 +91,32 @@ class QueryBuilder {
   };
 
   std::string column(const Alias& alias, std::size_t at) const {
-    return alias.name + "." + sql_identifier(source_.tables[alias.table].columns[at].name);
+    return sql_column(source_.tables[alias.table], at, alias.name);
+  }
+  std::string column_text(const Alias& alias, std::size_t at) const {
+    return sql_column_text(source_.tables[alias.table], at, alias.name);
+  }
+
+  /// Dollar quotes keep an import's command readable inside the shell's single quotes. `text` has no dollar sign.
+  std::string literal(std::string_view text) const {
+    return source_.is_mysql() ? fmt::format("'{}'", text) : fmt::format("$${}$$", text);
+  }
+
+  std::string id_condition(const Path& path) {
+    checks_people_ = true;
+    const std::string out = unprefixed_id(path, "JOIN") + " = $1";
+    const SourceTable& table = source_.tables[last_.table];
+    if (!source_.is_mysql() || id_columns_.size() > 1 || table.columns[id_columns_.front()].sql_type != "bytea")
+      return out;
+    // Without an index, InnoDB would lock every row of the table.
+    return fmt::format("{} = unhex($1) AND {}", column(last_, id_columns_.front()), out);
   }
 
   std::string key_value(const ProposedKey& key) {
     const std::string value = key.columns.empty() ? whole_row() : composite(root_, key.columns);
-    return key.is_hashed ? fmt::format("md5({}{})::uuid", value, key.columns.size() > 1 ? "" : "::text") : value;
+    if (!key.is_hashed) return value;
+    return source_.is_mysql() ? fmt::format("left(sha2({}, 256), 32)", value)
+                              : fmt::format("md5({}{})::uuid", value, key.columns.size() > 1 ? "" : "::text");
   }
 
   std::string field_value(const ProposedField& field) {
@@ -110,7 +124,7 @@ class QueryBuilder {
   }
 
   void add_output(const std::string& value, const std::string& name) {
-    const std::string own = sql_identifier(name);
+    const std::string own = sql_identifier(Engine::postgres, name);
     outputs_.push_back(value == "t." + own ? value : fmt::format("{} AS {}", value, own));
   }
 
@@ -126,35 +140,41 @@ class QueryBuilder {
     const SourceTable& table = source_.tables[root_.table];
     for (std::size_t at = 0; at < table.columns.size(); ++at) {
       if (!table.columns[at].unusable.empty()) continue;
-      values.push_back(column(root_, at));
+      values.push_back(source_.is_mysql() ? column_text(root_, at) : column(root_, at));
       note_printed(table.columns[at]);
     }
-    return fmt::format("ROW({})", fmt::join(values, ", "));
+    return fmt::format("{}({})", source_.is_mysql() ? "json_array" : "ROW", fmt::join(values, ", "));
   }
 
   /// The columns with colons between them, or NULL if one is. Text is escaped, so that different rows stay different.
   std::string composite(const Alias& alias, const Columns& columns) {
     std::vector<std::string> parts;
     for (const std::size_t at : columns) {
-      const std::string value = column(alias, at);
-      note_printed(source_.tables[alias.table].columns[at]);
-      const bool needs_escape = source_.tables[alias.table].columns[at].sql_type == "text" && at != columns.back();
-      parts.push_back(needs_escape         ? fmt::format("replace(replace({}, $$%$$, $$%25$$), $$:$$, $$%3A$$)", value)
-                      : columns.size() > 1 ? value + "::text"
-                                           : value);
+      const SourceColumn& own = source_.tables[alias.table].columns[at];
+      note_printed(own);
+      const bool is_text = own.sql_type == "text";
+      // MySQL would give a zero date as null, and cannot concatenate texts of different collations.
+      const bool is_cast = source_.is_mysql() ? columns.size() > 1 || !is_listed(own.sql_type, "text integer uuid")
+                                              : columns.size() > 1 && !(is_text && at != columns.back());
+      const std::string value = is_cast ? column_text(alias, at) : column(alias, at);
+      parts.push_back(is_text && at != columns.back()
+                          ? fmt::format("replace(replace({}, {}, {}), {}, {})", value, literal("%"), literal("%25"),
+                                        literal(":"), literal("%3A"))
+                          : value);
     }
-    return fmt::format("{}", fmt::join(parts, " || $$:$$ || "));
+    return fmt::format("{}", fmt::join(parts, fmt::format(" || {} || ", literal(":"))));
   }
 
   Alias join(const Alias& from, const ForeignKey& key, std::string_view kind) {
     Alias to{key.target, fmt::format("t{}", ++aliases_)};
     std::vector<std::string> conditions;
     for (std::size_t i = 0; i < key.columns.size(); ++i) {
-      // --owner may name a column of another type.
-      const bool differs = !key.declared && source_.tables[to.table].columns[key.target_columns[i]].sql_type !=
-                                                source_.tables[from.table].columns[key.columns[i]].sql_type;
-      conditions.push_back(fmt::format("{0}{2} = {1}{2}", column(to, key.target_columns[i]),
-                                       column(from, key.columns[i]), differs ? "::text" : ""));
+      const std::size_t own = key.columns[i], other = key.target_columns[i];
+      const SourceColumn &one = source_.tables[from.table].columns[own], &two = source_.tables[to.table].columns[other];
+      // --owner may name a column of another type. MySQL would read any text that is no number as 0.
+      const bool differs = !key.declared && (one.sql_type != two.sql_type || one.collation != two.collation);
+      conditions.push_back(differs ? column_text(to, other) + " = " + column_text(from, own)
+                                   : column(to, other) + " = " + column(from, own));
     }
     joined_.push_back(
         {to.name, sql_name(source_.tables[key.target]), fmt::format("{}", fmt::join(conditions, " AND "))});
@@ -175,10 +195,10 @@ class QueryBuilder {
   std::string unprefixed_id(const Path& path, std::string_view join_kind) {
     last_ = root_;
     for (const ForeignKey& key : path) {
-      if (&key == &path.back() && can_skip(last_, key)) return composite(last_, key.columns);
+      if (&key == &path.back() && can_skip(last_, key)) return composite(last_, id_columns_ = key.columns);
       last_ = join(last_, key, join_kind);
     }
-    return composite(last_, source_.tables[last_.table].primary_key);
+    return composite(last_, id_columns_ = source_.tables[last_.table].primary_key);
   }
 
   /// The subject id of the person at the end of `path`.
@@ -192,7 +212,8 @@ class QueryBuilder {
   const Source& source_;
   const Proposal& proposal_;
   Alias root_;
-  Alias last_{};  ///< where person() found the id
+  Alias last_{};        ///< where person() found the id
+  Columns id_columns_;  ///< of `last_`
   unsigned aliases_ = 0;
   std::vector<std::string> outputs_, filters_;
   std::string joins_;
@@ -212,12 +233,6 @@ QueryBuilder build_query(const Source& source, const Proposal& proposal, const P
 
 }  // namespace
 
-std::string sql_identifier(std::string_view name) {
-  const bool is_plain = !name.empty() && name.front() > '9' &&
-                        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
-  return is_plain && !is_listed(name, kReservedWords) ? std::string(name) : postgres::quote_identifier(name);
-}
-
 MirrorQuery mirror_query(const Source& source, const Proposal& proposal, const ProposedCollection& collection) {
   return QueryBuilder(source, proposal, collection.rows.table).for_mirror(collection);
 }
@@ -226,8 +241,8 @@ std::string person_condition(const Source& source, const Proposal& proposal, std
   return QueryBuilder(source, proposal, table).condition(path);
 }
 
-std::string sql_name(const SourceTable& table) {
-  return sql_identifier(table.schema) + "." + sql_identifier(table.name);
+PersonRows person_rows(const Source& source, const Proposal& proposal, std::size_t table, const Path& path) {
+  return QueryBuilder(source, proposal, table).rows(path);
 }
 
 bool is_plain_table(const Source& source, const Proposal& proposal, const ProposedCollection& collection,

@@ -8,10 +8,6 @@
 
 namespace holdfast::importer::draft {
 
-/// Names as SQL writes them.
-std::string sql_identifier(std::string_view name);
-std::string sql_name(const SourceTable& table);
-
 /// True if the table's columns can be imported as they are, with no join, filter or computed id.
 bool is_plain_table(const Source& source, const Proposal& proposal, const ProposedCollection& collection,
                     std::span<const ProposedField> fields);
@@ -38,5 +34,11 @@ MirrorQuery mirror_query(const Source& source, const Proposal& proposal, const P
 
 /// A condition on the rows `t` of `table`: that `path` leads to the person whose id is $1.
 std::string person_condition(const Source& source, const Proposal& proposal, std::size_t table, const Path& path);
+
+/// The same rows as the clauses of a statement that changes them.
+struct PersonRows {
+  std::string from, where;
+};
+PersonRows person_rows(const Source& source, const Proposal& proposal, std::size_t table, const Path& path);
 
 }  // namespace holdfast::importer::draft

@@ -9,6 +9,7 @@
 #include "importer/draft/administrators.h"
 #include "importer/draft/erasure_sql.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
 #include "importer/draft/words.h"
 
@@ -28,11 +29,14 @@ std::string soft_delete_hint(const SourceTable& table) {
   for (const SourceColumn& column : table.columns) {
     if (!any_listed(split_words(column.name), "deleted delete deleteat deletedat discarded removed erased deactivated"))
       continue;
+    // A zero date is not null.
+    const bool may_be_zero = table.is_mysql() && is_listed(column.sql_type, "date timestamp timestamptz");
     const std::string_view test = column.type == FieldType::boolean   ? ""
                                   : column.type == FieldType::integer ? " <> 0"
+                                  : may_be_zero                       ? " > '1000-01-01'"
                                                                       : " IS NOT NULL";
     return fmt::format("      # deleted-when: {}  # if this means gone for good\n",
-                       yaml_text(fmt::format("t.{}{}", sql_identifier(column.name), test)));
+                       yaml_text(fmt::format("t.{}{}", sql_identifier(table.engine, column.name), test)));
   }
   return "";
 }
@@ -43,7 +47,7 @@ std::string erase_statements(const Source& source, const Proposal& proposal, std
     if (!step.note.empty() && step.note != last_note) out += fmt::format("          # {}\n", to_plain(step.note));
     last_note = step.note;
     if (step.sql.empty()) continue;
-    if (step.needs_confirmation || step.sql.starts_with("UPDATE")) {
+    if (step.needs_confirmation || step.sql.starts_with("UPDATE") || source.is_mysql()) {
       out += fmt::format("          {}- {}\n", step.needs_confirmation ? "# " : "", yaml_text(step.sql));
       continue;
     }
@@ -54,22 +58,35 @@ std::string erase_statements(const Source& source, const Proposal& proposal, std
   return out;
 }
 
+std::string erase_term(const Source& source, const Proposal& proposal, std::size_t table) {
+  if (const auto found = std::ranges::find_if(source.tables, &SourceTable::ignores_rollback);
+      found != source.tables.end()) {
+    return fmt::format(
+        "      # The mirror runs no SQL here, because {} ignores ROLLBACK, as all tables of MyISAM and Aria do.\n"
+        "      # To have SQL drafted, convert each such table with ALTER TABLE ... ENGINE = InnoDB, and draft again.\n"
+        "      erase: by hand\n",
+        found->label);
+  }
+  return "      # Beside it, clean-up removes what the app's deletion leaves:\n"
+         "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
+         "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled "
+         "back\n"
+         "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
+         "      erase:\n        sql:\n" +
+         erase_statements(source, proposal, table);
+}
+
 std::string people_terms(const Source& source, const Proposal& proposal, std::size_t table, bool is_confined) {
   const std::string& prefix = std::ranges::find(proposal.people, table, &PersonTable::table)->id_prefix;
   return fmt::format(
       "    people:\n{}{}"
       "      # REVIEW: this runs when a person is erased in the vault. Prefer the app's own deletion, because SQL\n"
       "      # misses its uploaded files, caches and counters. Braces take any column of the person's row:\n"
-      "      #   erase: {{url: \"http://{}:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n"
-      "{}      # Beside it, clean-up removes what the app's deletion leaves:\n"
-      "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
-      "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled back\n"
-      "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
-      "      erase:\n        sql:\n{}",
+      "      #   erase: {{url: \"http://{}:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n{}{}",
       prefix.empty() ? "" : "      id-prefix: " + yaml_text(prefix) + "\n", soft_delete_hint(source.tables[table]),
       is_confined ? "CONTAINER" : "localhost",
       is_confined ? "" : "      #   erase: {program: [/path/to/app, delete-user, \"{username}\"]}\n",
-      erase_statements(source, proposal, table));
+      erase_term(source, proposal, table));
 }
 
 std::string staff_terms(const std::optional<StaffSql>& staff, std::size_t table) {
@@ -105,26 +122,33 @@ std::string_view stores_hint(const Source& source, const Proposal& proposal) {
          "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
 }
 
+std::string source_terms(const Source& source, const std::string& container) {
+  const std::string url = container.empty() ? source.url
+                                            : fmt::format("{}://{}/{}", source.is_mysql() ? "mysql" : "postgres",
+                                                          container, percent_encode(source.name));
+  const std::string out =
+      fmt::format("source: {}  # {}\n", yaml_text(url),
+                  !container.empty()  ? "as this container's superuser. This file is signed and public"
+                  : source.is_mysql() ? "the password comes from ?password-file=, ~/.my.cnf or MYSQL_PWD"
+                                      : "the password comes from PGPASSWORD or ~/.pgpass");
+  if (source.is_mysql()) return out;
+  // A slot's name must be unique among all databases of a server.
+  std::string name = ("holdfast_" + Names().take(source.name, "data")).substr(0, 63);
+  std::ranges::replace(name, '-', '_');
+  return fmt::format("{}name: {}  # of the replication slot and the publication\n", out, name);
+}
+
 }  // namespace
 
 std::string write_mapping(const Source& source, const Proposal& proposal, const std::string& zone,
                           const std::string& container) {
   const bool is_confined = !container.empty();
-  const std::string url =
-      is_confined ? fmt::format("postgres://{}/{}", container, percent_encode(source.name)) : source.url;
-  // A slot's name must be unique among all databases of a server.
-  std::string name = ("holdfast_" + Names().take(source.name, "data")).substr(0, 63);
-  std::ranges::replace(name, '-', '_');
   std::string out = fmt::format(
       "# Drafted by 'holdfast agreement new', for 'holdfast mirror run'. Expressions are SQL, and the table is called "
       "t.\n"
-      "mirror: 1\nsource: {}  # {}\n"
-      "name: {}  # of the replication slot and the publication\ntimezone: {}  # of times without one\n"
+      "mirror: 1\n{}timezone: {}  # of times without one\n"
       "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n",
-      yaml_text(url),
-      is_confined ? "as this container's superuser. This file is signed and public"
-                  : "the password comes from PGPASSWORD or ~/.pgpass",
-      name, yaml_text(zone), stores_hint(source, proposal));
+      source_terms(source, container), yaml_text(zone), stores_hint(source, proposal));
   const std::optional<StaffSql> staff = find_administrators(source, proposal).sql;
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "agreement/plan.h"
+#include "importer/sql/connection.h"
 
 namespace holdfast::importer::draft {
 
 using agreement::FieldType;
+using sql::Engine;
 /// Positions in SourceTable::columns.
 using Columns = std::vector<std::size_t>;
 
@@ -32,7 +34,8 @@ struct SourceColumn {
   bool required = false;      ///< every row has a value
   bool needs_zone = false;    ///< it holds times without a zone
   bool is_inexact = false;    ///< values with different spellings can be equal, as in citext
-  std::string sql_type{};     ///< columns with the same one can be joined
+  std::string sql_type{};     ///< columns with the same one can be joined. It is PostgreSQL's name, if there is one
+  std::string collation{};    ///< in MySQL, which refuses to compare most pairs of different ones
   std::string date_format{};  ///< for the import's --date-format
   std::string yes_no{};       ///< for the import's --boolean
   std::string category{};     ///< as the user gave it
@@ -95,6 +98,8 @@ struct SourceTable {
   std::vector<ForeignKey> foreign_keys{};
   std::string unusable{};             ///< why it is left out whatever it holds; empty if it can be used
   std::vector<std::string> doubts{};  ///< what the user should check if it is used
+  Engine engine = Engine::postgres;
+  bool ignores_rollback = false;  ///< as in MyISAM and Aria
 
   std::string path{};                         ///< of a file
   std::vector<std::string> import_options{};  ///< what the import needs to read the file, such as --encoding
@@ -107,6 +112,7 @@ struct SourceTable {
   std::optional<std::size_t> owner_column{};  ///< as the user said
 
   std::string label_of(std::size_t column) const { return label + "." + columns[column].name; }
+  bool is_mysql() const { return engine == Engine::mysql; }
   bool all_usable(const Columns& some) const;
   bool all_required(const Columns& some) const;
   /// True if a key says that no two rows have the same values in these columns.
@@ -132,6 +138,9 @@ struct Source {
 
   /// Only the import from a database can join tables and compute ids.
   bool is_database() const { return !url.empty(); }
+  bool is_mysql() const { return !tables.empty() && tables.front().is_mysql(); }
+  /// The mirror then refuses to erase with SQL.
+  bool ignores_rollback() const;
 };
 
 }  // namespace holdfast::importer::draft

@@ -6,8 +6,8 @@
 #include <iterator>
 #include <set>
 
-#include "importer/draft/import_query.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/sql_text.h"
 
 namespace holdfast::importer::draft {
 namespace {
@@ -54,13 +54,16 @@ bool names_files(const SourceTable& table, const Words& words, const Values& val
   return most(has_file_extension) || (is_named_like_file(table, words) && !most(is_content));
 }
 
-UploadColumn describe(const SourceColumn& column, std::size_t at, const Values& values) {
-  UploadColumn out{at, "t." + sql_identifier(column.name), "add the folders that the app puts before it, if any"};
+UploadColumn describe(const SourceTable& table, std::size_t at, const Values& values) {
+  const SourceColumn& column = table.columns[at];
+  UploadColumn out{at, sql_column(table, at), "add the folders that the app puts before it, if any"};
   if (values.empty() ? any_listed(split_words(column.name), "url uri") : std::ranges::any_of(values, is_url)) {
-    out.path = fmt::format("regexp_replace({}, '^([a-z0-9]+:)?//[^/]*/?|^/|[?].*', '', 'g')", out.path);
+    out.path = fmt::format("regexp_replace({}, '^([a-z0-9]+:)?//[^/]*/?|^/|[?].*', ''{})", out.path,
+                           table.is_mysql() ? "" : ", 'g'");
     out.note = "the URL's path, not decoded. Exclude other sites' URLs, and remove a bucket's name";
   } else if (std::ranges::any_of(values, [](std::string_view value) { return value.starts_with('/'); })) {
-    out.path = fmt::format("ltrim({}, '/')", out.path);
+    out.path =
+        table.is_mysql() ? fmt::format("trim(LEADING '/' FROM {})", out.path) : fmt::format("ltrim({}, '/')", out.path);
     out.note = "remove the store's own folder, if the values begin with it";
   }
   if (std::set(values.begin(), values.end()).size() < values.size())
@@ -83,7 +86,7 @@ std::vector<UploadColumn> upload_columns(const SourceTable& table) {
     const std::string name = joined(words);
     has_path = has_path || is_listed(name, "path key filepath filekey storagepath storagekey objectkey s3key");
     const bool is_label = is_listed(name, "name title displayname originalname originalfilename");
-    (is_label ? labels : out).push_back(describe(column, at, values));
+    (is_label ? labels : out).push_back(describe(table, at, values));
   }
   // The name that a file had on the uploader's computer could be that of another file in the store.
   std::erase_if(out, [&](const UploadColumn& each) {

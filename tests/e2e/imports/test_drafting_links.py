@@ -1,4 +1,4 @@
-"""Drafts from databases without foreign keys. HOLDFAST_FULL=1 runs 200 random schemas, and HOLDFAST_SEED sets the first."""
+"""Drafts from databases without foreign keys. engines.py says how to select the random schemas."""
 import json
 import os
 import pty
@@ -6,16 +6,14 @@ import re
 import subprocess
 
 import pytest
-import yaml
 
+import engines
 from holdfast import BINARY, HANG_SECONDS, run
 from mirroring import draft_with_owners
 from postgres import MISSING, PASSWORD, Postgres
 from random_schema import MARKER, SchemaWithoutKeys
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
-FIRST_SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + (200 if os.environ.get("HOLDFAST_FULL") else 6))
 WIKI = """
 CREATE TABLE "user" (user_id int PRIMARY KEY, user_name text UNIQUE, user_email text NOT NULL);
 CREATE TABLE persona (persona_id int PRIMARY KEY, persona_user int UNIQUE);
@@ -40,6 +38,12 @@ def postgres():
         yield one
 
 
+@pytest.fixture(scope="module")
+def engine(request):
+    with engines.start(request.param) as one:
+        yield one
+
+
 @pytest.fixture(autouse=True)
 def password(monkeypatch):
     monkeypatch.setenv("PGPASSWORD", PASSWORD)
@@ -50,13 +54,8 @@ def draft(postgres, database, folder, *owners, check=True):
     return run("agreement", "new", postgres.url(database), "--country", "DE", "--force", "--json", *options, cwd=folder, check=check)
 
 
-def live_statements(folder):
-    collections = yaml.safe_load((folder / "mirror.yaml").read_text())["collections"]
-    return next(iter(collections.values()))["people"]["erase"]["sql"]
-
-
 def deleted_tables(folder):
-    return set(re.findall(r"DELETE FROM public.\"?(\w+)", " ".join(live_statements(folder))))
+    return set(re.findall(r"DELETE FROM public.\"?(\w+)", " ".join(engines.drafted_statements(folder))))
 
 
 def test_prefixed_links_are_followed_and_the_rest_is_listed(postgres, tmp_path):
@@ -91,7 +90,7 @@ def test_a_ticket_can_be_its_creators_rather_than_its_owners(postgres, tmp_path)
         CREATE TABLE tickets (id int PRIMARY KEY, owner int NOT NULL, creator int NOT NULL); INSERT INTO tickets VALUES (1, 1, 2)""")
     assert "If they belong to the person in creator" in draft(postgres, database, tmp_path).stdout
     draft(postgres, database, tmp_path, "tickets.creator")
-    assert "DELETE FROM public.tickets t WHERE t.creator = $1" in " ".join(live_statements(tmp_path))
+    assert "DELETE FROM public.tickets t WHERE t.creator = $1" in " ".join(engines.drafted_statements(tmp_path))
 
 
 def test_a_terminal_is_asked_about_a_doubtful_link(postgres, tmp_path):
@@ -106,14 +105,13 @@ def test_a_terminal_is_asked_about_a_doubtful_link(postgres, tmp_path):
     assert deleted_tables(tmp_path) == {"user", "persona", "remark"}
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_no_drafted_statement_deletes_another_persons_row(postgres, tmp_path, seed):
+@engines.on_each_engine
+def test_no_drafted_statement_deletes_another_persons_row(engine, tmp_path, seed):
     schema = SchemaWithoutKeys(seed)
-    database = postgres.create(schema.sql())
-    draft_with_owners(postgres.url(database), tmp_path, schema.owner_options())
-    everything = "".join(f"SELECT t::text FROM {table.name} t;" for table in schema.tables)
+    database = engine.create(schema.sql(engines.is_mysql(engine)))
+    draft_with_owners(engine.url(database), tmp_path, schema.owner_options())
+    everything = ";".join(f"SELECT * FROM {table.name}" for table in schema.tables)
     for person in schema.people.rows:
-        erasure = "".join(f"PREPARE s{n} AS {sql}; EXECUTE s{n}({person.values['id']!r});" for n, sql in enumerate(live_statements(tmp_path)))
-        left = set(MARKER.findall(postgres.sql(f"BEGIN; {erasure} {everything} ROLLBACK", database)))
+        left = set(MARKER.findall(engines.after_erasure(engine, database, engines.drafted_statements(tmp_path), person.values["id"], everything)))
         gone = {row for row in schema.rows if row.marker not in left}
         assert person in gone and not {row for row in gone if person not in row.people()}, f"see {tmp_path}"

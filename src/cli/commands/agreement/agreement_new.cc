@@ -68,7 +68,7 @@ Result<void> require_new_outputs(const NewOptions& options) {
     if (options.force || !std::filesystem::is_regular_file(path, ignored)) continue;
     return fail(Code::invalid, "cli.draft.exists", path,
                 fmt::format("this file exists, and nothing was written; name another, {}or replace it with --force",
-                            path == options.out && importer::postgres::is_url(options.sources.front())
+                            path == options.out && importer::sql::engine_of_url(options.sources.front())
                                 ? "add to it with --into, "
                                 : ""));
   }
@@ -77,6 +77,10 @@ Result<void> require_new_outputs(const NewOptions& options) {
 
 /// The URL without its secrets. Unlike display_url, it keeps parameters such as sslmode, which protect the import too.
 Result<std::string> url_for_commands(const std::string& url) {
+  if (importer::mysql::is_url(url)) {
+    HF_TRY(const importer::mysql::Url parsed, importer::mysql::parse_url(url));
+    return parsed.without_password();
+  }
   HF_TRY(const importer::postgres::Parameters parameters, importer::postgres::parse_url(url));
   std::map<std::string, std::string> parts(parameters.begin(), parameters.end());
   std::erase_if(parts, [](const auto& part) {
@@ -100,7 +104,11 @@ Result<std::string> url_for_commands(const std::string& url) {
 }
 
 Result<importer::draft::Source> read_database_source(const NewOptions& options) {
-  HF_TRY(importer::postgres::Connection connection, importer::postgres::Connection::open(options.sources.front()));
+  if (importer::mysql::is_url(options.sources.front()) && !(options.schemas.empty() && options.script.empty())) {
+    return fail(Code::invalid, "cli.draft.source", options.script.empty() ? "--schema" : "--script",
+                "omit this option for MySQL and MariaDB; the mirror copies the one database that the URL names");
+  }
+  HF_TRY(importer::sql::Connection connection, importer::sql::Connection::open(options.sources.front()));
   HF_TRY(const std::string url, url_for_commands(options.sources.front()));
   HF_TRY(importer::draft::Source source, importer::draft::read_catalogue(connection, url, options.schemas));
   HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
@@ -110,7 +118,7 @@ Result<importer::draft::Source> read_database_source(const NewOptions& options) 
 }
 
 Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
-  const bool is_database = options.sources.size() == 1 && importer::postgres::is_url(options.sources.front());
+  const bool is_database = options.sources.size() == 1 && importer::sql::engine_of_url(options.sources.front());
   if (is_database ? !(options.files.encoding + options.files.separator).empty() : !options.schemas.empty()) {
     return fail(Code::invalid, "cli.draft.source", "",
                 "--schema is for a database, and --encoding and --separator are for files");
@@ -121,7 +129,8 @@ Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
     return each.find("://") != std::string::npos || importer::postgres::without_password(each) != each;
   };
   if (std::ranges::any_of(options.sources, is_address)) {
-    return fail(Code::invalid, "cli.draft.source", "", "expected CSV or .xlsx files, or one postgres:// URL");
+    return fail(Code::invalid, "cli.draft.source", "",
+                "expected CSV or .xlsx files, or one postgres:// or mysql:// URL");
   }
   importer::draft::FileOptions files = options.files;
   files.samples = !options.no_sample;
@@ -249,14 +258,17 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
       drafted.source, drafted.proposal, caller, options.timezone.empty() ? "UTC" : options.timezone);
   if (commands.uses_zone && options.timezone.empty()) {
     drafted.proposal.doubts.push_back(
-        {"times", "some have no zone, and the commands treat them as UTC. If they are local times, use --timezone"});
+        {"times", fmt::format("some have no zone, and the {} them as UTC. If they are local times, use --timezone",
+                              drafted.source.is_mysql() ? "mapping treats" : "commands treat")});
   }
   if (!options.timezone.empty() && options.timezone != "UTC") {
     for (const std::string& column : commands.named_utc) {
       drafted.proposal.doubts.push_back(
-          {column,
-           "its name says UTC, but its command reads all times in the zone of --timezone. Correct the "
-           "command, or leave the column out with --exclude"});
+          {column, drafted.source.is_mysql()
+                       ? "its name says UTC, but the mapping reads all times in the zone of --timezone. Leave the "
+                         "column out with --exclude"
+                       : "its name says UTC, but its command reads all times in the zone of --timezone. Correct the "
+                         "command, or leave the column out with --exclude"});
     }
   }
   drafted.caller = words;
@@ -367,19 +379,7 @@ void print_proposal(const importer::draft::Proposal& proposal, const std::string
   print_line("");
 }
 
-void print_draft(const Drafted& drafted, const NewOptions& options) {
-  print_proposal(drafted.proposal, options.out);
-  print_keys(drafted.keyed, options.out);
-  print_line("To try it with test data: " + dev_command(drafted, options));
-  const bool has_mirror = !drafted.mapping.empty() && drafted.has_mirror;
-  if (has_mirror) {
-    print_line(fmt::format(
-        "\nReview how {0} erases a person. Prefer the app's own deletion, as an HTTP call or a program.\n"
-        "The drafted SQL follows only declared foreign keys; 'holdfast mirror preview ID' shows its effect.\n"
-        "Once the agreement is in force, copy the tables and follow them:\n"
-        "  holdfast mirror run {0} {1}",
-        shell_word(drafted.mapping), drafted.caller));
-  }
+void print_imports(const Drafted& drafted, const NewOptions& options, bool has_mirror) {
   print_line(
       fmt::format("\n{} import in this order{}:",
                   has_mirror ? "Or remove 'mirrored-by' from the agreement, and" : "Once it is in force,",
@@ -389,6 +389,30 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   } else {
     print_line(fmt::format("  sh {}     # {}", shell_word(options.script),
                            counted(drafted.imports.size(), "command", "commands")));
+  }
+}
+
+void print_draft(const Drafted& drafted, const NewOptions& options) {
+  print_proposal(drafted.proposal, options.out);
+  print_keys(drafted.keyed, options.out);
+  print_line("To try it with test data: " + dev_command(drafted, options));
+  const bool has_mirror = !drafted.mapping.empty() && drafted.has_mirror;
+  if (has_mirror) {
+    print_line(fmt::format(
+        "\nReview how {0} erases a person. Prefer the app's own deletion, as an HTTP call or a program.\n"
+        "{2}"
+        "Once the agreement is in force, copy the tables and follow them:\n"
+        "  holdfast mirror run {0} {1}",
+        shell_word(drafted.mapping), drafted.caller,
+        drafted.source.ignores_rollback()
+            ? ""
+            : "The drafted SQL follows only declared foreign keys; 'holdfast mirror preview ID' shows its effect.\n"));
+  }
+  if (!drafted.source.is_mysql()) {
+    print_imports(drafted, options, has_mirror);
+  } else if (!has_mirror) {
+    return print_line(
+        "\nOnly a mirror can copy from MySQL and MariaDB, and this draft lacks its mapping or its party.");
   }
   print_line("Then read a person:\n  " + drafted.read);
 }
@@ -431,8 +455,9 @@ void print_steps_after_into(const DraftTarget& target, const std::string& mappin
 }
 
 Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
-  if (!importer::postgres::is_url(options.sources.front()))
-    return fail(Code::invalid, "cli.draft.source", "--into", "expected the postgres:// URL of the app's database");
+  if (!importer::sql::engine_of_url(options.sources.front()))
+    return fail(Code::invalid, "cli.draft.source", "--into",
+                "expected the postgres:// or mysql:// URL of the app's database");
   const std::string zone = options.timezone.empty() ? "UTC" : options.timezone;
   HF_CHECK(importer::Zone::parse(zone));
   Drafted drafted;
@@ -444,8 +469,9 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
   }
   HF_TRY(drafted.source, read_linked_source(options));
   HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
-  HF_TRY(const DraftTarget target, DraftTarget::read({options.into, options.rules, options.answers.app,
-                                                      options.container, options.answers.keep, options.allow_abroad}));
+  HF_TRY(const DraftTarget target,
+         DraftTarget::read({options.into, options.rules, options.answers.app, options.container, options.answers.keep,
+                            options.allow_abroad, drafted.source.is_mysql()}));
   HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal));
   HF_CHECK(target.write(options.into, propose_staff_term(target, document, drafted.source, drafted.proposal)));
   HF_CHECK(target.write(drafted.mapping,
@@ -495,7 +521,7 @@ void add_source_options(CLI::App& command, NewOptions& options) {
       "The column that says whose rows a table holds, as TABLE.COLUMN[=TABLE.COLUMN]; may be repeated");
   add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");
   add("--exclude", corrections.excluded, "Leave out a TABLE or a TABLE.COLUMN; may be repeated");
-  add("--schema", options.schemas, "Read only this schema of the database; may be repeated");
+  add("--schema", options.schemas, "Read only this schema of PostgreSQL; may be repeated");
   add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
   add("--encoding", options.files.encoding, "Character encoding of the files that are not UTF-8, such as windows-1252");
   add("--separator", options.files.separator, "Column separator of the files (default: detected)");
@@ -507,12 +533,14 @@ void add_source_options(CLI::App& command, NewOptions& options) {
 
 void add_agreement_new(CLI::App& group, Session& session) {
   const auto options = std::make_shared<NewOptions>();
-  CLI::App* command = add_command(group, session, "new", "Draft an agreement from CSV files or a PostgreSQL database",
+  CLI::App* command = add_command(group, session, "new", "Draft an agreement from CSV files or a database",
                                   "  holdfast agreement new customers.csv orders.csv\n"
                                   "  holdfast agreement new postgres://app@db/shop --country DE --operator acme "
                                   "--trustee keeper --overseer dpo --dir hf",
                                   [&session, options] { return draft_agreement(*options, session.json); });
-  command->add_option("SOURCE", options->sources, "CSV or .xlsx files with a header row, or one postgres:// URL")
+  command
+      ->add_option("SOURCE", options->sources,
+                   "CSV or .xlsx files with a header row, or one postgres:// or mysql:// URL")
       ->required();
   command->add_option("--output,-o", options->out, "Output file")->capture_default_str();
   command->add_option("--script", options->script, "Write the import commands to this shell script");
@@ -530,7 +558,7 @@ void add_agreement_new(CLI::App& group, Session& session) {
     into->excludes(other);
   command
       ->add_option("--container", options->container,
-                   "PostgreSQL's container in the app's workload (default: the one in workload.yaml)")
+                   "The database's container in the app's workload (default: the one in workload.yaml)")
       ->needs(into);
 }
 

@@ -10,13 +10,13 @@ struct DraftTarget {
   struct Options {
     std::string path, rules;
     std::string app, container, keep;  ///< empty: not given
-    bool allows_abroad = false;
+    bool allows_abroad = false, is_mysql = false;
   };
   Options options;
   std::string document{};
   agreement::PlanPtr plan{};
   std::string app{};
-  std::string container{};  ///< PostgreSQL's; empty unless the app is a workload under runc
+  std::string container{};  ///< the database's; empty unless the app is a workload under runc
 
   /// Errors: the agreement's first finding; invalid "cli.draft.into".
   static Result<DraftTarget> read(Options options);

@@ -19,6 +19,7 @@
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/data/import_database.h"
+#include "importer/mysql/url.h"
 #include "importer/deferred/import_deferred.h"
 #include "cli/commands/data/import_dry_run.h"
 #include "cli/commands/data/import_sum.h"
@@ -325,6 +326,11 @@ Result<void> prepare_database(ImportOptions& options) {
 
 /// What can be told to be wrong before anything is asked of the server.
 Result<void> prepare(ImportOptions& options) {
+  if (importer::mysql::is_url(options.file)) {
+    return fail(Code::invalid, "cli.import.mysql", "",
+                "import does not read MySQL or MariaDB; draft a mapping with 'holdfast agreement new URL', and copy the "
+                "tables with 'holdfast mirror run'");
+  }
   if (!options.timezone.empty()) {
     HF_TRY(options.mapping.writing.zone, importer::Zone::parse(options.timezone));  // before there are threads
   }

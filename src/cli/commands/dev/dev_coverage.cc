@@ -33,8 +33,9 @@ Result<std::string> describe_coverage(const std::string& url, const mirror::Mapp
       covered.insert(std::move(name));
     }
   }
-  HF_TRY(draft::Source source, draft::read_catalogue(connection, url, {}));
-  HF_CHECK(draft::sample_tables(connection, source, [](std::uint64_t, std::uint64_t) {}));
+  importer::sql::Connection database(std::move(connection));
+  HF_TRY(draft::Source source, draft::read_catalogue(database, url, {}));
+  HF_CHECK(draft::sample_tables(database, source, [](std::uint64_t, std::uint64_t) {}));
   draft::infer_keys(source);
   HF_TRY(const draft::Proposal proposal, draft::propose(source));
   std::vector<std::string> personal;

@@ -1,0 +1,18 @@
+// Names and values as each engine's SQL writes them.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "importer/draft/source.h"
+
+namespace holdfast::importer::draft {
+
+std::string sql_identifier(Engine engine, std::string_view name);
+std::string sql_name(const SourceTable& table);
+/// As in "t.email".
+std::string sql_column(const SourceTable& table, std::size_t column, std::string_view alias = "t");
+/// The column's value as a text. MySQL gives bytes as hexadecimal digits, and compares the text byte for byte.
+std::string sql_column_text(const SourceTable& table, std::size_t column, std::string_view alias = "t");
+
+}  // namespace holdfast::importer::draft
