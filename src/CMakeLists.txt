@@ -156,10 +156,10 @@ holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep wor
   LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
-# Follows an app's PostgreSQL. It uses the server's row parser to compare values.
-holdfast_room(mirror FOLDERS source residue state sync erasure rights
+# Follows an app's database. It uses the server's row parser to compare values.
+holdfast_room(mirror FOLDERS source residue state sync erasure rights postgres mysql
   USES mirror_stores importer_draft importer_sql importer_mysql importer_postgres importer_table written ingest fetch agreement base
-  LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+  LIBS ZLIB::ZLIB PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster

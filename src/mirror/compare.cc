@@ -164,7 +164,7 @@ Result<std::uint64_t> compare(const Mapping& mapping, const std::string& folder,
                               const std::function<void(std::uint64_t)>& progress) {
   HF_TRY(const agreement::PlanPtr plan, fetch_agreement(vault));
   HF_TRY(Connection database, connect_to_source(mapping));
-  HF_CHECK(database.run_script("SET default_transaction_read_only = on"));
+  HF_CHECK(database.set_read_only());
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
   HF_TRY(Database scratch, Database::open("", kComparisonSchema));
   Comparison comparison{database, vault, report, progress, std::move(scratch)};

@@ -2,10 +2,10 @@
 
 #include "base/disk_space.h"
 #include "base/plain.h"
+#include "mirror/postgres/set_up.h"
 #include "mirror/rights/rights_keeper.h"
 #include "mirror/server_report.h"
 #include "mirror/session.h"
-#include "mirror/source/set_up.h"
 #include "mirror/state/withheld.h"
 #include "mirror/sync/restoration.h"
 
@@ -17,7 +17,7 @@ Result<void> run_session(Mirror& mirror, const RunOptions& options) {
   HF_TRY(Connection control, connect_to_source(mirror.mapping));
   if (options.sets_up) HF_CHECK(store_slot_settings(control));
   HF_TRY(Connection reader, connect_to_source(mirror.mapping));
-  HF_CHECK(reader.run_script("SET default_transaction_read_only = on"));
+  HF_CHECK(reader.set_read_only());
   HF_TRY(const auto watchdog, Watchdog::start(mirror.mapping, reader));
   Session session(mirror, std::move(control), std::move(reader), *watchdog);
   Result<void> ended = session.start();
@@ -31,7 +31,7 @@ void note_failure(Mirror& mirror, const Error& error) {
   mirror.health.problems = {mirror.outage};
   // Every user of the machine can read the status, and other errors may name a row or a file.
   const Error shown =
-      error.slug.starts_with("http.") || error.slug == "mirror.state" || error.slug == "cli.postgres.connect"
+      error.slug.starts_with("http.") || error.slug == "mirror.state" || importer::sql::is_unreachable(error)
           ? error
           : Error(error.code, error.slug, "",
                   is_out_of_space(error) ? "the disk is full" : "see 'holdfast mirror status'");

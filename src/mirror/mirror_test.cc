@@ -7,8 +7,8 @@
 
 #include "base/process.h"
 #include "mirror/erasure/erasures.h"
+#include "mirror/postgres/slot.h"
 #include "mirror/source/placeholders.h"
-#include "mirror/source/slot.h"
 #include "mirror/status.h"
 #include "mirror/sync/new_tables.h"
 

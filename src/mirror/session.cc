@@ -10,7 +10,6 @@
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
 #include "mirror/sync/restoration.h"
-#include "mirror/sync/streamed_files.h"
 
 namespace holdfast::mirror {
 
@@ -19,7 +18,7 @@ using namespace std::chrono_literals;
 Result<void> Session::report_progress(const std::string& activity) {
   if (Clock::now() < next_report_) return {};
   next_report_ = Clock::now() + 2s;
-  HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
+  HF_TRY(const Slot slot, feed_->read_slot());
   mirror_.health.retained_bytes = slot.retained_bytes;
   const std::string before = std::exchange(mirror_.health.activity, activity);
   Result<void> reported = mirror_.report();
@@ -33,6 +32,29 @@ Result<void> Session::check_catalogue() {
     if (table != catalogue_.at(name)) return restart(fmt::format("the table {} has changed", to_plain(name)));
   }
   return {};
+}
+
+/// Fails if the database is no longer the one that the session began with.
+Result<Slot> Session::check_source() {
+  HF_TRY(Slot slot, feed_->read_slot());
+  mirror_.health.retained_bytes = slot.retained_bytes;
+  if (slot.publication != slot_.publication) return restart("the publication has changed");
+  if (slot.started != slot_.started) return restart(std::string(feed_->words().loss));
+  HF_CHECK(check_catalogue());
+  return slot;
+}
+
+/// A feed that polls does so at once for a command, an erasure, or the end of a copy.
+void Session::hurry_feed(bool is_asked) {
+  if (feed_->interval() == 0ms) return;
+  const bool awaits_copy = !has_caught_up_ && (!is_copying_ || !knows_people_);
+  const auto is_polled = [](const TableSync& each) { return each.source().is_polled(); };
+  if (awaits_copy || (next_poll_ == Clock::time_point() && std::ranges::any_of(tables_, is_polled)))
+    feed_->hurry(markers_.front().first);
+  const UnixMillis awaited = mirror_.checks.awaited_time();
+  const auto marker = std::ranges::upper_bound(markers_, awaited, {}, &std::pair<std::int64_t, UnixMillis>::second);
+  if (awaited >= reached_at_ && awaited > 0 && marker != markers_.end()) feed_->hurry(marker->first);
+  if (is_asked) feed_->hurry(markers_.back().first);
 }
 
 Result<void> Session::check_vault() {
@@ -64,18 +86,16 @@ Result<void> Session::confirm_position() {
   if (applied_ > state_.setting("position").number) state_.set("position", applied_);
   state_.set("current at", mirror_.health.current_at);
   HF_CHECK(state_.commit());
-  stream_->confirm(applied_);
+  feed_->confirm(applied_);
   return {};
 }
 
-Result<void> Session::check_everything() {
+Result<void> Session::check_everything(bool is_asked) {
   const UnixMillis time = now();
   const auto begun = Clock::now();
-  HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
-  mirror_.health.retained_bytes = slot.retained_bytes;
-  if (slot.publication != slot_.publication) return restart("the publication has changed");
+  HF_TRY(const Slot slot, check_source());
   if (state_.setting("repair").text == "asked") return restart("a repair was requested");
-  HF_CHECK(check_catalogue());
+  mirror_.health.poll_ms = feed_->interval().count();
   HF_TRY(mirror_.health.attention, find_new_tables(control_, state_, mirror_.mapping, catalogue_));
   if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);
   if (begun >= next_hook_check_) check_hooks();
@@ -100,6 +120,7 @@ Result<void> Session::check_everything() {
   HF_CHECK(mirror_.report());
   if (markers_.size() >= 3600) markers_.pop_back();
   markers_.emplace_back(slot.end_of_log, time);
+  hurry_feed(is_asked);
   // Large catalogues and long lists of pauses take at most a tenth of the time.
   next_check_ = Clock::now() + std::clamp<Clock::duration>(10 * (Clock::now() - begun), 1s, 10s);
   return {};
@@ -107,12 +128,13 @@ Result<void> Session::check_everything() {
 
 Result<void> Session::apply(const Changes& changes) {
   for (auto waited = 0ms;; waited += 2ms) {
-    HF_TRY(const bool is_visible, are_visible(control_, changes.transactions));
+    HF_TRY(const bool is_visible, feed_->are_visible(changes));
     if (is_visible) break;
     if (waited > 500ms) HF_CHECK(report_progress("waiting for a commit that a synchronous standby has not confirmed"));
     std::this_thread::sleep_for(2ms);
   }
   if (!changes.truncated.empty() || !changes.unreadable.empty()) HF_CHECK(check_catalogue());
+  if (changes.needs_identity_check) HF_CHECK(check_source());
   for (TableSync& table : tables_) {
     const auto& read = table.source().tables();
     // After a TRUNCATE, a row with the same id is another row, and cannot vouch for a deletion.
@@ -125,12 +147,12 @@ Result<void> Session::apply(const Changes& changes) {
     }
     HF_CHECK(table.apply(changes));
   }
-  return remember_streamed_files(reader_, state_, mirror_.mapping, catalogue_, changes);
+  return feed_->finish(changes);
 }
 
 /// Returns false as soon as the vault has responded and there is no backlog.
 bool Session::wait_for_backlog(bool is_within_transaction) {
-  while (!stream_->has_backlog(is_within_transaction)) {
+  while (!feed_->has_backlog(is_within_transaction)) {
     if (!outbox_.is_busy_after(10ms)) return false;
   }
   return true;
@@ -142,9 +164,9 @@ Result<bool> Session::apply_batches(std::chrono::milliseconds patience) {
   // Removals, erasures and the slot wait for all of them.
   constexpr int kBatchesMax = 4;
   for (int count = 1;; ++count) {
-    HF_TRY(const Changes changes, stream_->take(patience));
+    HF_TRY(const Changes changes, feed_->take(patience));
     if (changes.is_partial && changes.events > 0) {
-      HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
+      HF_TRY(const Slot slot, feed_->read_slot());
       state_.set("partial until", slot.end_of_log);
     }
     HF_CHECK(apply(changes));
@@ -165,6 +187,8 @@ Result<bool> Session::settle(bool is_between_transactions) {
       is_between_transactions && std::ranges::none_of(broken_, is_people) && mirror_.erasures.has_deleted_people();
   const auto check = [this]() -> Result<void> {
     HF_CHECK(check_catalogue());
+    for (const CollectionMapping& people : mirror_.mapping.people())
+      HF_CHECK(engine_of(control_).check_conditions(control_, catalogue_, people));
     // Somebody who has also asked the vault needs the app's hook, and not only a soft delete.
     return mirror_.erasures.receive_notices([this] { return check_vault(); });
   };
@@ -260,7 +284,7 @@ Result<void> Session::follow_once() {
     mirror_.checks.hurry();
   }
   if (is_asked || Clock::now() >= next_check_) {
-    HF_CHECK(check_everything());
+    HF_CHECK(check_everything(is_asked));
     is_poll_due_ = true;
   }
   HF_TRY(is_partial_, apply_batches(is_settled_ || is_partial_ ? 25ms : 0ms));

@@ -5,7 +5,7 @@
 #include "base/service_status.h"
 #include "mirror/erasure/checks.h"
 #include "mirror/erasure/erasures.h"
-#include "mirror/source/slot.h"
+#include "mirror/source/change_feed.h"
 #include "mirror/status.h"
 #include "mirror/sync/file_copies.h"
 
@@ -65,8 +65,8 @@ class Session {
   void forget_unmapped();
   bool is_other_database() const;
   bool is_slot_lost() const;
-  Result<void> check_continuity(Connection& replication);
-  Result<void> open_slot(Connection replication);
+  Result<void> check_continuity();
+  Result<void> open_slot();
   Result<void> identify_people();
   void announce(std::string activity);
   Result<void> report_progress(const std::string& activity);
@@ -89,10 +89,12 @@ class Session {
   bool wait_for_backlog(bool is_within_transaction);
   Result<bool> settle(bool is_between_transactions);
   Result<void> check_catalogue();
+  Result<Slot> check_source();
+  void hurry_feed(bool is_asked);
   void check_hooks();
   Result<void> check_vault();
   Result<void> advance_checks();
-  Result<void> check_everything();
+  Result<void> check_everything(bool is_asked);
   Result<void> confirm_position();
   void note_people_known();
   Result<void> save_state(UnixMillis followed_at);
@@ -106,12 +108,13 @@ class Session {
   agreement::PlanPtr plan_;
   Catalogue catalogue_;
   Slot slot_;
-  std::string system_;  ///< as identify_source names the database
+  std::string system_;  ///< as the feed names the database
   std::deque<TableSync> tables_;
   Outbox outbox_{state_, mirror_.vault};
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
   std::string publication_hazard_;                ///< what keeps the publication from breaking the app's updates
-  std::unique_ptr<ChangeStream> stream_;
+  std::unique_ptr<ChangeFeed> feed_ =
+      engine_of(control_).create_feed({mirror_.mapping, catalogue_, control_, reader_, watchdog_, state_});
   /// A poll is one statement, and the stream's rows are read meanwhile. The first poll opens these.
   std::unique_ptr<Connection> poller_;
   std::unique_ptr<Watchdog> poller_watchdog_;

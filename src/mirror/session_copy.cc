@@ -28,7 +28,8 @@ Result<void> Session::keep_up(const std::string& activity) {
   next_check_ = {};
   do {
     HF_CHECK(follow_once());
-  } while (reached_at_ < begun && Clock::now() < deadline);
+    // A feed that polls would keep the copy waiting for its next poll.
+  } while ((feed_->interval().count() > 0 ? feed_->is_in_poll() : reached_at_ < begun) && Clock::now() < deadline);
   mirror_.health.activity = before;
   const bool is_erasing = !state_.value("SELECT 1 FROM checks WHERE since > ? LIMIT 1", {begun - 60'000}).is_null;
   next_round_ = Clock::now() + (is_erasing ? kShortRoundInterval : kRoundInterval);
@@ -139,24 +140,12 @@ Result<void> Session::plan_copies() {
   return state_.commit();
 }
 
-/// A transaction that was running when a table joined the publication can hide that table from this connection. The
-/// stream therefore passes those transactions, and a new connection begins after them.
 Result<void> Session::await_publication() {
   announce("waiting for the transactions from before a table was published");
-  HF_TRY(const auto newest, control_.query("SELECT pg_current_xact_id()"));
-  for (std::int64_t oldest = 0; oldest < to_number(newest.at(0)[0]);) {
+  HF_CHECK(feed_->await_publication([this](bool confirms) -> Result<void> {
     HF_CHECK(follow_once());
-    HF_TRY(const auto running, control_.query("SELECT pg_snapshot_xmin(pg_current_snapshot())"));
-    oldest = to_number(running.at(0)[0]);
-  }
-  // A commit that has not waited for the disk precedes this one in the log.
-  HF_TRY(const auto end, control_.query("SELECT pg_current_wal_insert_lsn() - '0/0', pg_current_xact_id()"));
-  for (std::int64_t confirmed = 0; confirmed < to_number(end.at(0)[0]);) {
-    HF_CHECK(follow_once());
-    HF_CHECK(confirm_position());
-    HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
-    confirmed = slot.confirmed;
-  }
+    return confirms ? confirm_position() : Result<void>();
+  }));
   state_.set("members", new_members_);
   HF_CHECK(state_.commit());
   return restart("a table has joined the publication");
@@ -191,7 +180,7 @@ Result<void> Session::copy() {
 Result<std::int64_t> Session::poll(TableSync& table, const TableSync::ScanHooks& hooks) {
   if (!poller_) {
     HF_TRY(Connection connection, connect_to_source(mirror_.mapping));
-    HF_CHECK(connection.run_script("SET default_transaction_read_only = on"));
+    HF_CHECK(connection.set_read_only());
     HF_TRY(poller_watchdog_, Watchdog::start(mirror_.mapping, connection));
     poller_ = std::make_unique<Connection>(std::move(connection));
   }

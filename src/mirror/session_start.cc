@@ -11,7 +11,6 @@
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
 #include "mirror/sync/restoration.h"
-#include "mirror/sync/streamed_files.h"
 
 namespace holdfast::mirror {
 
@@ -146,8 +145,8 @@ Result<void> Session::open_tables(bool is_strict) {
     }
   }
   check_hooks();
-  if (auto published = update_publication(control_, mirror_.mapping, catalogue_); !published) {
-    HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
+  if (auto published = feed_->publish(); !published) {
+    HF_TRY(const Slot slot, feed_->read_slot());
     const bool is_same = slot.publication == state_.setting("publication").text;
     if (is_strict || !is_same || published.error().code == Code::unavailable) return published;
     const auto is_hazard = [](const auto& each) {
@@ -157,17 +156,14 @@ Result<void> Session::open_tables(bool is_strict) {
         published.error().what;
   }
   HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
-  HF_TRY(const std::string unpublish, unmapped_tables_statement(control_, mirror_.mapping, catalogue_));
-  if (!unpublish.empty()) {
-    health.warnings.push_back(
-        "tables outside the mapping are published, so their updates fail if they lose their primary key. Run: " +
-        to_plain(unpublish));
-  }
+  HF_TRY(auto warnings, feed_->find_warnings());
+  std::ranges::move(warnings, std::back_inserter(health.warnings));
   std::map<std::string, std::vector<std::string>> polled;  // by the reason
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     auto source = open_source(mapped);
     if (source) {
       add_warnings(*source);
+      feed_->prepare(*source);
       if (source->is_polled()) polled[source->why_polled()].push_back(mapped.table);
       tables_.emplace_back(state_, mirror_.vault, outbox_, reader_, *std::move(source));
       continue;
@@ -200,7 +196,8 @@ void Session::forget_unmapped() {
     for (const char* const statement :
          {"DELETE FROM rows WHERE collection = ?", "DELETE FROM links WHERE collection = ?",
           "DELETE FROM retries WHERE collection = ?", "DELETE FROM removals WHERE collection = ?",
-          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?"}) {
+          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?",
+          "DELETE FROM checksums WHERE collection = ?"}) {
       state_.run(statement, {row[0].number});
     }
     People(state_).leave_collection(row[0].number);
@@ -217,8 +214,8 @@ bool Session::is_other_database() const {
 bool Session::is_slot_lost() const { return !slot_.is_usable || slot_.confirmed > state_.setting("position").number; }
 
 /// Begins a restoration if the ids may have gone to other people since the state last saw the database.
-Result<void> Session::check_continuity(Connection& replication) {
-  HF_TRY(system_, identify_source(replication));
+Result<void> Session::check_continuity() {
+  HF_TRY(system_, feed_->identify());
   Restoration restoration(state_);
   // A physical backup has the same identifier, but no slot. A slot that is ahead shows that the state is an old one.
   bool is_broken = restoration.is_saved_state() || is_other_database() ||
@@ -264,9 +261,8 @@ Result<void> Session::identify_people() {
   return state_.commit();
 }
 
-Result<void> Session::open_slot(Connection replication) {
-  const Mapping& mapping = mirror_.mapping;
-  HF_TRY(slot_, read_slot(control_, mapping));
+Result<void> Session::open_slot() {
+  HF_TRY(slot_, feed_->read_slot());
   const std::int64_t position = state_.setting("position").number;
   const std::string known = state_.setting("members").text;
   const auto has_joined = [&](const Table* table) {
@@ -296,16 +292,16 @@ Result<void> Session::open_slot(Connection replication) {
   }
   if (is_other || is_lost || is_republished) {
     const std::string_view why = is_other  ? "the database was restored or replaced"
-                                 : is_lost ? "the slot was lost"
+                                 : is_lost ? feed_->words().loss
                                            : "the publication has changed";
     if (position > 0)
       state_.set("last copy",
                  fmt::format("at {:.19} UTC, all tables were compared again, because {}", to_rfc3339(now()), why));
-    announce("creating the replication slot, which waits for running transactions");
+    announce(std::string(feed_->words().reset));
     HF_CHECK(state_.commit());
     HF_CHECK(mirror_.report());
-    HF_CHECK(create_slot(replication, control_, mapping));
-    HF_TRY(slot_, read_slot(control_, mapping));
+    HF_CHECK(feed_->reset());
+    HF_TRY(slot_, feed_->read_slot());
     state_.set("position", slot_.confirmed);
     state_.set("partial until", {});
   } else if (has_new_member) {
@@ -316,9 +312,7 @@ Result<void> Session::open_slot(Connection replication) {
   state_.set("publication", slot_.publication);
   state_.set("members", members);
   HF_CHECK(state_.commit());
-  HF_CHECK(start_replication(replication, mapping, catalogue_));
-  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_, watchdog_,
-                                           columns_of_files(mapping, catalogue_));
+  HF_CHECK(feed_->start(tables_));
   applied_ = slot_.confirmed;
   return {};
 }
@@ -327,18 +321,12 @@ Result<void> Session::start() {
   Health& health = mirror_.health;
   const bool is_first_run = state_.setting("position").is_null;
   HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
-  HF_TRY(Connection replication, check_prerequisites(control_, mirror_.mapping, catalogue_, is_first_run));
-  HF_TRY(slot_, read_slot(control_, mirror_.mapping));
+  HF_CHECK(feed_->check_prerequisites(is_first_run));
+  HF_TRY(slot_, feed_->read_slot());
   health.retained_bytes = slot_.retained_bytes;
   HF_CHECK(open_vault());
   health.problems.clear();
   health.warnings.clear();
-  if (!slot_.limits_log) {
-    HF_TRY(const Hosting hosting, read_hosting(control_));
-    health.warnings.push_back(
-        "while the mirror is stopped, PostgreSQL keeps its log without limit and can fill its disk. Set one, in MB: " +
-        setting_advice(hosting, "max_slot_wal_keep_size", "20480"));
-  }
   HF_CHECK(remember_tables(control_, state_, mirror_.mapping, is_first_run));
   forget_unmapped();
   recover_sent_rows(state_);
@@ -348,12 +336,12 @@ Result<void> Session::start() {
   // The database or the agreement may have changed since an inspection.
   state_.run("UPDATE checks SET outcome = NULL, due = 0");
   HF_CHECK(open_tables(is_first_run));
-  HF_CHECK(check_continuity(replication));
+  HF_CHECK(check_continuity());
   HF_CHECK(mirror_.erasures.finish_erasing());
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
   state_.set("copying", 1);
   HF_CHECK(begin_repair());
-  HF_CHECK(open_slot(std::move(replication)));
+  HF_CHECK(open_slot());
   return identify_people();
 }
 

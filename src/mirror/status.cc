@@ -304,6 +304,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"last_copy", state.setting("last copy").text},
                  {"updated_at_ms", now()},
                  {"current_at_ms", health.current_at},
+                 {"poll_ms", health.poll_ms},
                  {"problems", json::value_from(health.problems)},
                  {"attention", json::value_from(health.attention)},
                  {"copying", is_copying},
@@ -393,7 +394,8 @@ Result<json::object> read_status(const std::string& folder) {
   out["lag_seconds"] =
       current_at == 0 ? json::value() : json::value(std::max<UnixMillis>(now() - current_at, 0) / 1000);
   const bool is_current = out["running"] == true && json_items(out, "problems").empty() &&
-                          json_member(out, "copying") != true && now() - current_at <= kCurrentLagMax;
+                          json_member(out, "copying") != true &&
+                          now() - current_at <= kCurrentLagMax + number_in(out, "poll_ms");
   out["current"] = is_current;
   add_rights_status(folder, out);
   return std::move(out);

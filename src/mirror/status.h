@@ -16,6 +16,7 @@ struct Health {
   std::string activity = "starting";
   UnixMillis current_at = 0;  ///< the vault has every change that was committed before this time
   std::int64_t retained_bytes = 0;
+  UnixMillis poll_ms = 0;              ///< as ChangeFeed::interval
   bool may_open_app = false;           ///< a restored app need not wait for the collections that are stopped
   std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
   std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing

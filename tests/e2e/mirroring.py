@@ -167,6 +167,9 @@ class Shop(Mirror):
         # The mirror must find the server again after a restart.
         config = self.server.dir / "holdfast.yaml"
         config.write_text(config.read_text().replace("127.0.0.1:0", self.server.url.removeprefix("https://"), 1))
+        self.create(postgres, options)
+
+    def create(self, postgres, options):
         self.postgres, self.database = postgres, postgres.create(SCHEMA + ROWS, options)
         if not postgres.sql("SELECT 1 FROM pg_roles WHERE rolname = 'mirror'"):
             postgres.sql(f"CREATE ROLE mirror LOGIN REPLICATION PASSWORD '{PASSWORD}'")

@@ -220,7 +220,8 @@ tl::unexpected<Error> Connection::last_error() const {
 }
 
 Result<void> Connection::check_warnings() {
-  if (mysql_warning_count(handle_.get()) == 0) return {};
+  const unsigned count = mysql_warning_count(handle_.get());
+  if (count == 0) return {};
   HF_TRY(const auto warnings, query_leniently("SHOW WARNINGS"));
   if (warnings.empty()) {
     return fail(Code::invalid, "cli.mysql.query", display_,
@@ -231,7 +232,8 @@ Result<void> Connection::check_warnings() {
     if (warning[0] != "Note" && !is_harmless_warning(number))
       return statement_error(number, "", warning.at(2).value_or(""), display_);
   }
-  return {};
+  // The server lists at most max_error_count of them, which only an administrator of MySQL may raise.
+  return warnings.size() < count ? Result<void>(statement_error(0, "", "", display_)) : Result<void>();
 }
 
 Result<void> Connection::run(const std::string& sql, const std::vector<std::string>& parameters, Warnings warnings,

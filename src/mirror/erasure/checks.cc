@@ -94,6 +94,13 @@ void Checks::hurry() {
   rests_until_ = stores_due_ = search_rests_until_ = 0;
 }
 
+UnixMillis Checks::awaited_time() {
+  constexpr const char* kLatestStep = R"(
+    SELECT max(max(c.since, coalesce(p.since, 0), coalesce(deleted_at, 0), iif(outcome IS NULL, 0, coalesce(ended, 0))))
+    FROM checks c LEFT JOIN people p USING (subject))";
+  return state_.value(kLatestStep).number;
+}
+
 bool Checks::note_poll(UnixMillis polled_at) {
   constexpr const char* kWaiting = R"(
     SELECT 1 FROM copies k CROSS JOIN checks c CROSS JOIN former_rows f ON f.subject = c.subject AND f.collection = k.collection

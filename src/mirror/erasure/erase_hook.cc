@@ -43,14 +43,14 @@ Result<PlaceholderValues> read_placeholders(Connection& database, const Catalogu
   const std::string columns = columns_sql(people.erase);
   if (columns.empty()) return out;
   HF_TRY(const std::string from, from_sql(catalogue, people));
-  const std::string own =
-      fmt::format("SELECT DISTINCT {} FROM {} WHERE {} = $1", columns, from, enclosed(people.subject));
+  const std::string is_own = engine_of(database).is_id_sql(enclosed(people.subject));
+  const std::string own = fmt::format("SELECT DISTINCT {} FROM {} WHERE {}", columns, from, is_own);
   HF_TRY(const auto rows, database.query(own, {id}));
   if (rows.empty()) return PlaceholderValues();
   const std::set<std::string> names = placeholders_of(people.erase);
   HF_TRY(const auto namesakes,
-         database.query(fmt::format("SELECT FROM {} WHERE {} AND ({}) IN ({}) AND {} <> $1 AND {} LIMIT 1", from,
-                                    !names.contains("id"), columns, own, enclosed(people.subject), is_kept_sql(people)),
+         database.query(fmt::format("SELECT 1 FROM {} WHERE {} AND ({}) IN ({}) AND NOT {} AND {} LIMIT 1", from,
+                                    !names.contains("id"), columns, own, is_own, is_kept_sql(people)),
                         {id}));
   if (rows.size() > 1 || !namesakes.empty()) {
     return fail(Code::conflict, "mirror.erase", "",
@@ -149,8 +149,10 @@ Result<void> check_hook(Connection& source, const Catalogue& catalogue, const Co
     HF_TRY(const std::string from, from_sql(catalogue, people));
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
+  const std::vector<std::string> statements = numbered_statements(people);
+  if (!statements.empty()) HF_CHECK(engine_of(source).check_rollback(source));
   std::int64_t number = 0;
-  for (const std::string& sql : numbered_statements(people)) {
+  for (const std::string& sql : statements) {
     ++number;
     Result<void> checked = check_statement(source, sql);
     if (checked) continue;

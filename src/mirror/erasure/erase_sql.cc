@@ -9,61 +9,17 @@
 namespace holdfast::mirror {
 namespace {
 
-/// The counters can include earlier transactions of the session, so only their differences count.
-constexpr const char* kWritesQuery = R"(
-  SELECT c.oid, format('%s.%I', c.relnamespace::regnamespace, c.relname), sum(n_tup_ins), sum(n_tup_upd), sum(n_tup_del)
-  FROM pg_stat_xact_user_tables s JOIN pg_class c ON c.oid = coalesce(pg_partition_root(s.relid), s.relid)
-  WHERE n_tup_ins + n_tup_upd + n_tup_del > 0 GROUP BY 1, 2)";
-
 /// The connection's advice is for reading.
-Result<void> as_hook_result(Result<std::vector<importer::postgres::Row>> done) {
-  if (done) return {};
-  Error error = std::move(done).error();
-  if (error.slug == "cli.postgres.denied")
-    error.what = error.what.substr(0, error.what.rfind(';')) + "; grant the role what 'erase' needs";
-  return tl::unexpected<Error>(std::move(error));
-}
-
-Result<void> add_writes(Connection& database, std::int64_t sign, Writes& out) {
-  HF_TRY(const auto rows, database.query(kWritesQuery));
-  for (const auto& row : rows) {
-    TableWrites& table = out[static_cast<std::uint32_t>(to_number(row[0]))];
-    table.name = row[1].value_or("");
-    table.inserted += sign * to_number(row[2]);
-    table.updated += sign * to_number(row[3]);
-    table.deleted += sign * to_number(row[4]);
+Result<void> as_hook_result(Result<void> done) {
+  if (!done && importer::sql::is_denied(done.error())) {
+    std::string& what = done.error().what;
+    what = what.substr(0, what.rfind(';')) + "; grant the role what 'erase' needs";
   }
-  return {};
-}
-
-/// The usual erasure writes one row in the tables of people: the person's own. PostgreSQL's counters prove that without
-/// a scan. Returns false if they do not.
-Result<bool> run_if_only_own_row(const SqlErasure& erasure) {
-  const auto& [database, mapping, catalogue, people, statements, id, precondition] = erasure;
-  std::vector<std::uint32_t> tables;
-  for (const CollectionMapping& each : mapping.people()) {
-    const Table& table = catalogue.at(each.table);
-    if (!table.obstacle.empty() || !each.joins.empty() || has_word(each.subject + " " + is_kept_sql(each), "select"))
-      return false;
-    tables.push_back(table.oid);
-  }
-  HF_TRY(const std::string from, from_sql(catalogue, people));
-  const std::string own_rows =
-      fmt::format("SELECT count(*), current_setting('track_counts') FROM {} WHERE {} = $1 AND {}", from,
-                  enclosed(people.subject), is_kept_sql(people));
-  HF_CHECK(erasure.begin(SqlErasure::Snapshot::per_statement));
-  HF_TRY(const auto before, database.query(own_rows, {id}));
-  HF_TRY(Writes writes, erasure.run_statements());
-  HF_TRY(const auto after, database.query(own_rows, {id}));
-  std::int64_t written = 0;
-  for (const std::uint32_t table : tables) written += writes[table].updated + writes[table].deleted;
-  if (before.at(0)[1] == "on" && written == to_number(before.at(0)[0]) - to_number(after.at(0)[0])) return true;
-  HF_CHECK(database.run_script("ROLLBACK"));
-  return false;
+  return done;
 }
 
 Result<void> run_guarded(const SqlErasure& erasure) {
-  HF_TRY(const bool is_done, run_if_only_own_row(erasure));
+  HF_TRY(const bool is_done, engine_of(erasure.database).run_if_only_own_row(erasure));
   if (is_done) return {};
   HF_CHECK(erasure.begin(SqlErasure::Snapshot::one));
   HF_TRY(const auto others, erasure.count_others());
@@ -74,34 +30,27 @@ Result<void> run_guarded(const SqlErasure& erasure) {
 }  // namespace
 
 Result<void> SqlErasure::begin(Snapshot snapshot) const {
-  HF_CHECK(database.run_script(fmt::format("BEGIN READ WRITE ISOLATION LEVEL {}; SET LOCAL statement_timeout = '5min'",
-                                           snapshot == Snapshot::one ? "REPEATABLE READ" : "READ COMMITTED")));
-  return {};
+  HF_CHECK(engine_of(database).check_rollback(database));
+  return engine_of(database).begin_writes(database, snapshot, std::chrono::minutes(5));
 }
 
-Result<Writes> SqlErasure::run_statements() const {
-  Writes out;
+Result<void> SqlErasure::run_statements() const {
   HF_CHECK(precondition());
-  HF_CHECK(add_writes(database, -1, out));
-  for (const std::string& statement : statements) HF_CHECK(as_hook_result(database.query(statement, {id})));
-  // Deferred triggers would otherwise run after the guard.
-  HF_CHECK(as_hook_result(database.run_script("SET CONSTRAINTS ALL IMMEDIATE")));
-  HF_CHECK(precondition());
-  HF_CHECK(add_writes(database, 1, out));
-  std::erase_if(out,
-                [](const auto& each) { return each.second.inserted + each.second.updated + each.second.deleted == 0; });
-  return out;
+  HF_CHECK(as_hook_result(engine_of(database).run_statements(database, statements, id)));
+  return precondition();
 }
 
 /// It ignores `where`, because people whom the mirror does not copy need the same protection.
 Result<SqlErasure::Census> SqlErasure::count_others() const {
+  const SourceEngine& engine = engine_of(database);
   Census out;
   for (const CollectionMapping& each : mapping.people()) {
     HF_TRY(const std::string from, from_sql(catalogue, each));
     // Two tables with the same prefix share their ids, but not always their type.
-    const std::string sql = fmt::format(
-        "SELECT pg_catalog.hashtext({0}::text) & 65535, count(*) FROM {1} WHERE {0}{2} <> $1 AND {3} GROUP BY 1",
-        enclosed(each.subject), from, &each == &people ? "" : "::text", is_kept_sql(each));
+    const std::string subject = &each == &people ? enclosed(each.subject) : text_sql(each, each.subject);
+    const std::string sql =
+        fmt::format("SELECT {} & 65535, count(*) FROM {} WHERE NOT {} AND {} GROUP BY 1",
+                    engine.hash_sql({&subject, 1}), from, engine.is_id_sql(subject), is_kept_sql(each));
     HF_TRY(const auto groups, database.query(sql, {each.id_prefix == people.id_prefix ? id : ""}));
     for (const auto& group : groups) out[&each][to_number(group[0])] = to_number(group[1]);
   }
@@ -125,17 +74,12 @@ Result<void> SqlErasure::check_others(const Census& before) const {
 
 Result<void> SqlErasure::commit() const {
   Result<void> done = run_guarded(*this);
-  if (done) return as_hook_result(database.run_script("COMMIT"));
-  HF_CHECK(database.run_script("ROLLBACK"));
+  HF_CHECK(database.query(done ? "COMMIT" : "ROLLBACK"));
   return done;
 }
 
 Result<void> check_statement(Connection& source, const std::string& statement) {
-  if (::strncasecmp(statement.c_str(), "call ", 5) == 0) return {};  // A procedure has no plan.
-  HF_CHECK(as_hook_result(source.query("PREPARE erase AS " + statement)));
-  Result<void> planned = as_hook_result(source.run_script("EXPLAIN EXECUTE erase(NULL)"));
-  HF_CHECK(source.run_script("DEALLOCATE erase"));
-  return planned;
+  return as_hook_result(engine_of(source).check_statement(source, statement));
 }
 
 }  // namespace holdfast::mirror

@@ -1,16 +1,9 @@
 // Runs the statements of `erase` or `clean-up`, and rolls them back if they remove anybody else.
 #pragma once
 
-#include "mirror/source/mapped_sql.h"
+#include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
-
-struct TableWrites {
-  std::string name;
-  std::int64_t inserted = 0, updated = 0, deleted = 0;
-};
-/// By the table's OID, with cascades and triggers. A partition counts under its root.
-using Writes = std::map<std::uint32_t, TableWrites>;
 
 /// The erasure of one person. It borrows its members. No error contains an id.
 struct SqlErasure {
@@ -27,9 +20,9 @@ struct SqlErasure {
   Result<void> commit() const;
 
   // ---- The steps, which a preview uses too. The caller ends the transaction.
-  enum class Snapshot : std::uint8_t { per_statement, one };
+  using Snapshot = SourceEngine::Snapshot;
   Result<void> begin(Snapshot snapshot) const;
-  Result<Writes> run_statements() const;
+  Result<void> run_statements() const;
   /// How many other people each table has, in groups by a hash of the id. The groups keep a row that the statements
   /// add, such as a "deleted user", from hiding one that they remove. It needs Snapshot::one.
   using Census = std::map<const CollectionMapping*, std::map<std::int64_t, std::int64_t>>;
@@ -38,7 +31,7 @@ struct SqlErasure {
   Result<void> check_others(const Census& before) const;
 };
 
-/// Has PostgreSQL plan each statement, which checks its names and privileges without running it.
+/// Has the database plan the statement, which checks its names and privileges without running it.
 Result<void> check_statement(Connection& source, const std::string& statement);
 
 }  // namespace holdfast::mirror

@@ -9,35 +9,13 @@
 namespace holdfast::mirror {
 namespace {
 
-using importer::postgres::Row;
-
 /// A row that the app moves from one table to another must not escape both reads.
 Result<void> in_snapshot(Connection& database, const std::function<Result<void>()>& read) {
   if (database.is_in_transaction()) return read();
   HF_CHECK(database.begin_snapshot());
   Result<void> outcome = read();
-  HF_CHECK(database.run_script("ROLLBACK"));
+  HF_CHECK(database.query("ROLLBACK"));
   return outcome;
-}
-
-/// Ids that do not fit the expression's type become NULL, so that a comparison with the rest can use an index.
-Result<std::string> typed_ids(Connection& database, const std::string& probe, const std::string& prefix,
-                              std::span<const std::string> subjects) {
-  std::string array = "{}";
-  for (const std::string& subject : subjects)
-    append_to_array(array, subject.starts_with(prefix) ? std::optional(std::string_view(subject).substr(prefix.size()))
-                                                       : std::nullopt);
-  const bool is_in_transaction = database.is_in_transaction();
-  if (is_in_transaction) HF_CHECK(database.run_script("SAVEPOINT probe"));
-  auto tried = database.query(probe, {array});
-  if (is_in_transaction) HF_CHECK(database.run_script("ROLLBACK TO probe; RELEASE probe"));
-  if (tried) return array;
-  if (!is_bad_value(tried)) return tl::unexpected(tried.error());
-  if (subjects.size() <= 1) return "{NULL}";
-  HF_TRY(array, typed_ids(database, probe, prefix, subjects.first(subjects.size() / 2)));
-  HF_TRY(const std::string rest, typed_ids(database, probe, prefix, subjects.subspan(subjects.size() / 2)));
-  array.back() = ',';
-  return array + rest.substr(1);
 }
 
 /// The number of rows for each person and each combination of `columns`: the person's position, the count, the columns.
@@ -46,15 +24,10 @@ Result<std::vector<Row>> group_by_person(const LiveRows& live, const CollectionM
                                          std::span<const std::string> subjects,
                                          const std::vector<std::string>& columns) {
   HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
-  const std::string matching = fmt::format("FROM {} WHERE {} = ANY ($1)", from, enclosed(id_sql));
-  HF_TRY(const std::string ids, typed_ids(live.database, "SELECT " + matching + " LIMIT 0", prefix, subjects));
-  std::string names;
-  for (std::size_t i = 0; i < columns.size(); ++i) names += fmt::format(", c{}", i);
-  return live.database.query(
-      fmt::format("WITH found (id{0}) AS MATERIALIZED (SELECT {1}, {2} {3}) SELECT n - 1, count(*){0} "
-                  "FROM found JOIN unnest($1) WITH ORDINALITY wanted (id, n) USING (id) GROUP BY n{0}",
-                  names, enclosed(id_sql), fmt::join(columns, ", "), matching),
-      {ids});
+  Row ids;
+  for (const std::string& subject : subjects)
+    ids.push_back(subject.starts_with(prefix) ? std::optional(subject.substr(prefix.size())) : std::nullopt);
+  return engine_of(live.database).group_by_id(live.database, from, enclosed(id_sql), ids, columns);
 }
 
 const agreement::Collection* collection_of(const LiveRows& live, const CollectionMapping& mapped) {
@@ -71,19 +44,21 @@ Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, c
                         std::vector<RowsOfPerson>& out) {
   using Account = RowsOfPerson::Account;
   if (!mapped.is_people && is_under_hold(live.plan, mapped)) return {};
-  HF_TRY(const auto groups,
-         group_by_person(live, mapped, mapped.subject, mapped.id_prefix, subjects,
-                         {enclosed(mapped.anonymised_when), is_kept_sql(mapped), enclosed(mapped.where)}));
+  HF_TRY(const auto groups, group_by_person(live, mapped, mapped.subject, mapped.id_prefix, subjects,
+                                            {enclosed(mapped.anonymised_when) + " IS TRUE", is_kept_sql(mapped),
+                                             enclosed(mapped.where) + " IS TRUE"}));
   for (const Row& group : groups) {
     RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
-    const bool is_filtered = !mapped.is_people && group[4] != "t";
+    const bool is_filtered = !mapped.is_people && !is_true(group[4]);
     if (mapped.after_erasure == AfterErasure::kept) {
-      if (group[2] != "t") person.kept[live.catalogue.at(mapped.table).name] += to_number(group[1]);
+      if (!is_true(group[2])) person.kept[live.catalogue.at(mapped.table).name] += to_number(group[1]);
       continue;
     }
-    if (group[2] != "t" && is_filtered) person.filtered_table = mapped.table;
-    if (group[2] != "t" && !is_filtered) person.counts[mapped.table] += to_number(group[1]);
-    const Account account = group[3] != "t" ? Account::deleted : group[4] == "t" ? Account::live : Account::filtered;
+    if (!is_true(group[2]) && is_filtered) person.filtered_table = mapped.table;
+    if (!is_true(group[2]) && !is_filtered) person.counts[mapped.table] += to_number(group[1]);
+    const Account account = !is_true(group[3])  ? Account::deleted
+                            : is_true(group[4]) ? Account::live
+                                                : Account::filtered;
     if (!mapped.is_people || account <= person.account) continue;
     person.account = account;
     person.people = &mapped;
@@ -105,7 +80,7 @@ Result<void> count_references(const LiveRows& live, const CollectionMapping& map
            group_by_person(live, mapped, guarded(mapped, sql), "", subjects, {is_attributed_sql(mapped)}));
     for (const Row& group : groups) {
       RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
-      if (group[2] != "t") continue;
+      if (!is_true(group[2])) continue;
       // No erasure may remove another person's own row.
       if (field->on_erasure == agreement::OnErasure::remove && !mapped.is_people) {
         person.counts[mapped.table] += to_number(group[1]);
@@ -130,7 +105,7 @@ Result<std::vector<std::string>> own_texts(const LiveRows& live, const Collectio
 /// The "p.user_id" of a joined table says nothing about the table's own "user_id".
 std::string without_columns_of(std::string sql, const std::string& alias) {
   const auto is_in_name = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '"';
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '"' || c == '`';
   };
   for (std::size_t at = sql.find(alias + "."); at != std::string::npos; at = sql.find(alias + ".", at + 1)) {
     if (at > 0 && is_in_name(sql[at - 1])) continue;
@@ -140,22 +115,28 @@ std::string without_columns_of(std::string sql, const std::string& alias) {
 }
 
 /// Another row may spell the same place differently.
-std::string spellings_of(const std::set<std::string>& paths, bool is_prefix) {
-  std::string out = "{}";
+std::vector<std::string> spellings_of(const std::set<std::string>& paths, bool is_prefix) {
+  std::vector<std::string> out;
   for (const std::string& path : paths) {
     for (const char* const start : {"", "/", "./"}) {
-      append_to_array(out, start + path);
-      if (is_prefix) append_to_array(out, start + path + "/");
+      out.push_back(start + path);
+      if (is_prefix) out.push_back(start + path + "/");
     }
   }
   return out;
 }
 
+std::string plain_spelling(std::string_view path) {
+  if (path.starts_with("./") || path.starts_with('/')) path.remove_prefix(path.find('/') + 1);
+  if (path.ends_with('/')) path.remove_suffix(1);
+  return std::string(path);
+}
+
 /// A placeholder can be named by millions of rows, so two of their owners stand for all.
 constexpr std::string_view kClaimsQuery = R"(
-  SELECT regexp_replace(path, '^\.?/|/$', '', 'g'), bool_or(may_stay), min(owner), max(owner)
-  FROM (SELECT {0}::text, $2::text || {1}::text, {2} FROM {3} WHERE {0}::text IN (SELECT unnest($1::text[]))) r (path, owner, may_stay)
-  WHERE may_stay OR owner IS DISTINCT FROM $3 GROUP BY 1)";
+  SELECT path, max(CASE WHEN may_stay THEN 1 ELSE 0 END), min(owner), max(owner)
+  FROM (SELECT {} AS path, {} || {} AS owner, {} AS may_stay FROM {} WHERE {}) r
+  WHERE may_stay OR (owner = {}) IS NOT TRUE GROUP BY 1)";
 
 Result<void> read_claims(const LiveRows& live, const std::string& store, const std::set<std::string>& paths,
                          const std::string& subject, Claims& out) {
@@ -172,9 +153,13 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
       const std::string may_stay = is_under_hold(plan, mapped) || mapped.after_erasure != AfterErasure::removed ? "true"
                                    : mapped.is_people ? "false"
                                                       : "NOT " + is_attributed_sql(mapped);
-      auto found =
-          database.query(fmt::format(kClaimsQuery, enclosed(file.sql), enclosed(mapped.subject), may_stay, from),
-                         {spellings_of(file.is_prefix ? folders : paths, file.is_prefix), mapped.id_prefix, subject});
+      const std::string path = text_sql(mapped, file.sql);
+      Selection named =
+          select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
+      const std::string prefix = text_sql(mapped, add_parameter(named.parameters, mapped.id_prefix));
+      const std::string sql = fmt::format(kClaimsQuery, path, prefix, text_sql(mapped, mapped.subject), may_stay, from,
+                                          named.where, add_parameter(named.parameters, subject));
+      auto found = database.query(sql, named.parameters);
       // Skipping the rows on which it fails could remove a file that one of them needs.
       if (is_bad_value(found)) {
         found.error().what = fmt::format(
@@ -184,8 +169,8 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
       }
       HF_TRY(const auto rows, std::move(found));
       for (const Row& row : rows) {
-        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[row[0].value_or("")];
-        claim = std::max(claim, row[1] == "t" ? Claim::needed : Claim::of_nobody);
+        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[plain_spelling(row[0].value_or(""))];
+        claim = std::max(claim, is_true(row[1]) ? Claim::needed : Claim::of_nobody);
         for (const auto& owner : {row[2], row[3]}) {
           if (!owner) continue;
           owners.push_back(*owner);
@@ -223,7 +208,7 @@ Result<std::vector<RowIds>> LiveRows::joined_rows_of(const std::string& subject)
   std::vector<RowIds> out;
   for (const CollectionMapping& mapped : mapping.collections) {
     if (mapped.joins.empty() || mapped.key.empty()) continue;
-    HF_TRY(const auto keys, own_texts(*this, mapped, subject, enclosed(mapped.key) + "::text"));
+    HF_TRY(const auto keys, own_texts(*this, mapped, subject, text_sql(mapped, mapped.key)));
     out.push_back({&mapped, true, {}});
     for (const std::string& key : keys) append_to_row_id(out.back().ids.emplace_back(), false, key);
   }
@@ -237,7 +222,7 @@ Result<std::vector<RowIds>> LiveRows::row_ids_of(const std::string& subject) con
     for (const Column& column : catalogue.at(mapped.table).key) columns.push_back("t." + quote_identifier(column.name));
     if (mapped.is_people || (columns.empty() && mapped.key.empty())) continue;
     out.push_back({&mapped, columns.empty(), {}});
-    if (columns.empty()) columns = {enclosed(mapped.subject), enclosed(mapped.key) + "::text"};
+    if (columns.empty()) columns = {enclosed(mapped.subject), text_sql(mapped, mapped.key)};
     HF_TRY(const auto groups, group_by_person(*this, mapped, mapped.subject, "", {&subject, 1}, columns));
     for (const Row& group : groups) {
       std::string& id = out.back().ids.emplace_back();
@@ -252,15 +237,13 @@ Result<void> LiveRows::add_orphans(const RowIds& rows, RowsOfPerson& out) const 
   if (mapped.after_erasure == AfterErasure::kept) return {};
   if (rows.ids.empty() || is_under_hold(plan, mapped) || (rows.is_polled && mapped.key.empty())) return {};
   HF_TRY(const std::string from, from_sql(catalogue, mapped));
-  Selection selection{enclosed(mapped.key) + "::text IN (SELECT unnest($1::text[]))", {"{}"}};
-  if (rows.is_polled) {
-    std::vector<Cell> cells;
-    for (std::string id : rows.ids) {
-      if (split_copy_line(id, cells) && cells.size() > 1) append_to_array(selection.parameters.front(), cells[1].text);
-    }
-  } else {
-    selection = select_by_key(catalogue.at(mapped.table), "t", rows.ids);
+  std::vector<std::string> keys;
+  std::vector<Cell> cells;
+  for (std::string id : rows.ids) {
+    if (rows.is_polled && split_copy_line(id, cells) && cells.size() > 1) keys.emplace_back(cells[1].text);
   }
+  const Selection selection = rows.is_polled ? select_among(mapped.engine, {{text_sql(mapped, mapped.key), keys}})
+                                             : select_by_key(catalogue.at(mapped.table), "t", rows.ids);
   HF_TRY(const auto count, database.query(fmt::format("SELECT count(*) FROM {} WHERE {} AND {}", from, selection.where,
                                                       is_orphan_sql(catalogue, mapped)),
                                           selection.parameters));
@@ -295,7 +278,7 @@ Result<Identifiers> LiveRows::identifiers_of(const std::string& subject) const {
     }
     if (const Table& table = catalogue.at(mapped.table); is_intermediate(mapped, table)) {
       HF_TRY(const auto ids,
-             own_texts(*this, mapped, subject, "t." + quote_identifier(table.key.front().name) + "::text"));
+             own_texts(*this, mapped, subject, text_sql(mapped, "t." + quote_identifier(table.key.front().name))));
       for (const std::string& id : ids) intermediates.emplace_back(table.name, id);
     }
   }

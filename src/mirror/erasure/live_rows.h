@@ -4,7 +4,7 @@
 #include <set>
 
 #include "mirror/residue/residue.h"
-#include "mirror/source/mapped_sql.h"
+#include "mirror/source/engine.h"
 #include "mirror/state/traces.h"
 
 namespace holdfast::mirror {

@@ -22,23 +22,20 @@ agreement::Collection collection_or_texts(const LiveRows& live, const Collection
 }
 
 std::string key_text_sql(const CollectionMapping& mapped) {
-  return mapped.key.empty() ? "''::text" : enclosed(mapped.key) + "::text";
+  return text_sql(mapped, mapped.key.empty() ? "''" : mapped.key);
 }
 
 Selection select_former(const LiveRows& live, const RowIds& rows) {
   const CollectionMapping& mapped = *rows.mapped;
   if (!rows.is_polled) return select_by_key(live.catalogue.at(mapped.table), "t", rows.ids);
-  std::string subjects = "{}", keys = "{}";
+  ValueList subjects{text_sql(mapped, mapped.subject), {}}, keys{key_text_sql(mapped), {}};
   std::vector<Cell> cells;
   for (std::string id : rows.ids) {
     if (!split_copy_line(id, cells) || cells.empty()) continue;
-    append_to_array(subjects, cells[0].text);
-    append_to_array(keys, cells.size() > 1 ? cells[1].text : "");
+    subjects.values.emplace_back(cells[0].text);
+    keys.values.emplace_back(cells.size() > 1 ? cells[1].text : "");
   }
-  if (has_own_key(mapped)) return {key_text_sql(mapped) + " IN (SELECT unnest($1::text[]))", {keys}};
-  return {fmt::format("({}::text, {}) IN (SELECT unnest($1::text[]), unnest($2::text[]))", enclosed(mapped.subject),
-                      key_text_sql(mapped)),
-          {subjects, keys}};
+  return has_own_key(mapped) ? select_among(mapped.engine, {keys}) : select_among(mapped.engine, {subjects, keys});
 }
 
 Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, const CollectionMapping& mapped,
@@ -47,7 +44,8 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
   HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
   selection.parameters.push_back(subject);
   std::string head = fmt::format("{} IS TRUE, {}", enclosed(mapped.anonymised_when), key_text_sql(mapped)), fields;
-  for (const FileMapping& file : mapped.files) head += fmt::format(", rtrim({}::text, '/')", enclosed(file.sql));
+  for (const FileMapping& file : mapped.files)
+    head += fmt::format(", TRIM(TRAILING '/' FROM {})", text_sql(mapped, file.sql));
   std::vector<FieldValue> values;
   for (const auto& [field, sql] : fields_sql(live.mapping, live.catalogue, mapped, collection)) {
     values.push_back({field, {}});
@@ -57,8 +55,8 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
   const auto read = [&](bool with_fields) {
     count = 0;
     const std::string sql =
-        fmt::format("SELECT {}{} FROM {} WHERE {} AND {}::text IS DISTINCT FROM ${}", head, with_fields ? fields : "",
-                    from, selection.where, enclosed(mapped.subject), selection.parameters.size());
+        fmt::format("SELECT {}{} FROM {} WHERE {} AND ({} = ${}) IS NOT TRUE", head, with_fields ? fields : "", from,
+                    selection.where, text_sql(mapped, mapped.subject), selection.parameters.size());
     return live.database.stream(sql, selection.parameters, [&](std::span<Cell> cells) {
       auto cell = cells.begin() + 2;
       for (const FileMapping& file : mapped.files) {
@@ -66,7 +64,7 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
       }
       for (auto value = values.begin(); cell != cells.end(); ++cell, ++value)
         value->text = cell->is_null ? "" : cell->text;
-      if (cells[0].text != "t" && (!with_fields || has_content(mapped, cells[1].text, values))) ++count;
+      if (!is_true(cells[0].text) && (!with_fields || has_content(mapped, cells[1].text, values))) ++count;
       return Result<void>();
     });
   };

@@ -32,6 +32,9 @@ struct Preview {
   SearchScope scope;
 };
 
+/// A step that the database or the guard refuses is the preview's result, and no error.
+Result<void> note_obstacle(Result<void> step, Preview& out);
+
 /// Without `plan`, it knows no legal holds, references or distinctive values.
 /// Errors: those of Connection; not_found "mirror.preview.unknown"; unavailable "mirror.yielded".
 Result<Preview> preview_erasure(const Mapping& mapping, const agreement::Plan* plan, const std::string& subject);

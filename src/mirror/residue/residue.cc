@@ -7,65 +7,10 @@
 
 #include "base/plain.h"
 #include "mirror/residue/links.h"
-#include "mirror/source/catalogue.h"
 #include "mirror/source/watchdog.h"
 
 namespace holdfast::mirror {
 namespace {
-
-/// Partitions are read one by one, so that each lock is short. A grant on the root does not extend to them, so the root
-/// is read instead if the role has only that.
-constexpr const char* kResidueTables = R"(
-  WITH leaves AS (
-    SELECT c.oid, c.relkind, coalesce(pg_partition_root(c.oid)::oid, c.oid) AS root,
-           has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-             AND NOT row_security_active(c.oid) AS is_readable
-    FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-    WHERE c.relkind IN ('r', 'm', 'f') AND c.relispopulated AND n.nspname !~ '^(pg_|information_schema$)')
-  SELECT DISTINCT CASE WHEN bool_and(is_readable) OVER tree OR bool_or(relkind = 'f') OVER tree
-                            OR NOT has_any_column_privilege(root, 'SELECT') THEN oid ELSE root END
-  FROM leaves WINDOW tree AS (PARTITION BY root) ORDER BY 1)";
-
-/// For each column with text or bytes: what to select from, the table to report, the column, whether the role can read
-/// it, and whether it has bytes.
-constexpr const char* kResidueColumns = R"(
-  WITH RECURSIVE types(attnum, attname, type) AS (
-    SELECT attnum, attname, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
-    UNION
-    SELECT attnum, attname, (SELECT greatest(typbasetype, typelem) FROM pg_type WHERE oid = type) FROM types
-    WHERE type <> 0)
-  SELECT DISTINCT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
-         coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
-         c.relkind <> 'f' AND has_schema_privilege(c.relnamespace, 'USAGE')
-           AND has_column_privilege(c.oid, attnum, 'SELECT') AND NOT row_security_active(c.oid),
-         t.typname = 'bytea'
-  FROM types JOIN pg_type t ON t.oid = type, pg_class c
-  WHERE c.oid = $1 AND c.relispopulated
-    AND (t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
-
-/// The same for each column that can hold an id, but with whether it is a number, the table that it references,
-/// whether it is the primary key, and whether it is a UUID.
-constexpr const char* kIdColumns = R"(
-  SELECT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
-         coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
-         c.relkind <> 'f' AND has_schema_privilege(c.relnamespace, 'USAGE')
-           AND has_column_privilege(c.oid, attnum, 'SELECT') AND NOT row_security_active(c.oid),
-         t.typname IN ('int2', 'int4', 'int8'),
-         (SELECT min(coalesce(pg_partition_root(confrelid), confrelid::regclass)::text) FROM pg_constraint
-          WHERE contype = 'f' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
-         EXISTS (SELECT FROM pg_constraint WHERE contype = 'p' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
-         t.typname = 'uuid'
-  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
-       JOIN pg_type d ON d.oid = atttypid JOIN pg_type t ON t.oid = coalesce(nullif(d.typbasetype, 0), d.oid)
-  WHERE c.oid = $1 AND c.relispopulated
-    AND (t.typcategory = 'S' OR t.typname IN ('int2', 'int4', 'int8', 'numeric', 'uuid')))";
-
-/// The search path makes every table's name qualified. Text in SQL_ASCII is sent unchecked only to a client of that
-/// encoding.
-constexpr const char* kResidueSettings = R"(
-  SET default_transaction_read_only = on; SET search_path = pg_catalog; SET max_parallel_workers_per_gather = 0;
-  SET bytea_output = hex;
-  SELECT set_config('client_encoding', 'SQL_ASCII', false) WHERE current_setting('server_encoding') = 'SQL_ASCII')";
 
 /// A number with more digits may not fit a bigint.
 bool is_small_integer(std::string_view id) {
@@ -90,14 +35,13 @@ class ResiduePass {
     std::set<std::string> seen;
     // The second round finds a table into which a migration has moved rows meanwhile.
     for (int round = 0; round < 2; ++round) {
-      std::vector<importer::postgres::Row> tables;
+      std::vector<std::string> tables;
       HF_CHECK(with_retries([&](Connection& source) -> Result<void> {
-        HF_TRY(tables, source.query(kResidueTables));
+        HF_TRY(tables, engine_.searched_tables(source));
         return {};
       }));
-      for (const auto& row : tables) {
-        const std::string oid = row[0].value_or("0");
-        if (seen.insert(oid).second) HF_CHECK(search_table(oid));
+      for (const std::string& table : tables) {
+        if (seen.insert(table).second) HF_CHECK(search_table(table));
       }
     }
     for (const IdColumn& link : loose_links_) HF_CHECK(search_orphans(link));
@@ -111,10 +55,6 @@ class ResiduePass {
     std::int64_t& operator[](Kind kind) { return by_kind.at(static_cast<std::size_t>(kind)); }
   };
   using RowsByPerson = std::unordered_map<std::uint32_t, Counts>;
-  struct TextColumn {
-    std::string name;
-    bool has_bytes = false;
-  };
   struct IdColumn {
     std::string from, table, name;
     bool is_integer = false;
@@ -156,7 +96,7 @@ class ResiduePass {
     for (int attempt = 1;; ++attempt) {
       if (!watchdog_) {
         HF_TRY(Connection source, connect_to_source(mapping_));
-        HF_CHECK(source.run_script(kResidueSettings));
+        HF_CHECK(engine_.prepare_search(source));
         HF_TRY(watchdog_, Watchdog::start(mapping_, source));
         source_ = std::make_unique<Connection>(std::move(source));
       }
@@ -171,55 +111,55 @@ class ResiduePass {
     }
   }
 
-  Result<void> search_table(const std::string& oid) {
+  Result<void> search_table(const std::string& handle) {
     std::string name;
     Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
-      return matcher_.is_empty() ? Result<void>() : search_texts(source, oid, name);
+      return matcher_.is_empty() ? Result<void>() : search_texts(source, handle, name);
     });
     if (outcome && !ids_.empty())
-      outcome = with_retries([&](Connection& source) { return search_ids(source, oid, name); });
+      outcome = with_retries([&](Connection& source) { return search_ids(source, handle, name); });
     if (progress_) progress_(rows_);
     if (outcome || name.empty() || outcome.error().code == Code::unavailable) return outcome;
     unsearched_.insert(name);  // One damaged table must not hide the matches in the others.
     return {};
   }
 
-  Result<void> search_texts(Connection& source, const std::string& oid, std::string& name) {
-    HF_TRY(const auto rows, source.query(kResidueColumns, {oid}));
-    if (rows.empty()) return {};  // It has no text, or has been dropped.
-    name = to_plain(rows[0][1].value_or(""));
-    std::vector<TextColumn> readable;
+  Result<void> search_texts(Connection& source, const std::string& handle, std::string& name) {
+    HF_TRY(const auto columns, engine_.text_columns(source, handle));
+    if (columns.empty()) return {};  // It has no text, or has been dropped.
+    name = to_plain(columns.front().table);
+    std::vector<SearchedColumn> readable;
     std::vector<std::string> denied;
-    for (const auto& row : rows) {
-      if (row[3] == "t") readable.push_back({row[2].value_or(""), row[4] == "t"});
-      // The privilege is NULL for a table that is being dropped.
-      if (row[3] == "f") denied.push_back(row[2].value_or(""));
+    for (const SearchedColumn& column : columns) {
+      if (column.is_readable == true) readable.push_back(column);
+      if (column.is_readable == false) denied.push_back(column.name);
     }
-    if (!readable.empty()) HF_CHECK(scan(source, rows[0][0].value_or(""), name, readable));
-    texts_[rows[0][0].value_or("")] = readable;
+    texts_[columns.front().from] = readable;
+    if (!readable.empty()) HF_CHECK(scan(source, handle, name, readable));
     for (const std::string& column : denied)
       unsearched_.insert(readable.empty() ? name : name + '.' + to_plain(column));
     return {};
   }
 
   /// The counts are kept only if all columns were read.
-  Result<void> search_ids(Connection& source, const std::string& oid, std::string& name) {
-    HF_TRY(const auto rows, source.query(kIdColumns, {oid}));
+  Result<void> search_ids(Connection& source, const std::string& handle, std::string& name) {
+    HF_TRY(const auto columns, engine_.id_columns(source, handle));
     std::map<std::string, RowsByPerson> counts;
-    for (const auto& row : rows) {
-      LinkColumn column{row[1].value_or(""), row[2].value_or(""), row[5].value_or(""), row[6] == "t"};
+    for (const SearchedColumn& each : columns) {
+      LinkColumn column{each.table, each.name, each.target, each.is_primary_key};
       name = to_plain(column.table);
-      if (row[3] == "t") note_id_column(column, row[0].value_or(""), row[4] == "t", row[7] == "t");
+      if (each.is_readable == true) note_id_column(column, each.from, each.is_integer, each.is_uuid);
       if (scope_.followed_links.contains({column.table, column.name}) || mapping_.ignores(column.table, column.name))
         continue;
       for (const auto& [table, ids] : ids_) {
         const bool is_of_people = scope_.people_tables.contains(table);
-        column.has_uuids = is_uuid(ids.begin()->first) && (row[7] == "t" || (row[4] != "t" && names_id(column.name)));
+        column.has_uuids = is_uuid(ids.begin()->first) && (each.is_uuid || (!each.is_integer && names_id(column.name)));
         const LinkKind kind = link_kind(column, table, scope_.people_tables);
         if (kind == LinkKind::none || (!is_of_people && column.table == table && column.is_primary_key)) continue;
-        if (row[3] == "f" && !unsearched_.contains(name)) unsearched_.insert(name + '.' + to_plain(column.name));
-        if (row[3] != "t") continue;
-        HF_TRY(const auto groups, count_ids(source, row[0].value_or(""), column.name, row[4] == "t", ids));
+        if (each.is_readable == false && !unsearched_.contains(name))
+          unsearched_.insert(name + '.' + to_plain(column.name));
+        if (each.is_readable != true) continue;
+        HF_TRY(const auto groups, count_ids(source, each, ids));
         for (const auto& [person, count] : groups) {
           // An anonymised account keeps its id by design, and a persona may have gone to somebody else.
           const bool is_sure = is_of_people && kind == LinkKind::certain &&
@@ -242,7 +182,8 @@ class ResiduePass {
 
   /// A name such as "item_id" can fit several tables, so an orphan's value must be missing in each.
   Result<void> search_orphans(const IdColumn& link) {
-    const char* const cast = link.is_integer ? "" : "::text";
+    // PostgreSQL cannot compare a UUID with a text, and MySQL would lose its index by a cast.
+    const char* const cast = link.is_integer || mapping_.engine() == Engine::mysql ? "" : "::text";
     const std::string value = "c." + quote_identifier(link.name) + cast;
     std::string is_missing, has_text;
     bool leads_to_mapped_table = false;
@@ -253,8 +194,9 @@ class ResiduePass {
       is_missing += fmt::format(" AND NOT EXISTS (SELECT 1 FROM {} p WHERE p.{}{} = {})", key.from,
                                 quote_identifier(key.name), cast, value);
     }
-    for (const TextColumn& column : texts_[link.from]) {
-      if (!names_id(column.name)) has_text += fmt::format(" OR c.{}::text <> ''", quote_identifier(column.name));
+    for (const SearchedColumn& column : texts_[link.from]) {
+      if (!names_id(column.name))
+        has_text += fmt::format(" OR {} <> ''", as_text(mapping_.engine(), "c." + quote_identifier(column.name)));
     }
     if (!leads_to_mapped_table || has_text.empty()) return {};
     const Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
@@ -270,18 +212,17 @@ class ResiduePass {
     return {};
   }
 
-  static Result<std::map<std::uint32_t, std::int64_t>> count_ids(Connection& source, const std::string& from,
-                                                                 const std::string& column, bool is_integer,
+  static Result<std::map<std::uint32_t, std::int64_t>> count_ids(Connection& source, const SearchedColumn& column,
                                                                  const std::map<std::string, std::uint32_t>& ids) {
-    std::string array = "{}";
+    const std::string name = quote_identifier(column.name), text = as_text(source.engine(), name);
+    ValueList list{column.is_integer ? name : text, {}, column.is_integer};
     for (const auto& [id, person] : ids) {
-      if (!is_integer || is_small_integer(id)) append_to_array(array, id);
+      if (!column.is_integer || is_small_integer(id)) list.values.push_back(id);
     }
-    HF_TRY(const auto groups, source.query(fmt::format("SELECT {0}::text, count(*) FROM {1} WHERE {0}{2} GROUP BY 1",
-                                                       quote_identifier(column), from,
-                                                       is_integer ? " IN (SELECT unnest($1::bigint[]))"
-                                                                  : "::text IN (SELECT unnest($1::text[]))"),
-                                           {array}));
+    const Selection rows = select_among(source.engine(), {list});
+    HF_TRY(const auto groups,
+           source.query(fmt::format("SELECT {}, count(*) FROM {} WHERE {} GROUP BY 1", text, column.from, rows.where),
+                        rows.parameters));
     std::map<std::uint32_t, std::int64_t> out;
     for (const auto& group : groups) {
       if (const auto person = ids.find(group[0].value_or("")); person != ids.end())
@@ -298,38 +239,31 @@ class ResiduePass {
   }
 
   /// Bytes arrive as a backslash, an x and hexadecimal digits. An array of them stays as it is.
-  std::string_view as_text(std::string_view cell, bool has_bytes) {
+  std::string_view as_searched(std::string_view cell, bool has_bytes) {
     if (!has_bytes || !cell.starts_with("\\x")) return cell;
     decoded_ = from_hex(cell.substr(2)).value_or("");
     return decoded_;
   }
 
   /// The counts are kept only if the whole table was read.
-  Result<void> scan(Connection& source, const std::string& from, const std::string& name,
-                    const std::vector<TextColumn>& columns) {
-    std::string list;
-    for (const TextColumn& column : columns) list += (list.empty() ? "" : ", ") + quote_identifier(column.name);
+  Result<void> scan(Connection& source, const std::string& handle, const std::string& name,
+                    const std::vector<SearchedColumn>& columns) {
     std::vector<RowsByPerson> counts(columns.size());
-    std::vector<Cell> cells;
-    bool is_understood = true;
-    HF_CHECK(source.copy(fmt::format("SELECT {} FROM {}", list, from), [&](char* line, std::size_t size) {
-      is_understood = importer::postgres::split_copy_line({line, size}, cells) && cells.size() == counts.size();
-      for (std::size_t i = 0; is_understood && i < cells.size(); ++i) {
-        for (const auto& [person, kind] : matcher_.find(as_text(cells[i].text, columns[i].has_bytes)))
+    HF_CHECK(engine_.scan(source, handle, columns, [&](std::span<const Cell> cells) {
+      std::size_t bytes = 0;
+      for (std::size_t i = 0; i < columns.size(); ++i) {
+        bytes += cells[i].text.size() + 1;
+        for (const auto& [person, kind] : matcher_.find(as_searched(cells[i].text, columns[i].has_bytes)))
           ++counts[i][person][kind];
       }
       ++rows_;
-      throttle(size + 1);
-      return is_understood;
+      throttle(bytes);
     }));
-    if (!is_understood)
-      return fail(Code::corrupt, "mirror.residue", name,
-                  "PostgreSQL sent a malformed row, so this table was not searched");
     for (std::size_t i = 0; i < columns.size(); ++i) keep(name, to_plain(columns[i].name), counts[i]);
     return {};
   }
 
-  /// While the client rests, the socket fills and PostgreSQL waits too.
+  /// While the client rests, the socket fills and the database waits too.
   void throttle(std::size_t bytes) {
     bytes_ += bytes;
     if (bytes_ < kBytesPerClockRead) return;
@@ -341,6 +275,7 @@ class ResiduePass {
   }
 
   const Mapping& mapping_;
+  const SourceEngine& engine_ = engine_of(mapping_.engine());
   const SearchScope& scope_;
   const std::vector<SearchedPerson>& people_;
   ResidueMatcher& matcher_;
@@ -350,7 +285,7 @@ class ResiduePass {
   std::map<std::pair<std::string, std::string>, RowsByPerson> found_;  ///< by table and column
   std::map<std::string, std::map<std::string, std::uint32_t>> ids_;    ///< the people's indexes, by table and id
   std::set<IdColumn> primary_keys_, loose_links_;  ///< the latter are in unmapped tables, and have no foreign key
-  std::map<std::string, std::vector<TextColumn>> texts_;  ///< by what to select from
+  std::map<std::string, std::vector<SearchedColumn>> texts_;  ///< by what to select from
   std::vector<ResidueMatch> orphans_;
   std::set<std::string> unsearched_;
   std::string decoded_;

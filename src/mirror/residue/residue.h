@@ -41,9 +41,9 @@ struct Residue {
   std::vector<ResidueMatch> orphans{};
 };
 
-/// Makes one throttled, read-only pass on its own connections. Values and names never reach PostgreSQL, and those that
-/// cannot be searched for are ignored. `progress` gets the number of rows read so far.
-/// Errors: those of connect_to_source; unavailable if a table stays locked for about ten seconds.
+/// Makes one throttled, read-only pass on its own connections. Values and names never reach the database, and those
+/// that cannot be searched for are ignored. `progress` gets the number of rows read so far. Errors: those of
+/// connect_to_source; unavailable if a table stays locked for about ten seconds.
 Result<Residue> search_residue(const Mapping& mapping, const SearchScope& scope,
                                const std::vector<SearchedPerson>& people,
                                const std::function<void(std::uint64_t rows)>& progress = {});

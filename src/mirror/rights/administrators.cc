@@ -19,7 +19,7 @@ Result<Administrators::List> Administrators::read() {
     if (!people.staff) continue;
     HF_TRY(const std::string from, from_sql(catalogue_, people));
     HF_TRY(const auto rows,
-           database_.query(fmt::format("SELECT {}::text FROM {} WHERE {} LIMIT {}", enclosed(people.subject), from,
+           database_.query(fmt::format("SELECT {} FROM {} WHERE {} LIMIT {}", text_sql(people, people.subject), from,
                                        enclosed(people.staff->when), kAdministratorsMax + 1)));
     out.has_more = out.has_more || out.holders.size() + rows.size() > kAdministratorsMax;
     for (const auto& row : rows) {
@@ -29,12 +29,10 @@ Result<Administrators::List> Administrators::read() {
   return out;
 }
 
-Result<std::string> Administrators::version() {
-  HF_TRY(const auto rows, database_.query("SELECT pg_catalog.pg_current_snapshot()::text"));
-  return rows.at(0).at(0).value_or("");
-}
+Result<std::string> Administrators::version() { return engine().read_write_version(database_); }
 
 Result<void> Administrators::check(bool of_grant) {
+  if (of_grant) HF_CHECK(engine().check_rollback(database_));
   for (const CollectionMapping& people : mapping_->people()) {
     if (!people.staff) continue;
     for (const std::string& each : of_grant ? people.staff->grant : people.staff->revoke)
@@ -43,25 +41,18 @@ Result<void> Administrators::check(bool of_grant) {
   return {};
 }
 
-Result<void> Administrators::transact(std::string_view isolation, const std::function<Result<void>()>& work) {
-  HF_CHECK(database_.run_script(
-      fmt::format("BEGIN READ WRITE ISOLATION LEVEL {}; SET LOCAL statement_timeout = '30s'", isolation)));
+Result<void> Administrators::transact(SourceEngine::Snapshot snapshot, const std::function<Result<void>()>& work) {
+  HF_CHECK(engine().begin_writes(database_, snapshot, std::chrono::seconds(30)));
   Result<void> done = work();
-  HF_CHECK(database_.run_script(done ? "COMMIT" : "ROLLBACK"));
+  HF_CHECK(database_.query(done ? "COMMIT" : "ROLLBACK"));
   return done;
-}
-
-Result<void> Administrators::run(const std::vector<std::string>& statements, const std::string& id) {
-  for (const std::string& each : statements) HF_CHECK(database_.query(each, {id}));
-  HF_CHECK(database_.run_script("SET CONSTRAINTS ALL IMMEDIATE"));  // Deferred triggers would run after the guard.
-  return {};
 }
 
 Result<bool> Administrators::has_account(const CollectionMapping& people, const std::string& id) {
   HF_TRY(const std::string from, from_sql(catalogue_, people));
-  const auto rows = database_.query(
-      fmt::format("SELECT 1 FROM {} WHERE {} = $1 AND {} LIMIT 1", from, enclosed(people.subject), is_kept_sql(people)),
-      {id});
+  const auto rows = database_.query(fmt::format("SELECT 1 FROM {} WHERE {} AND {} LIMIT 1", from,
+                                                engine().is_id_sql(enclosed(people.subject)), is_kept_sql(people)),
+                                    {id});
   if (is_bad_value(rows)) return false;  // The id is of another table's type.
   HF_CHECK(rows);
   return !rows->empty();
@@ -73,10 +64,11 @@ Result<void> Administrators::grant(const std::string& subject) {
     const std::string id = subject.substr(people.id_prefix.size());
     HF_TRY(const bool exists, has_account(people, id));
     if (!exists) continue;
-    return transact("REPEATABLE READ", [&]() -> Result<void> {
+    HF_CHECK(engine().check_rollback(database_));
+    return transact(SourceEngine::Snapshot::one, [&]() -> Result<void> {
       HF_TRY(List expected, read());
       expected.holders.emplace(subject, &people);
-      HF_CHECK(run(people.staff->grant, id));
+      HF_CHECK(engine().run_statements(database_, people.staff->grant, id));
       HF_TRY(const List after, read());
       if (after.holders == expected.holders) return {};
       return fail(Code::conflict, "mirror.staff", "",
@@ -91,7 +83,9 @@ Result<void> Administrators::grant(const std::string& subject) {
 Result<void> Administrators::revoke(const std::string& subject, const CollectionMapping& people) {
   if (!people.staff) return {};
   // At a stricter level, it would fail for as long as the account's own requests keep changing its row.
-  return transact("READ COMMITTED", [&] { return run(people.staff->revoke, subject.substr(people.id_prefix.size())); });
+  return transact(SourceEngine::Snapshot::per_statement, [&] {
+    return engine().run_statements(database_, people.staff->revoke, subject.substr(people.id_prefix.size()));
+  });
 }
 
 }  // namespace holdfast::mirror

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "mirror/source/mapped_sql.h"
+#include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
 
@@ -25,7 +25,7 @@ class Administrators {
   Result<List> read();
   /// Changes whenever a transaction that wrote has ended.
   Result<std::string> version();
-  /// Has PostgreSQL plan the statements of `grant` or `revoke`.
+  /// Has the database plan the statements of `grant` or `revoke`.
   Result<void> check(bool of_grant);
   /// Rolls back unless exactly this person gains rights. Errors: those of Connection; conflict "mirror.staff".
   Result<void> grant(const std::string& subject);
@@ -33,8 +33,8 @@ class Administrators {
 
  private:
   Administrators(const Mapping& mapping, Connection database) : mapping_(&mapping), database_(std::move(database)) {}
-  Result<void> transact(std::string_view isolation, const std::function<Result<void>()>& work);
-  Result<void> run(const std::vector<std::string>& statements, const std::string& id);
+  Result<void> transact(SourceEngine::Snapshot snapshot, const std::function<Result<void>()>& work);
+  const SourceEngine& engine() const { return engine_of(database_); }
   Result<bool> has_account(const CollectionMapping& people, const std::string& id);
 
   const Mapping* mapping_;

@@ -1,31 +1,35 @@
-// What PostgreSQL's catalogue says about the mapped tables. No row event reports a change of it, so the mirror polls
-// it.
+// What the database's catalogue says about the mapped tables. No row event reports a change of it, so the mirror
+// polls it.
 #pragma once
 
+#include <cstdlib>
 #include <map>
 
-#include "importer/postgres/connection.h"
 #include "mirror/source/mapping.h"
 
 namespace holdfast::mirror {
 
-using importer::postgres::Cell;
-using importer::postgres::Connection;
 using importer::postgres::quote_identifier;
+using importer::sql::as_text;
+using importer::sql::Cell;
+using importer::sql::Connection;
+using importer::sql::is_true;
+using importer::sql::Row;
 
 struct Column {
   std::string name, type;
   std::uint32_t number = 0, type_oid = 0;
   bool is_generated = false;
   std::uint32_t key_position = 0;  ///< in the key's index, from 1
+  bool expects_zero_date = false;  ///< it is a date in MySQL that is required or has a zero as its default
   bool operator==(const Column&) const = default;
 };
 
 struct Table {
-  std::uint32_t oid = 0;  ///< 0 if there is no such table
-  std::string name;       ///< with its schema, quoted
+  std::uint32_t oid = 0;  ///< 0 if there is no such table; another if it is created again
+  std::string name;       ///< with its schema or database, quoted where SQL needs it
   std::string owner;
-  std::string obstacle;  ///< why replication cannot follow it; empty if it can
+  std::string obstacle;  ///< why the feed cannot follow it; empty if it can
   /// Changes when rows can come or go without an event: by TRUNCATE, a rewrite, or a change of partitions.
   std::string storage;
   std::string membership;    ///< names its entry in the publication; empty if it has none
@@ -33,6 +37,7 @@ struct Table {
   std::vector<Column> columns, key;
   std::string partitions;  ///< the storage of the table and of each partition: a line each, which begins with the OID
   bool is_view = false;
+  Engine engine = Engine::postgres;
 
   bool is_followed() const { return obstacle.empty() && !membership.empty() && !is_filtered; }
   bool operator==(const Table&) const = default;
@@ -40,14 +45,10 @@ struct Table {
 
 /// By their names in the mapping.
 using Catalogue = std::map<std::string, Table>;
-Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping);
 
-/// Opens a session in which values print in one way, and row-level security cannot hide a row.
-Result<Connection> connect_to_source(const Mapping& mapping, const importer::postgres::Parameters& further = {});
-
-/// Adds an item to the text of an array. Start with "{}".
-void append_to_array(std::string& array, std::optional<std::string_view> item);
 /// 0 for NULL.
-std::int64_t to_number(const std::optional<std::string>& text);
+inline std::int64_t to_number(const std::optional<std::string>& text) {
+  return text ? std::strtoll(text->c_str(), nullptr, 10) : 0;
+}
 
 }  // namespace holdfast::mirror

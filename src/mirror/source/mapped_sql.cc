@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ranges>
 
 #include "base/plain.h"
 
@@ -11,6 +12,15 @@ namespace holdfast::mirror {
 
 /// The line feed ends a comment.
 std::string enclosed(std::string_view sql) { return fmt::format("({}\n)", sql); }
+
+std::string text_sql(const CollectionMapping& mapped, std::string_view sql) {
+  return as_text(mapped.engine, enclosed(sql));
+}
+
+bool is_column(std::string_view sql, const Column& column) {
+  if (sql.starts_with("t.")) sql.remove_prefix(2);
+  return sql == column.name || sql == quote_identifier(column.name) || sql == "`" + column.name + "`";
+}
 
 bool has_word(std::string_view sql, std::string_view word) {
   const auto is_letter = [sql](std::size_t at) {
@@ -57,6 +67,7 @@ std::string is_orphan_sql(const Catalogue& catalogue, const CollectionMapping& m
   for (std::size_t joined = 1; joined < tables.size(); ++joined) {
     std::string on = mapped.joins[joined - 1].on;
     std::erase(on, '"');
+    std::erase(on, '`');
     dangling += " OR true";
     for (std::size_t table = 0; table <= joined; ++table) {
       for (const Column& column : catalogue.at(tables[table]).columns) {
@@ -81,22 +92,15 @@ std::string key_columns_sql(const Table& table, std::string_view alias) {
   return out;
 }
 
-Selection select_by_key(const Table& table, std::string_view alias, std::span<const std::string> ids) {
-  const std::vector<Column>& key = table.key;
-  Selection out{"", std::vector<std::string>(key.size(), "{}")};
-  std::vector<Cell> cells;
-  for (std::string id : ids) {
-    if (!split_copy_line(id, cells) || cells.size() != key.size()) continue;
-    for (std::size_t i = 0; i < key.size(); ++i) append_to_array(out.parameters[i], cells[i].text);
-  }
-  std::vector<std::string> columns;
-  columns.reserve(key.size());
-  for (const Column& column : key)
-    columns.push_back(fmt::format("pg_catalog.unnest(${}::text[])::{}", columns.size() + 1, column.type));
-  const bool is_simple = key.size() == 1 && !key.front().type.ends_with("]");
-  out.where = is_simple ? fmt::format("{} = ANY ($1::{}[])", key_columns_sql(table, alias), key.front().type)
-                        : fmt::format("({}) IN (SELECT {})", key_columns_sql(table, alias), fmt::join(columns, ", "));
-  return out;
+std::string key_order_sql(const Table& table) {
+  std::map<std::uint32_t, std::string> columns;
+  for (const Column& column : table.key) columns[column.key_position] = "t." + quote_identifier(column.name);
+  return fmt::format("{}", fmt::join(std::views::values(columns), ", "));
+}
+
+std::string add_parameter(Parameters& parameters, std::string_view value) {
+  parameters.emplace_back(value);
+  return fmt::format("${}", parameters.size());
 }
 
 FieldExpressions fields_sql(const Mapping& mapping, const Catalogue& catalogue, const CollectionMapping& mapped,
@@ -118,13 +122,13 @@ FieldExpressions fields_sql(const Mapping& mapping, const Catalogue& catalogue, 
 
 /// Apps often give a deleted account a placeholder, which is not the person's.
 std::string location_sql(const CollectionMapping& mapped, const FileMapping& file) {
-  return fmt::format("CASE WHEN {} AND {} THEN nullif({}::text, {}) END", is_attributed_sql(mapped),
-                     is_kept_sql(mapped), enclosed(file.sql), file.is_prefix ? "NULL" : "''");
+  return fmt::format("CASE WHEN {} AND {} THEN nullif({}, {}) END", is_attributed_sql(mapped), is_kept_sql(mapped),
+                     text_sql(mapped, file.sql), file.is_prefix ? "NULL" : "''");
 }
 
 static std::string own_text_sql(const CollectionMapping& mapped, const std::string& sql) {
-  return fmt::format("CASE WHEN {} AND {} THEN {}::text END", is_attributed_sql(mapped), is_kept_sql(mapped),
-                     enclosed(sql));
+  return fmt::format("CASE WHEN {} AND {} THEN {} END", is_attributed_sql(mapped), is_kept_sql(mapped),
+                     text_sql(mapped, sql));
 }
 
 bool has_distinctive_category(const agreement::Field& field) {
@@ -156,7 +160,7 @@ std::vector<NameSql> names_sql(const CollectionMapping& mapped, const FieldExpre
     if (field->category == "user.name.last" && last.empty()) last = sql;
   }
   if (!first.empty() && !last.empty() && mapped.key.empty())
-    out.push_back({own_text_sql(mapped, fmt::format("{}::text || ' ' || {}::text", enclosed(first), enclosed(last)))});
+    out.push_back({own_text_sql(mapped, text_sql(mapped, first) + " || ' ' || " + text_sql(mapped, last))});
   return out;
 }
 

@@ -8,6 +8,10 @@ namespace holdfast::mirror {
 
 /// A mapping's expression in parentheses.
 std::string enclosed(std::string_view sql);
+/// The same as a text.
+std::string text_sql(const CollectionMapping& mapped, std::string_view sql);
+/// True if the expression is just this column of `t`.
+bool is_column(std::string_view sql, const Column& column);
 /// Ignores the case of letters.
 bool has_word(std::string_view sql, std::string_view word);
 
@@ -22,10 +26,15 @@ std::string is_attributed_sql(const CollectionMapping& mapped);
 /// True if the row has lost its subject because a joined row is gone, although it still points to that row.
 std::string is_orphan_sql(const Catalogue& catalogue, const CollectionMapping& mapped);
 
+/// The values of $1, $2, …
+using Parameters = std::vector<std::string>;
+/// Returns the value's name in SQL.
+std::string add_parameter(Parameters& parameters, std::string_view value);
+
 /// A condition on the rows, with its parameters.
 struct Selection {
   std::string where = "true";
-  std::vector<std::string> parameters{};
+  Parameters parameters{};
   /// If it is set, the rows are read without their fields, and RowSource::convert gives this as the reason.
   std::string failure{};
 };
@@ -33,8 +42,8 @@ struct Selection {
 /// `table` is a position in CollectionMapping::tables().
 std::string alias_of(const CollectionMapping& mapped, std::size_t table);
 std::string key_columns_sql(const Table& table, std::string_view alias);
-/// Each id is a line in COPY's text format.
-Selection select_by_key(const Table& table, std::string_view alias, std::span<const std::string> ids);
+/// The key's columns of `t`, in the order of its index.
+std::string key_order_sql(const Table& table);
 
 /// The expression of each field that has one. A field that the mapping does not name comes from the column of its name.
 using FieldExpressions = std::vector<std::pair<const agreement::Field*, std::string>>;
@@ -52,13 +61,13 @@ std::vector<NameSql> names_sql(const CollectionMapping& mapped, const FieldExpre
 /// True if a value of the field usually belongs to only one person.
 bool has_distinctive_category(const agreement::Field& field);
 
-/// PostgreSQL could not compute or encode a value of some row.
+/// The database could not compute or encode a value of some row.
 template <class T>
 bool is_bad_value(const Result<T>& read) {
-  return !read && read.error().slug == "cli.postgres.value";
+  return !read && importer::sql::is_bad_value(read.error());
 }
 
 /// The connection was lost, or a statement waited too long for a lock.
-inline bool is_interrupted(const Result<void>& read) { return !read && read.error().slug == "cli.postgres.lost"; }
+inline bool is_interrupted(const Result<void>& read) { return !read && importer::sql::is_interrupted(read.error()); }
 
 }  // namespace holdfast::mirror

@@ -7,7 +7,6 @@
 #include <cctype>
 
 #include "base/file.h"
-#include "importer/postgres/url.h"
 #include "mirror/source/content.h"
 #include "mirror/source/mapping_files.h"
 #include "mirror/source/placeholders.h"
@@ -189,10 +188,10 @@ Mapping read_root(const Node& root, Findings& findings) {
   Mapping out;
   if (const Node* const format = terms.required("mirror", "the format, 1"); format && format->text != "1")
     findings.add(kMappingError, format->at, "this release reads format 1");
-  const Node* const source = terms.required("source", "a postgres:// URL");
+  const Node* const source = terms.required("source", "a postgres:// URL, or a mysql:// one");
   read_text(source, out.source, findings);
-  if (source && !importer::postgres::is_url(out.source))
-    findings.add(kMappingError, source->at, "expected a postgres:// URL");
+  if (source && !importer::sql::engine_of_url(out.source))
+    findings.add(kMappingError, source->at, "expected a postgres:// URL, or a mysql:// one");
   read_text(terms.optional("name"), out.name, findings);
   if (!is_sql_name(out.name))
     findings.add(kMappingError, terms.optional("name")->at,
@@ -206,7 +205,7 @@ Mapping read_root(const Node& root, Findings& findings) {
   const Node* const collections = terms.required("collections", "the table of each collection");
   if (!collections) return out;
   each_named(*collections, "collections", 1000, findings, [&](const Node::Member& member) {
-    out.collections.push_back(read_collection(member, out.stores, findings));
+    out.collections.emplace_back(read_collection(member, out.stores, findings)).engine = out.engine();
   });
   collect_fillers(out);
   if (std::ranges::stable_partition(out.collections, &CollectionMapping::is_people).size() == out.collections.size())
@@ -233,9 +232,11 @@ bool Mapping::has_staff() const {
 
 bool Mapping::ignores(std::string table, const std::string& column) const {
   std::erase(table, '"');
+  const std::string schema = engine() == Engine::mysql ? table.substr(0, table.find('.') + 1) : "public.";
   return std::ranges::any_of(ignored_tables, [&](std::string name) {
     std::erase(name, '"');
-    return std::ranges::any_of(std::array{name, "public." + name},
+    std::erase(name, '`');
+    return std::ranges::any_of(std::array{name, schema + name},
                                [&](const std::string& each) { return each == table || each == table + "." + column; });
   });
 }

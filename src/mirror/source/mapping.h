@@ -8,10 +8,13 @@
 #include <vector>
 
 #include "base/result.h"
+#include "importer/sql/connection.h"
 #include "importer/table/options.h"
 #include "mirror/stores/file_store.h"
 
 namespace holdfast::mirror {
+
+using importer::sql::Engine;
 
 struct Join {
   std::string alias, table, on;
@@ -50,6 +53,7 @@ enum class AfterErasure : std::uint8_t { removed, kept, handed_over };
 /// The expressions are SQL, in which the table is called `t`.
 struct CollectionMapping {
   std::string name, table, subject, key;
+  Engine engine = Engine::postgres;
   std::vector<Join> joins;
   std::string where = "true", deleted_when = "false", anonymised_when = "false";
   /// By field. An empty expression leaves the field out.
@@ -80,6 +84,7 @@ struct Mapping {
   std::vector<std::string> ignored_tables;     ///< "table" or "table.column", with or without the schema "public"
   std::vector<StoreAddress> stores;
 
+  Engine engine() const { return importer::sql::engine_of_url(source).value_or(Engine::postgres); }
   std::span<const CollectionMapping> people() const;
   bool has_staff() const;
   /// True if the mapping declares the column or its table unrelated to people. `table` has its schema.

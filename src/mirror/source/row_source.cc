@@ -30,15 +30,14 @@ Error about_mapping(Error error) {
   return error;
 }
 
-/// Removes the id's cells from the front of `cells`.
+}  // namespace
+
 std::string take_row_id(std::span<Cell>& cells, std::size_t columns) {
   std::string id;
   for (std::size_t i = 0; i < columns; ++i) append_to_row_id(id, i == 0, cells[i].text);
   cells = cells.subspan(columns);
   return id;
 }
-
-}  // namespace
 
 void append_to_row_id(std::string& id, bool is_first, std::string_view value) {
   if (!is_first) id += '\t';
@@ -78,8 +77,10 @@ Result<void> RowSource::find_tables(const Catalogue& catalogue) {
   for (const std::string& name : mapped_->tables()) {
     const Table& table = *tables_.emplace_back(&catalogue.at(name));
     if (table.is_followed()) continue;
-    why_polled_ = fmt::format("replication does not carry {}: {}", tables_.size() == 1 ? "the table" : table.name,
-                              table.obstacle.empty() ? "it is not published" : table.obstacle);
+    why_polled_ =
+        fmt::format("{} {}: {}", table.engine == Engine::postgres ? "replication does not carry" : "no checksum covers",
+                    tables_.size() == 1 ? "the table" : table.name,
+                    table.obstacle.empty() ? "it is not published" : table.obstacle);
   }
   return {};
 }
@@ -97,6 +98,41 @@ std::vector<std::string> RowSource::stored_fields() const {
   return out;
 }
 
+Result<void> RowSource::describe(Connection& source, const Mapping& mapping, const FieldExpressions& fields) {
+  using importer::postgres::TypeKind;
+  std::vector<std::pair<std::string, std::string>> outputs;
+  for (const auto& [field, sql] : fields) outputs.emplace_back(fields_.emplace_back(field->name), sql);
+  outputs.emplace_back("subject", mapped_->subject);
+  if (collection_->key) outputs.emplace_back(*collection_->key, mapped_->key);
+  std::string list;
+  for (const auto& [name, sql] : outputs) list += (list.empty() ? "" : ", ") + enclosed(sql);
+  auto columns = source.describe(fmt::format("SELECT {} FROM {}", list, from_));
+  if (!columns) return tl::unexpected(about_mapping(std::move(columns).error()));
+  if (columns->size() != outputs.size())
+    return fail(Code::invalid, "mirror.mapping", "", "each expression must give one value");
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    auto& [name, sql] = outputs[i];
+    auto& column = (*columns)[i];
+    const bool is_field = i < fields.size();
+    if (!is_field && column.kind == TypeKind::bytea && !column.has_casts)
+      return fail(Code::invalid, "mirror.mapping", "", "the subject or the key is binary; convert it, as in HEX(t.id)");
+    // An expression need not work on the rows that the mapping leaves out.
+    if (is_field && sql != "t." + quote_identifier(name))
+      sql = fmt::format("CASE WHEN {} AND {} THEN {} END", enclosed(mapped_->where), is_kept_sql(*mapped_),
+                        enclosed(sql));
+    column.name = name;
+    column.sql = enclosed(sql);
+    column.printed_sql = is_field ? engine().printed_sql(column) : column.sql;
+  }
+  has_integer_subject_ = (*columns)[fields.size()].kind == TypeKind::integer;
+  importer::MappingOptions options;
+  options.writing.zone = mapping.zone;
+  auto converter = importer::postgres::RowConverter::create(*collection_, *columns, options);
+  if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
+  converter_ = *std::move(converter);
+  return {};
+}
+
 Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalogue, const Mapping& mapping,
                                     const CollectionMapping& mapped, const agreement::Collection& collection) {
   RowSource out;
@@ -110,47 +146,26 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
   const FieldExpressions fields = fields_sql(mapping, catalogue, mapped, collection);
   out.distinctive_ = distinctive_sql(mapped, fields);
   out.names_ = names_sql(mapped, fields);
-  std::vector<std::pair<std::string, std::string>> outputs;
-  for (const auto& [field, sql] : fields) outputs.emplace_back(field->name, sql);
-  const std::string is_kept = is_kept_sql(mapped);
-  for (auto& [field, sql] : outputs) {
-    out.fields_.push_back(field);
-    // An expression need not work on the rows that the mapping leaves out.
-    if (sql != "t." + quote_identifier(field))
-      sql = fmt::format("CASE WHEN {} AND {} THEN {} END", enclosed(mapped.where), is_kept, enclosed(sql));
-  }
-  outputs.emplace_back("subject", mapped.subject);
-  if (collection.key) outputs.emplace_back(*collection.key, mapped.key);
-  std::string list;
-  for (const auto& [name, sql] : outputs) list += (list.empty() ? "" : ", ") + enclosed(sql);
-  auto columns = describe_columns(source, fmt::format("SELECT {} FROM {}", list, out.from_));
-  if (!columns) return tl::unexpected(about_mapping(std::move(columns).error()));
-  if (columns->size() != outputs.size())
-    return fail(Code::invalid, "mirror.mapping", "", "each expression must give one value");
-  for (std::size_t i = 0; i < outputs.size(); ++i) {
-    auto& column = (*columns)[i];
-    column.name = outputs[i].first;
-    column.sql = column.printed_sql = enclosed(outputs[i].second);
-  }
-  importer::MappingOptions options;
-  options.writing.zone = mapping.zone;
-  auto converter = importer::postgres::RowConverter::create(collection, *columns, options);
-  if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
-  out.converter_ = *std::move(converter);
+  HF_CHECK(out.describe(source, mapping, fields));
 
-  std::string flags =
-      fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept, enclosed(mapped.anonymised_when));
+  std::string flags = fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept_sql(mapped),
+                                  enclosed(mapped.anonymised_when));
   for (const FileMapping& file : mapped.files) flags += ", " + location_sql(mapped, file);
   for (const FileMapping& file : mapped.files) flags += ", " + enclosed(file.name_sql);
-  const std::string all_sql = list + out.from_ + flags;
-  if (has_word(all_sql, "select")) out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
-  for (const char* const clock : {"now(", "age(", "current_date", "current_timestamp", "localtimestamp",
-                                  "clock_timestamp", "statement_timestamp", "transaction_timestamp"}) {
+  std::string all_sql = fmt::format("{} {} {} {}", mapped.subject, mapped.key, out.from_, flags);
+  for (const auto& [field, sql] : fields) all_sql += " " + sql;
+  if (has_word(all_sql, "select"))
+    out.why_polled_ = fmt::format("{} cannot follow a subquery; use 'joins'",
+                                  mapped.engine == Engine::postgres ? "replication" : "a checksum");
+  for (const char* const clock :
+       {"now(", "age(", "current_date", "current_timestamp", "localtimestamp", "clock_timestamp", "statement_timestamp",
+        "transaction_timestamp", "curdate(", "sysdate(", "utc_date", "utc_timestamp", "unix_timestamp()"}) {
     if (has_word(all_sql, clock)) out.why_polled_ = "an expression depends on the time";
   }
   out.write_queries(flags);
   // Only running it checks the privileges.
   HF_CHECK(out.read(source, {"false"}, {}));
+  HF_CHECK(out.engine().check_conditions(source, catalogue, mapped));
   return out;
 }
 
@@ -173,8 +188,7 @@ std::string RowSource::key_sql(std::size_t table) const {
 }
 
 std::string RowSource::hash_sql() const {
-  return fmt::format("pg_catalog.hashtextextended(ROW({}, {})::text, 0)", enclosed(mapped_->subject),
-                     collection_->key ? enclosed(mapped_->key) : "0");
+  return engine().hash_sql(std::array{enclosed(mapped_->subject), collection_->key ? enclosed(mapped_->key) : "0"});
 }
 
 bool RowSource::uses(const Column& column) const { return has_word(select_, column.name); }
@@ -217,37 +231,23 @@ Selection RowSource::by_rows(std::size_t table, std::span<const std::string> ids
 }
 
 Selection RowSource::by_subjects(std::span<const std::string> ids) const {
-  Selection out{enclosed(mapped_->subject) + " = ANY ($1)", {"{}"}};
+  std::vector<std::string> own;
   for (const std::string& id : ids) {
-    if (id.starts_with(mapped_->id_prefix))
-      append_to_array(out.parameters.front(), id.substr(mapped_->id_prefix.size()));
+    if (id.starts_with(mapped_->id_prefix)) own.push_back(id.substr(mapped_->id_prefix.size()));
   }
-  return out;
-}
-
-std::string RowSource::key_order_sql() const {
-  std::map<std::uint32_t, std::string> columns;
-  for (const Column& column : tables_.front()->key) columns[column.key_position] = "t." + quote_identifier(column.name);
-  return fmt::format("{}", fmt::join(std::views::values(columns), ", "));
+  return engine().select_by_id(enclosed(mapped_->subject), has_integer_subject_, own);
 }
 
 void RowSource::restrict_to_after(std::optional<std::string> id, Selection& selection) const {
-  const std::vector<Column>& key = tables_.front()->key;
   std::vector<Cell> cells;
-  if (!id || !split_copy_line(*id, cells) || cells.size() != key.size()) return;
-  std::map<std::uint32_t, std::string> values;
-  for (std::size_t i = 0; i < key.size(); ++i) {
-    selection.parameters.emplace_back(cells[i].text);
-    values[key[i].key_position] = fmt::format("${}::{}", selection.parameters.size(), key[i].type);
-  }
-  selection.where += fmt::format(" AND ({}) > ({})", key_order_sql(), fmt::join(std::views::values(values), ", "));
+  if (!id || !split_copy_line(*id, cells) || cells.size() != tables_.front()->key.size()) return;
+  selection.where += " AND " + engine().is_after_sql(*tables_.front(), cells, selection.parameters);
 }
 
 Selection RowSource::in_key_order(std::optional<std::string> id, std::size_t count) const {
   Selection out;
   restrict_to_after(std::move(id), out);
-  // The ties are the repetitions of a row by a wrong join, which the caller reports.
-  out.where += fmt::format(" ORDER BY {} FETCH FIRST {} ROWS WITH TIES", key_order_sql(), count);
+  out.where += fmt::format(" ORDER BY {} {}", key_order_sql(*tables_.front()), engine().first_rows_sql(count));
   return out;
 }
 
@@ -275,14 +275,32 @@ void RowSource::name_row(SourceRow& row, std::span<Cell> cells) const {
 
 Result<void> RowSource::read(Connection& source, const Selection& selection,
                              const std::function<Result<void>(SourceRow&)>& take) const {
+  constexpr std::size_t kPageRows = 4096;
+  if (selection.where != "true" || is_polled() || !engine().needs_short_reads())
+    return read_at_once(source, selection, take);
+  std::optional<std::string> last;
+  for (std::size_t count = kPageRows; count >= kPageRows;) {
+    Selection page = in_key_order(last, kPageRows);
+    page.failure = selection.failure;
+    count = 0;
+    HF_CHECK(read_at_once(source, page, [&](SourceRow& row) { return ++count, last = row.id, take(row); }));
+  }
+  return {};
+}
+
+Result<void> RowSource::read_at_once(Connection& source, const Selection& selection,
+                                     const std::function<Result<void>(SourceRow&)>& take) const {
   SourceRow row;
   row.failure = selection.failure;
   const std::string& select = row.failure.empty() ? select_ : select_without_fields_;
-  auto read = source.stream(select + selection.where, selection.parameters, [&](std::span<Cell> cells) -> Result<void> {
-    const bool passes = cells[0].text == "t", is_kept = cells[1].text == "t";
+  const std::string sql = (select + selection.where).insert(std::string_view("SELECT ").size(), checksum_sql_);
+  auto read = source.stream(sql, selection.parameters, [&](std::span<Cell> cells) -> Result<void> {
+    row.checksum = cells.first(checksum_sql_.empty() ? 0 : 2);
+    cells = cells.subspan(row.checksum.size());
+    const bool passes = is_true(cells[0].text), is_kept = is_true(cells[1].text);
     row.is_live = is_kept && passes;
     row.is_filtered = is_kept && !passes;
-    row.is_anonymised = cells[2].text == "t";
+    row.is_anonymised = is_true(cells[2].text);
     row.files = cells.subspan(3, mapped_->files.size());
     row.file_names = cells.subspan(3 + row.files.size(), row.files.size());
     cells = cells.subspan(3 + 2 * row.files.size());
@@ -319,7 +337,8 @@ Result<void> RowSource::read_keys(Connection& source, const Selection& selection
   });
 }
 
-/// The role may read only the partitioned table, so the partition's constraint selects the rows.
+/// Only PostgreSQL's catalogue lists partitions. The role may read only the partitioned table, so the partition's
+/// constraint selects the rows.
 Result<void> RowSource::read_partition_ids(Connection& source, std::size_t table, const std::string& partition,
                                            const std::function<void(const std::string&)>& take) const {
   HF_TRY(const auto found, source.query("SELECT pg_get_partition_constraintdef($1)", {partition}));
@@ -362,6 +381,8 @@ RowSource::Fate RowSource::resolve_references(SourceRow& row,
 
 Result<void> RowSource::convert(SourceRow& row, std::string& line) {
   line.clear();
+  if (!row.failure.empty() && mapped_->engine == Engine::mysql)
+    return fail(Code::invalid, "cli.mysql.value", "", std::string(row.failure));
   if (!row.failure.empty()) return fail(Code::invalid, "cli.postgres.value", "", std::string(row.failure));
   row.cells.front().text = "-";
   std::vector<Error> faults = converter_.append(row.cells, line);

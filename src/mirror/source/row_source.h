@@ -5,7 +5,7 @@
 #include <span>
 
 #include "importer/postgres/row_converter.h"
-#include "mirror/source/mapped_sql.h"
+#include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
 
@@ -13,6 +13,8 @@ namespace holdfast::mirror {
 void append_to_row_id(std::string& id, bool is_first, std::string_view value);
 /// For people: the columns with commas between them.
 std::string display_row_id(std::string id);
+/// Removes the id's cells from the front of `cells`.
+std::string take_row_id(std::span<Cell>& cells, std::size_t columns);
 
 /// It is valid during the call that gets it.
 struct SourceRow {
@@ -25,10 +27,11 @@ struct SourceRow {
   std::span<Cell> cells;
   std::span<Cell> files, file_names;  ///< one for each of the mapping's
   std::span<Cell> distinctive;
-  std::span<Cell> names;  ///< one for each of RowSource::names
+  std::span<Cell> names;     ///< one for each of RowSource::names
+  std::span<Cell> checksum;  ///< its bucket and hash, if RowSource::select_checksum was called
 };
 
-/// Why an expression fails on a row, by PostgreSQL's hash of the row's subject and key.
+/// Why an expression fails on a row, by the database's hash of the row's subject and key.
 using FailingRows = std::map<std::int64_t, std::string>;
 /// Each step of the search for them scans the table.
 inline constexpr std::size_t kFailingRowsMax = 10;
@@ -45,7 +48,7 @@ class RowSource {
   std::int64_t tag() const { return collection_->tag; }
   /// Its own table, then the joined ones.
   const std::vector<const Table*>& tables() const { return tables_; }
-  /// True if replication cannot follow it. Its rows are then named by their subject and key.
+  /// True if the feed cannot follow it. Its rows are then named by their subject and key.
   bool is_polled() const { return !why_polled_.empty(); }
   const std::string& why_polled() const { return why_polled_; }
   const std::vector<NameSql>& names() const { return names_; }
@@ -64,6 +67,10 @@ class RowSource {
   std::string basis(bool with_storage = true) const;
   /// The fields that neither the mapping nor a column of the same name fills.
   std::vector<std::string> unfilled_fields() const;
+
+  const std::string& from() const { return from_; }
+  /// Has each later read select these two expressions too.
+  void select_checksum(const std::string& sql) { checksum_sql_ = sql + ", "; }
 
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
@@ -104,7 +111,10 @@ class RowSource {
   Result<void> find_tables(const Catalogue& catalogue);
   void write_queries(const std::string& flags);
   std::string key_sql(std::size_t table) const;
-  std::string key_order_sql() const;
+  const SourceEngine& engine() const { return engine_of(mapped_->engine); }
+  Result<void> read_at_once(Connection& source, const Selection& selection,
+                            const std::function<Result<void>(SourceRow&)>& take) const;
+  Result<void> describe(Connection& source, const Mapping& mapping, const FieldExpressions& fields);
   std::string hash_sql() const;
   void name_row(SourceRow& row, std::span<Cell> cells) const;
 
@@ -113,7 +123,8 @@ class RowSource {
   std::vector<const Table*> tables_;
   std::vector<std::string> fields_, distinctive_;
   std::vector<NameSql> names_;
-  std::string select_, select_without_fields_, from_, identity_, why_polled_, timezone_;
+  std::string select_, select_without_fields_, from_, identity_, why_polled_, timezone_, checksum_sql_;
+  bool has_integer_subject_ = false;
   importer::postgres::RowConverter converter_;
 };
 

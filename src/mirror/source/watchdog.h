@@ -4,15 +4,9 @@
 #include <mutex>
 #include <thread>
 
-#include "mirror/source/catalogue.h"
+#include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
-
-/// True if PostgreSQL may choose a connection of the mirror as a synchronous standby. The app's commits would then wait
-/// for the mirror, while the mirror waits for them.
-inline constexpr std::string_view kMatchesStandbyNames = R"(
-  regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '["(),[:space:]]+') &&
-  ARRAY['*', nullif(lower(current_setting('application_name')), '')])";
 
 /// Ends a session that another one waits for. A migration waits for every reader of its table, and all later queries of
 /// that table queue behind the migration (PostgreSQL manual, "Explicit Locking").
@@ -29,7 +23,7 @@ class Watchdog {
 
  private:
   explicit Watchdog(Connection connection) : connection_(std::move(connection)) {}
-  Result<void> inspect(const std::vector<std::string>& parameters);
+  Result<void> inspect(const SourceEngine::SessionName& session, YieldsTo yields_to);
   void refuse_replication(Error why);
 
   Connection connection_;  ///< only the thread uses it

@@ -23,6 +23,11 @@ constexpr const char* kSchema = R"(
   CREATE UNIQUE INDEX IF NOT EXISTS records ON rows (subject, collection, key);
   -- The rows that a running poll has met.
   CREATE TABLE IF NOT EXISTS seen (row TEXT PRIMARY KEY) WITHOUT ROWID;
+  -- What a poll of MySQL compares with (checksums.h). `name` is the hash of `row`.
+  CREATE TABLE IF NOT EXISTS checksums (collection INT, bucket INT, name INT, hash INT, row TEXT,
+    PRIMARY KEY (collection, bucket, name)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS distrusted_checksums ON checksums (collection) WHERE hash = -2;
+  CREATE TABLE IF NOT EXISTS met_rows (bucket INT, name INT, PRIMARY KEY (bucket, name)) WITHOUT ROWID;
   -- The rows that a copy has yet to read, a line each. `people` numbers a range of people (table_copy.h).
   CREATE TABLE IF NOT EXISTS copy_queue (collection INT, people INT, ids TEXT);
   CREATE INDEX IF NOT EXISTS copy_order ON copy_queue (collection, people);

@@ -53,10 +53,8 @@ void expire_former_rows(State& state, UnixMillis current_at) {
 }
 
 const Column* owner_column(const CollectionMapping& mapped, const Table& table) {
-  const auto found = std::ranges::find_if(table.columns, [&](const Column& column) {
-    return mapped.subject == column.name || mapped.subject == "t." + column.name ||
-           mapped.subject == "t." + quote_identifier(column.name);
-  });
+  const auto found =
+      std::ranges::find_if(table.columns, [&](const Column& column) { return is_column(mapped.subject, column); });
   return mapped.is_people || found == table.columns.end() || found->is_generated ? nullptr : &*found;
 }
 

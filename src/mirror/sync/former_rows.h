@@ -2,7 +2,7 @@
 // their content must not return to the vault under that owner. Nothing here changes the app's database.
 #pragma once
 
-#include "mirror/source/change_stream.h"
+#include "mirror/source/change_feed.h"
 #include "mirror/source/content.h"
 #include "mirror/source/row_source.h"
 #include "mirror/state/state.h"

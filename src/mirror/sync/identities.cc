@@ -201,31 +201,20 @@ void Identities::advance(const RowSource& people) {
 std::string protect_doubted_ids(Connection& database, State& state, const RowSource& people) {
   const CollectionMapping& mapped = people.mapping();
   const Table& table = *people.tables().front();
-  const auto column = std::ranges::find_if(table.columns, [&](const Column& each) {
-    return mapped.subject == "t." + each.name || mapped.subject == "t." + quote_identifier(each.name);
-  });
+  const auto column =
+      std::ranges::find_if(table.columns, [&](const Column& each) { return is_column(mapped.subject, each); });
   const State::Value highest = state.value(
       "SELECT max(CAST(substr(subject, length(?) + 1) AS INT)) FROM doubts CROSS JOIN people p USING (subject) "
       "WHERE p.collection = ?",
       {mapped.id_prefix, people.tag()});
   if (highest.number <= 0 || column == table.columns.end()) return "";
-  const std::string last = std::to_string(highest.number);
-  // The query fails if the ids are not numbers, and no sequence hands those out.
-  const auto found =
-      database.query(fmt::format("SELECT s, has_sequence_privilege(s, 'UPDATE') FROM pg_get_serial_sequence($1, $2) s "
-                                 "WHERE s IS NOT NULL AND NOT EXISTS (SELECT FROM {} t WHERE {} >= $3::bigint)",
-                                 table.name, mapped.subject),
-                     {table.name, column->name, last});
-  if (!found || found->empty()) return "";
-  const std::string sequence = found->front()[0].value_or("");
-  if (Restoration(state).is_from_snapshot() && found->front()[1] == "t" &&
-      database.query("SELECT setval($1::regclass, $2::bigint) WHERE nextval($1::regclass) < $2::bigint",
-                     {sequence, last}))
-    return "";
+  const std::string counter =
+      engine_of(database).protect_ids(database, table, *column, highest.number, Restoration(state).is_from_snapshot());
+  if (counter.empty()) return "";
   return to_plain(
       fmt::format("the vault has people whom {} lacks, and new accounts may get their ids. Unless you have done so, "
-                  "move the sequence {} past the ids that 'holdfast mirror compare' lists",
-                  table.name, sequence));
+                  "move {} past the ids that 'holdfast mirror compare' lists",
+                  table.name, counter));
 }
 
 }  // namespace holdfast::mirror

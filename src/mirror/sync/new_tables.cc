@@ -7,22 +7,9 @@
 #include "base/plain.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/words.h"
-#include "mirror/source/mapped_sql.h"
+#include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
-namespace {
-
-constexpr std::string_view kAppTables = R"(
-  SELECT oid, format('%s.%I', relnamespace::regnamespace, relname) AS name FROM pg_class
-  WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND oid >= 16384 AND oid NOT IN (SELECT inhrelid FROM pg_inherits))";
-
-constexpr std::string_view kNewColumns = R"(
-  SELECT name, attname, EXISTS (SELECT FROM pg_constraint WHERE conrelid = t.oid AND attnum = ANY (conkey) AND confrelid = ANY ($2::oid[]))
-  FROM ({}) t JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
-  WHERE name NOT IN (SELECT unnest($1::text[])) AND t.oid <> ALL ($2::oid[])
-  ORDER BY name, 3 DESC, attnum)";
-
-}  // namespace
 
 bool seems_personal(const Mapping& mapping, const std::string& column) {
   namespace draft = importer::draft;
@@ -50,27 +37,20 @@ bool seems_personal(const Mapping& mapping, const std::string& column) {
 
 Result<void> remember_tables(Connection& source, State& state, const Mapping& mapping, bool is_first_run) {
   if (!is_first_run && !state.setting("known tables").is_null) return {};
-  // The state of an earlier release has no list. OIDs ascend, so the publication's shows which tables came before it.
-  HF_TRY(const auto rows, source.query(fmt::format("SELECT ARRAY(SELECT name FROM ({}) t WHERE $1 OR oid < ALL "
-                                                   "(SELECT oid FROM pg_publication WHERE pubname = $2))",
-                                                   kAppTables),
-                                       {is_first_run ? "t" : "f", mapping.name}));
-  state.set("known tables", rows.at(0)[0].value_or("{}"));
+  HF_TRY(const std::string tables, engine_of(source).list_tables(source, mapping, is_first_run));
+  state.set("known tables", tables);
   return {};
 }
 
 Result<std::vector<std::string>> find_new_tables(Connection& source, State& state, const Mapping& mapping,
                                                  const Catalogue& catalogue) {
-  std::string mapped = "{}";
-  for (const auto& [name, table] : catalogue) append_to_array(mapped, std::to_string(table.oid));
-  HF_TRY(const auto rows,
-         source.query(fmt::format(kNewColumns, kAppTables), {state.setting("known tables").text, mapped}));
+  HF_TRY(const auto rows, engine_of(source).read_new_columns(source, state.setting("known tables").text, catalogue));
   std::vector<std::string> out;
   std::string table;
   for (const auto& row : rows) {
     const std::string column = row[1].value_or("");
     if (row[0] == table || mapping.ignores(row[0].value_or(""), column) ||
-        (row[2] != "t" && !seems_personal(mapping, column)))
+        (!is_true(row[2]) && !seems_personal(mapping, column)))
       continue;
     table = row[0].value_or("");
     out.push_back(

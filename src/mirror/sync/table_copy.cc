@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "mirror/state/checksums.h"
+
 namespace holdfast::mirror {
 namespace {
 
@@ -16,10 +18,6 @@ constexpr std::size_t kListingFactor = 32;
 constexpr std::size_t kRangesPerBatch = 16, kQueueEntryBytes = 4096;
 /// With fewer people, each request has many rows of each person in any order.
 constexpr std::int64_t kGroups = 4096;
-
-/// A sort would write the whole table to the database's disk, and a merge join would start again for each range.
-constexpr const char* kPreferKeyIndex = "SET enable_sort = off; SET enable_mergejoin = off";
-constexpr const char* kResetPlanner = "RESET enable_sort; RESET enable_mergejoin";
 
 std::string cursor_setting(const RowSource& source) { return fmt::format("copy {}", source.tag()); }
 
@@ -73,11 +71,7 @@ bool TableCopy::should_group() const {
          !state_.value("SELECT 1 FROM people LIMIT 1 OFFSET ?", {kGroups}).is_null;
 }
 
-Result<void> TableCopy::sweep(const TableSync::ScanHooks& hooks) {
-  auto ids = state_.texts("SELECT row FROM rows WHERE collection = ? AND row >= ? ORDER BY row LIMIT ?",
-                          {source_.tag(), last_.value_or(""), static_cast<std::int64_t>(range_rows_)});
-  const bool is_last = ids.size() < range_rows_;
-  std::optional<std::string> reached = is_last ? std::nullopt : std::optional(ids.back());
+Result<void> TableCopy::drop_absent(std::vector<std::string> ids, const TableSync::ScanHooks& hooks) {
   std::unordered_set<std::string> present;
   const Result<void> read = source_.read_keys(table_.reader_, source_.by_rows(0, ids), false,
                                               [&](std::string id, std::string_view) { present.insert(std::move(id)); });
@@ -86,6 +80,29 @@ Result<void> TableCopy::sweep(const TableSync::ScanHooks& hooks) {
   std::erase_if(ids, [&](const std::string& id) { return present.contains(id); });
   if (!ids.empty()) HF_CHECK(hooks.check_table());
   for (const std::string& id : ids) table_.drop(id);
+  return {};
+}
+
+/// A stream reports the rows that have gone since the sweep. A poll would, but it must not vouch for these.
+Result<void> TableCopy::drop_distrusted(const TableSync::ScanHooks& hooks) {
+  Checksums checksums(state_, source_.tag());
+  for (auto entries = checksums.take_distrusted(); !entries.empty(); entries = checksums.take_distrusted()) {
+    std::vector<std::string> ids;
+    for (const Checksums::Entry& entry : entries) {
+      if (entry.id) ids.push_back(*entry.id);
+    }
+    table_.begin(table_.copy_cause());
+    HF_CHECK(drop_absent(std::move(ids), hooks));
+  }
+  return {};
+}
+
+Result<void> TableCopy::sweep(const TableSync::ScanHooks& hooks) {
+  auto ids = state_.texts("SELECT row FROM rows WHERE collection = ? AND row >= ? ORDER BY row LIMIT ?",
+                          {source_.tag(), last_.value_or(""), static_cast<std::int64_t>(range_rows_)});
+  const bool is_last = ids.size() < range_rows_;
+  std::optional<std::string> reached = is_last ? std::nullopt : std::optional(ids.back());
+  HF_CHECK(drop_absent(std::move(ids), hooks));
   last_ = std::move(reached);
   if (is_last) enter(should_group() ? Phase::listing : Phase::by_key);
   return {};
@@ -94,7 +111,7 @@ Result<void> TableCopy::sweep(const TableSync::ScanHooks& hooks) {
 Result<void> TableCopy::read_by_key() {
   const Selection range = source_.in_key_order(last_, range_rows_);
   std::size_t count = 0;
-  HF_CHECK(table_.reader_.run_script(kPreferKeyIndex));
+  HF_CHECK(engine_of(table_.reader_).prefer_key_index(table_.reader_, true));
   Result<void> outcome = table_.read(range, [&](const std::string& id) {
     ++count;
     return std::exchange(last_, id) != id;
@@ -108,7 +125,7 @@ Result<void> TableCopy::read_by_key() {
     if (outcome && !ids.empty()) last_ = ids.back();
   }
   HF_CHECK(outcome);
-  HF_CHECK(table_.reader_.run_script(kResetPlanner));
+  HF_CHECK(engine_of(table_.reader_).prefer_key_index(table_.reader_, false));
   rows_read_ += static_cast<std::int64_t>(count);
   if (count < range_rows_) enter(Phase::done);
   return {};
@@ -137,7 +154,7 @@ Result<void> TableCopy::list() {
     reached = std::move(id);
   };
   const Selection range = source_.in_key_order(last_, range_rows_ * kListingFactor);
-  HF_CHECK(table_.reader_.run_script(kPreferKeyIndex));
+  HF_CHECK(engine_of(table_.reader_).prefer_key_index(table_.reader_, true));
   Result<void> outcome = source_.read_keys(table_.reader_, range, true, add);
   if (is_bad_value(outcome)) {
     std::ranges::fill(groups, std::vector<std::string>());
@@ -146,7 +163,7 @@ Result<void> TableCopy::list() {
     outcome = source_.read_keys(table_.reader_, range, false, add);
   }
   HF_CHECK(outcome);
-  HF_CHECK(table_.reader_.run_script(kResetPlanner));
+  HF_CHECK(engine_of(table_.reader_).prefer_key_index(table_.reader_, false));
   for (std::size_t group = 0; group < groups.size(); ++group) {
     for (const std::string& ids : groups[group])
       state_.run("INSERT INTO copy_queue VALUES (?, ?, ?)", {source_.tag(), static_cast<std::int64_t>(group), ids});
@@ -221,6 +238,7 @@ Result<std::int64_t> TableCopy::run(const TableSync::ScanHooks& hooks) {
     HF_CHECK(hooks.on_progress(rows_read_));
   }
   HF_CHECK(table_.outbox_.finish());
+  HF_CHECK(drop_distrusted(hooks));
   HF_CHECK(hooks.check_table());
   return rows_read_;
 }

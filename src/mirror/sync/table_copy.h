@@ -33,6 +33,8 @@ class TableCopy {
   void save_cursor();
   bool should_group() const;
   Result<void> read_range(const TableSync::ScanHooks& hooks);
+  Result<void> drop_absent(std::vector<std::string> ids, const TableSync::ScanHooks& hooks);
+  Result<void> drop_distrusted(const TableSync::ScanHooks& hooks);
   Result<void> sweep(const TableSync::ScanHooks& hooks);
   Result<void> read_by_key();
   Result<void> list();

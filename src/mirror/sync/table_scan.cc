@@ -5,6 +5,7 @@
 #include <sstream>
 #include <unordered_set>
 
+#include "mirror/state/checksums.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/table_sync.h"
 
@@ -38,6 +39,7 @@ void TableSync::forget_rows() {
   begin(Cause::copy);
   state_.run("DELETE FROM seen");
   drop_unseen();
+  Checksums(state_, source_.tag()).clear();
   state_.run("DELETE FROM joined_rows WHERE collection = ?", {source_.tag()});
   if (state_.run("DELETE FROM former_rows WHERE collection = ?", {source_.tag()}) > 0)
     state_.set("rows known since", now());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "mirror/state/checksums.h"
 #include "mirror/state/people.h"
 #include "mirror/state/traces.h"
 #include "mirror/sync/file_copies.h"
@@ -221,7 +222,12 @@ bool TableSync::is_withheld(SourceRow& row, const Stored& before) {
   return false;
 }
 
+void TableSync::note_checksum(const SourceRow& row, bool keeps_id) {
+  if (!row.checksum.empty()) Checksums(state_, source_.tag()).note(row.id, checksum_of(row.checksum), keeps_id);
+}
+
 Result<void> TableSync::take(SourceRow& row) {
+  note_checksum(row, true);
   vouch_for(row.id);
   const Stored before = find(row.id);
   OutgoingRow out{row.id, {row.subject, row.key}, {}, {}, take_attempts(row.id)};
@@ -247,6 +253,7 @@ Result<void> TableSync::take(SourceRow& row) {
   out.has_pseudonym = !person.pseudonym.empty();
   if (is_people && !row.is_live && person.stage == Person::Stage::unknown && !before.has_record) {
     drop(row.id);  // Its id is usually the person's, which must not stay.
+    note_checksum(row, false);
     return {};
   }
   Stored after{true, may_store && (stage == Person::Stage::live || stage == Person::Stage::deleted), out.record};
@@ -327,7 +334,7 @@ Result<void> TableSync::read_rows(std::span<const std::string> ids, const Change
       return read_rows(ids.subspan(ids.size() / 2), changed);
     }
     reject_row(state_, source_.tag(), ids.front(), take_attempts(ids.front()),
-               {"cli.postgres.value", "", outcome.error().what});
+               {std::string(outcome.error().slug), "", outcome.error().what});
     return {};
   }
   HF_CHECK(outcome);

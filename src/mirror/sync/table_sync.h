@@ -2,7 +2,7 @@
 // and queues removals and erasures.
 #pragma once
 
-#include "mirror/source/change_stream.h"
+#include "mirror/source/change_feed.h"
 #include "mirror/sync/former_rows.h"
 #include "mirror/sync/outbox.h"
 
@@ -81,6 +81,7 @@ class TableSync {
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row);
+  void note_checksum(const SourceRow& row, bool keeps_id);
   bool is_withheld(SourceRow& row, const Stored& before);
   std::int64_t hash_of(const std::string& line) const { return (state_.hash(line) ^ format_) | 1; }
   void remember_traces(const SourceRow& row);

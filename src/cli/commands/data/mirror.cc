@@ -18,7 +18,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "mirror/erasure/erasure_status.h"
-#include "mirror/source/slot.h"
+#include "mirror/postgres/slot.h"
 #include "mirror/status.h"
 #include "workdir/certificate_keeper.h"
 #include "workload/gateway/options.h"
@@ -230,7 +230,10 @@ Result<int> remove_mirror(const MirrorOptions& options, bool as_json) {
   HF_TRY(const auto done, mirror::remove_slot_and_publication(mapping));
   if (as_json) return print_json(boost::json::object{{"done", boost::json::value_from(done)}}), exit_ok;
   for (const std::string& line : done) print_line(line);
-  if (done.empty()) print_line("the database has no slot or publication called " + mapping.name);
+  if (done.empty())
+    print_line(mapping.engine() == mirror::Engine::mysql
+                   ? "the mirror keeps nothing in this database"
+                   : "the database has no slot or publication called " + mapping.name);
   print_line(
       "The vault keeps its records. If the mirror is gone for good, delete its state, and remove 'mirrored-by' from "
       "the agreement.");
@@ -250,7 +253,7 @@ void add_mirror_run_options(CLI::App& command, MirrorOptions& options) {
 
 void add_mirror(CLI::App& program, Session& session) {
   CLI::App* group =
-      add_group(program, "mirror", "Keep the vault in step with an app's PostgreSQL, and pass erasures back");
+      add_group(program, "mirror", "Keep the vault in step with an app's database, and pass erasures back");
   const auto options = std::make_shared<MirrorOptions>();
   const auto add = [&](const std::string& name, const char* what, const char* first, const char* second,
                        Result<int> (*action)(const MirrorOptions&, bool)) {

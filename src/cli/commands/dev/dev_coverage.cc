@@ -26,7 +26,8 @@ Result<std::string> describe_coverage(const std::string& url, const mirror::Mapp
   HF_TRY(importer::postgres::Connection connection, importer::postgres::Connection::open(url));
   std::set<std::string> covered;
   if (!mapping.collections.empty()) {
-    HF_TRY(const mirror::Catalogue catalogue, mirror::read_catalogue(connection, mapping));
+    HF_TRY(mirror::Connection database, mirror::connect_to_source(mapping));
+    HF_TRY(const mirror::Catalogue catalogue, mirror::read_catalogue(database, mapping));
     for (const mirror::CollectionMapping& each : mapping.collections) {
       std::string name = catalogue.at(each.table).name;
       std::erase(name, '"');
@@ -61,7 +62,7 @@ Result<std::string> describe_leftovers(const mirror::Mapping& mapping, const agr
   const mirror::CollectionMapping& people = mapping.collections.front();
   HF_TRY(const std::string from, mirror::from_sql(catalogue, people));
   HF_TRY(const auto newest,
-         database.query(fmt::format("SELECT {} FROM {} WHERE {} ORDER BY 1 DESC NULLS LAST LIMIT 1",
+         database.query(fmt::format("SELECT {0} FROM {1} WHERE {2} AND {0} IS NOT NULL ORDER BY 1 DESC LIMIT 1",
                                     mirror::enclosed(people.subject), from, mirror::is_attributed_sql(people))));
   if (newest.empty()) return std::string();
   const std::string id = newest.front()[0].value_or("");

@@ -1,4 +1,4 @@
-#include "mirror/source/change_stream.h"
+#include "mirror/postgres/change_stream.h"
 
 #include <algorithm>
 
@@ -16,8 +16,8 @@ constexpr std::chrono::milliseconds kReportInterval{200};
 
 }  // namespace
 
-ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog,
-                           StreamedColumns streamed)
+ChangeStream::ChangeStream(importer::postgres::Connection replication, const Catalogue& catalogue,
+                           const Watchdog& watchdog, StreamedColumns streamed)
     : connection_(std::move(replication)), watchdog_(watchdog), streamed_(std::move(streamed)) {
   for (const auto& [name, table] : catalogue) {
     if (table.is_followed()) tables_[table.oid] = &table;
@@ -25,7 +25,7 @@ ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue, c
   thread_ = std::jthread([this](const std::stop_token& stop) {
     Result<void> outcome = receive(stop);
     // PostgreSQL may be waiting for this connection, and the session may be waiting for the vault.
-    const Connection closed = std::move(connection_);
+    const auto closed = std::move(connection_);
     const std::lock_guard lock(mutex_);
     outcome_ = std::move(outcome);
     changed_.notify_all();

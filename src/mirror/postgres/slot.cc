@@ -1,4 +1,4 @@
-#include "mirror/source/slot.h"
+#include "mirror/postgres/slot.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <set>
 
 #include "base/plain.h"
-#include "mirror/source/watchdog.h"
+#include "mirror/postgres/engine.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -169,7 +169,7 @@ std::string setting_advice(Hosting hosting, std::string_view name, std::string_v
 
 Result<Connection> check_prerequisites(Connection& source, const Mapping& mapping, const Catalogue& catalogue,
                                        bool is_first_run) {
-  auto replication = connect_to_source(mapping, {{"replication", "database"}});
+  auto replication = connect_to_postgres(mapping, {{"replication", "database"}});
   HF_TRY(const Hosting hosting, read_hosting(source));
   HF_TRY(const auto settings,
          source.query(fmt::format(kSettingsQuery, kMatchesStandbyNames),
@@ -196,7 +196,7 @@ Result<Connection> check_prerequisites(Connection& source, const Mapping& mappin
 Result<void> update_publication(Connection& source, const Mapping& mapping, const Catalogue& catalogue) {
   HF_TRY(const std::string statements, publication_statements(source, mapping, catalogue));
   if (statements.empty()) return {};
-  auto done = source.run_script(statements);
+  auto done = source.postgres().run_script(statements);
   if (!done && done.error().code != Code::unavailable) return must_be_done(source, as_owner(catalogue) + statements);
   HF_CHECK(std::move(done));
   return {};
@@ -222,21 +222,22 @@ Result<Slot> read_slot(Connection& source, const Mapping& mapping) {
 }
 
 Result<std::string> identify_source(Connection& replication) {
-  auto identified = replication.run_script("IDENTIFY_SYSTEM");
+  auto identified = replication.postgres().run_script("IDENTIFY_SYSTEM");
   if (!identified && identified.error().code == Code::invalid)
     return must_be_done(replication,
                         "-- This address gives no replication connection. Name PostgreSQL itself, not a pooler.\n");
   HF_TRY(const auto system, std::move(identified));
-  HF_TRY(const auto database, replication.run_script("SELECT oid FROM pg_database WHERE datname = current_database()"));
+  HF_TRY(const auto database,
+         replication.postgres().run_script("SELECT oid FROM pg_database WHERE datname = current_database()"));
   return fmt::format("{} {} {}", system.at(0).at(0).value_or(""), system.at(0).at(1).value_or(""),
                      database.at(0).at(0).value_or(""));
 }
 
 Result<void> create_slot(Connection& replication, Connection& source, const Mapping& mapping) {
   HF_CHECK(drop_old_slot(source, mapping));
-  HF_CHECK(replication.run_script("SET lock_timeout = 0"));
+  HF_CHECK(replication.postgres().run_script("SET lock_timeout = 0"));
   // A copy in the slot's snapshot would keep its locks on all tables until the last one is done.
-  HF_CHECK(replication.run_script(
+  HF_CHECK(replication.postgres().run_script(
       fmt::format(R"(CREATE_REPLICATION_SLOT "{}" LOGICAL pgoutput NOEXPORT_SNAPSHOT)", mapping.name)));
   // A commit from before the slot's start is invisible while it waits for a synchronous standby.
   HF_TRY(const auto newest, source.query("SELECT pg_current_xact_id()"));
@@ -249,16 +250,17 @@ Result<void> create_slot(Connection& replication, Connection& source, const Mapp
 Result<void> start_replication(Connection& replication, const Mapping& mapping, const Catalogue& catalogue) {
   // The stream has every column, and ends for good at a value that cannot be converted to UTF-8. The mirror uses only
   // the keys and the paths of files, so it asks for no conversion unless they need one.
-  HF_TRY(const auto encoding, replication.run_script("SHOW server_encoding"));
+  HF_TRY(const auto encoding, replication.postgres().run_script("SHOW server_encoding"));
   const auto has_ascii_key = [](const auto& each) { return std::ranges::all_of(each.second.key, is_always_ascii); };
   if (encoding.at(0)[0] == "SQL_ASCII" || (mapping.stores.empty() && std::ranges::all_of(catalogue, has_ascii_key)))
-    HF_CHECK(replication.run_script("SET client_encoding = 'SQL_ASCII'"));
-  HF_CHECK(replication.run_script(fmt::format(
+    HF_CHECK(replication.postgres().run_script("SET client_encoding = 'SQL_ASCII'"));
+  HF_CHECK(replication.postgres().run_script(fmt::format(
       R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));
   return {};
 }
 
 Result<std::vector<std::string>> remove_slot_and_publication(const Mapping& mapping) {
+  if (mapping.engine() != Engine::postgres) return std::vector<std::string>();
   HF_TRY(Connection source, connect_to_source(mapping));
   HF_TRY(const Slot slot, read_slot(source, mapping));
   std::vector<std::string> out;
@@ -272,7 +274,7 @@ Result<std::vector<std::string>> remove_slot_and_publication(const Mapping& mapp
   }
   if (slot.publication.empty()) return out;
   const std::string drop = fmt::format("DROP PUBLICATION \"{}\";", mapping.name);
-  auto dropped = source.run_script(drop);
+  auto dropped = source.postgres().run_script(drop);
   if (!dropped && dropped.error().code == Code::refused) {
     return fail(Code::invalid, "mirror.prerequisites", source.display(),
                 "the slot is gone, but only the publication's owner can run: " + drop);

@@ -1,10 +1,10 @@
-#include "mirror/sync/streamed_files.h"
+#include "mirror/postgres/streamed_files.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "mirror/source/mapped_sql.h"
+#include "mirror/postgres/engine.h"
 #include "mirror/state/traces.h"
 #include "mirror/sync/former_rows.h"
 

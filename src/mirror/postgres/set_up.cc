@@ -1,4 +1,4 @@
-#include "mirror/source/set_up.h"
+#include "mirror/postgres/set_up.h"
 
 #include <cstdlib>
 #include <map>
@@ -9,6 +9,7 @@
 namespace holdfast::mirror {
 
 Result<void> store_slot_settings(Connection& source) {
+  if (source.engine() != Engine::postgres) return {};
   constexpr const char* kStatements = R"(
     SELECT 'ALTER SYSTEM SET wal_level = logical' WHERE 'logical' IS DISTINCT FROM (
       SELECT setting FROM pg_file_settings WHERE name = 'wal_level' ORDER BY seqno DESC LIMIT 1)
@@ -17,12 +18,13 @@ Result<void> store_slot_settings(Connection& source) {
   HF_TRY(const auto is_superuser, source.query("SHOW is_superuser"));
   if (is_superuser.at(0).at(0) != "on") return {};
   HF_TRY(const auto statements, source.query(kStatements));
-  for (const auto& row : statements) HF_CHECK(source.run_script(row[0].value_or("")));
+  for (const auto& row : statements) HF_CHECK(source.postgres().run_script(row[0].value_or("")));
   if (!statements.empty()) HF_CHECK(source.query("SELECT pg_reload_conf()"));
   return {};
 }
 
 void add_psql_command(Error& error, const Mapping& mapping, const std::string& psql) {
+  if (mapping.engine() != Engine::postgres) return;
   const auto given = importer::postgres::parse_url(mapping.source).value_or(importer::postgres::Parameters());
   std::map<std::string, std::string> url(given.begin(), given.end());
   if (const char* const database = std::getenv("PGDATABASE")) url.emplace("dbname", database);

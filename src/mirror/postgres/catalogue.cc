@@ -1,6 +1,7 @@
-#include "mirror/source/catalogue.h"
+// Sessions of PostgreSQL, and what its catalogue says.
+#include <fmt/format.h>
 
-#include <cstdlib>
+#include "mirror/postgres/engine.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -55,12 +56,22 @@ constexpr const char* kCatalogueQuery = R"(
        LEFT JOIN pg_publication_rel m ON m.prrelid = root AND m.prpubid = (SELECT oid FROM pg_publication WHERE pubname = $2)
   ORDER BY name, a.attnum)";
 
+constexpr std::string_view kAppTables = R"(
+  SELECT oid, format('%s.%I', relnamespace::regnamespace, relname) AS name FROM pg_class
+  WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND oid >= 16384 AND oid NOT IN (SELECT inhrelid FROM pg_inherits))";
+
+constexpr std::string_view kNewColumns = R"(
+  SELECT name, attname, EXISTS (SELECT FROM pg_constraint WHERE conrelid = t.oid AND attnum = ANY (conkey) AND confrelid = ANY ($2::oid[]))
+  FROM ({}) t JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped
+  WHERE name NOT IN (SELECT unnest($1::text[])) AND t.oid <> ALL ($2::oid[])
+  ORDER BY name, 3 DESC, attnum)";
+
 /// A proxy that opens a session for each client passes startup options on. PgBouncer refuses or drops them
 /// (pgbouncer(5), ignore_startup_parameters).
 Result<bool> is_pooler(const std::string& url) {
-  auto probe = Connection::open(url, {{"options", "-c row_security=off"}});
+  auto probe = importer::postgres::Connection::open(url, {{"options", "-c row_security=off"}});
   if (!probe && probe.error().what.find("option") != std::string::npos) return true;
-  HF_TRY(Connection session, std::move(probe));
+  HF_TRY(auto session, std::move(probe));
   HF_TRY(const auto rows, session.run_script("SELECT source FROM pg_settings WHERE name = 'row_security'"));
   return rows.at(0).at(0) != "client";
 }
@@ -81,12 +92,8 @@ void append_to_array(std::string& array, std::optional<std::string_view> item) {
   array += "\"}";
 }
 
-std::int64_t to_number(const std::optional<std::string>& text) {
-  return text ? std::strtoll(text->c_str(), nullptr, 10) : 0;
-}
-
-Result<Connection> connect_to_source(const Mapping& mapping, const importer::postgres::Parameters& further) {
-  HF_TRY(Connection out, Connection::open(mapping.source, further));
+Result<Connection> connect_to_postgres(const Mapping& mapping, const importer::postgres::Parameters& further) {
+  HF_TRY(auto out, importer::postgres::Connection::open(mapping.source, further));
   // A pooler would hand the session to the app, with the mirror's settings.
   HF_TRY(const bool is_proxied, out.is_proxied());
   HF_TRY(const bool is_pooled, is_proxied ? is_pooler(mapping.source) : false);
@@ -103,11 +110,13 @@ Result<Connection> connect_to_source(const Mapping& mapping, const importer::pos
              "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('statement_timeout', "
              "'transaction_timeout', "
              "'idle_in_transaction_session_timeout', 'idle_session_timeout'); SHOW server_version_num"));
-  if (to_number(version.at(0).at(0)) >= 130000) return out;
+  if (to_number(version.at(0).at(0)) >= 130000) return Connection(std::move(out));
   return fail(Code::invalid, "mirror.prerequisites", out.display(), "the mirror needs PostgreSQL 13 or later");
 }
 
-Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) {
+Result<Connection> PostgresEngine::connect(const Mapping& mapping) const { return connect_to_postgres(mapping, {}); }
+
+Result<Catalogue> PostgresEngine::read_catalogue(Connection& source, const Mapping& mapping) const {
   Catalogue out;
   for (const CollectionMapping& collection : mapping.collections) {
     for (const std::string& name : collection.tables()) out[name];
@@ -125,6 +134,48 @@ Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) {
     if (row[13]) table.key.push_back(table.columns.back());
   }
   return out;
+}
+
+Result<std::string> PostgresEngine::list_tables(Connection& source, const Mapping& mapping, bool is_first_run) const {
+  // The state of an earlier release has no list. OIDs ascend, so the publication's shows which tables came before it.
+  HF_TRY(const auto rows, source.query(fmt::format("SELECT ARRAY(SELECT name FROM ({}) t WHERE $1 OR oid < ALL "
+                                                   "(SELECT oid FROM pg_publication WHERE pubname = $2))",
+                                                   kAppTables),
+                                       {is_first_run ? "t" : "f", mapping.name}));
+  return rows.at(0)[0].value_or("{}");
+}
+
+Result<std::vector<Row>> PostgresEngine::read_new_columns(Connection& source, const std::string& known,
+                                                          const Catalogue& catalogue) const {
+  std::string mapped = "{}";
+  for (const auto& [name, table] : catalogue) append_to_array(mapped, std::to_string(table.oid));
+  return source.query(fmt::format(kNewColumns, kAppTables), {known, mapped});
+}
+
+Result<void> PostgresEngine::check_conditions(Connection&, const Catalogue&, const CollectionMapping&) const {
+  return {};
+}
+
+Result<std::string> PostgresEngine::read_write_version(Connection& source) const {
+  HF_TRY(const auto rows, source.query("SELECT pg_catalog.pg_current_snapshot()::text"));
+  return rows.at(0).at(0).value_or("");
+}
+
+std::string PostgresEngine::protect_ids(Connection& source, const Table& table, const Column& column, std::int64_t last,
+                                        bool may_move) const {
+  // The query fails if the ids are not numbers, and no sequence hands those out.
+  const auto found =
+      source.query(fmt::format("SELECT s, has_sequence_privilege(s, 'UPDATE') FROM pg_get_serial_sequence($1, $2) s "
+                               "WHERE s IS NOT NULL AND NOT EXISTS (SELECT FROM {} t WHERE t.{} >= $3::bigint)",
+                               table.name, quote_identifier(column.name)),
+                   {table.name, column.name, std::to_string(last)});
+  if (!found || found->empty()) return "";
+  const std::string sequence = found->front()[0].value_or("");
+  if (may_move && found->front()[1] == "t" &&
+      source.query("SELECT setval($1::regclass, $2::bigint) WHERE nextval($1::regclass) < $2::bigint",
+                   {sequence, std::to_string(last)}))
+    return "";
+  return "the sequence " + sequence;
 }
 
 }  // namespace holdfast::mirror

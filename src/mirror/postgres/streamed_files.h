@@ -1,7 +1,7 @@
 // A row can be changed again or deleted before the mirror reads it. Only the stream then tells which file it named.
 #pragma once
 
-#include "mirror/source/change_stream.h"
+#include "mirror/source/change_feed.h"
 #include "mirror/state/state.h"
 
 namespace holdfast::mirror {

@@ -1,7 +1,7 @@
 // The publication and the replication slot, and what PostgreSQL must allow for them.
 #pragma once
 
-#include "mirror/source/catalogue.h"
+#include "mirror/source/change_feed.h"
 
 namespace holdfast::mirror {
 
@@ -20,15 +20,6 @@ Result<Hosting> read_hosting(Connection& source);
 /// How an administrator changes a setting of the server there, as SQL or as an SQL comment.
 std::string setting_advice(Hosting hosting, std::string_view name, std::string_view value);
 
-struct Slot {
-  bool exists = false;
-  bool is_usable = false;  ///< it still has the log that it needs
-  std::int64_t confirmed = 0, retained_bytes = 0;
-  // Of the server:
-  std::int64_t end_of_log = 0;
-  std::string started, publication;
-  bool limits_log = false;  ///< max_slot_wal_keep_size is set
-};
 Result<Slot> read_slot(Connection& source, const Mapping& mapping);
 
 /// The statement that drops the tables which the mapping does not name from the publication; empty if there are none.
