@@ -217,7 +217,7 @@ services:
   site: {build: ., depends_on: [proxy], labels: [traefik.http.services.site.loadbalancer.server.port=2368]}
   search: {build: ., profiles: [search], ports: [443, 443/udp]}
   debug: {build: ., profiles: [debug], privileged: true}
-""", "  ")})
+""", "  ").replace("\n", "\r")})
     save_image(tmp_path, "site")
     printed, drafted = draft(tmp_path, "-f", "compose.yaml", "-f", "prod.yaml", "--profile", "search")
     assert drafted.endswith("compose: [compose.yaml, prod.yaml, compose.holdfast.yaml] ports: {web: site} profiles: [search]")

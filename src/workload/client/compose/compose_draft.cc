@@ -331,6 +331,7 @@ bool is_compose_file(const std::string& path) {
   // Compose files have anchors and tags, which read_yaml refuses.
   std::string text = read_file(path).value_or("");
   agreement::normalise_saved_text(text);
+  std::ranges::replace(text, '\r', '\n');
   // The whole file may be indented, so the top level is where the first key is.
   std::string top = "\n";
   std::istringstream lines(text);
