@@ -41,7 +41,10 @@ void link_by_bare_name(Source& source, std::size_t from, std::size_t at, const s
   SourceTable& table = source.tables[from];
   const SourceColumn& column = table.columns[at];
   Words words = linked_words(column.name);
-  const bool has_prefix = words.size() > 1 && words.front() == prefix;
+  // The table's own noun is a prefix too before a person, as in "votes.vote_user_id".
+  const bool has_prefix =
+      words.size() > 1 && (words.front() == prefix ||
+                           (may_link_to_person(column.name) && is_same_noun(words.front(), table_noun(table.name))));
   if (has_prefix) words.erase(words.begin());
   // A name such as "user_id" has been tried already.
   if (words.empty() || (!has_prefix && identified_by(column.name))) return;

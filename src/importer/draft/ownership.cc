@@ -501,7 +501,7 @@ std::string Ownership::why_left_out(std::size_t at) const {
   }
   if (const auto own = identifying_columns(table); !own.empty()) {
     return fmt::format(
-        "it has no link to a person, but has personal data in {}. If it lists people, use --people {}. If a "
+        "the draft found no link to a person, but personal data in {}. If it lists people, use --people {}. If a "
         "column holds a person's id, use --owner",
         fmt::join(own, ", "), shell_word(table.label + (table.primary_key.empty() ? "=ID_COLUMN" : "")));
   }

@@ -93,6 +93,17 @@ def test_a_ticket_can_be_its_creators_rather_than_its_owners(postgres, tmp_path)
     assert "DELETE FROM public.tickets t WHERE t.creator = $1" in " ".join(engines.drafted_statements(tmp_path))
 
 
+def test_a_vote_is_its_voters_and_a_missing_link_is_not_stated_as_a_fact(postgres, tmp_path):
+    shown = json.loads(draft(postgres, postgres.create("""
+        CREATE TABLE users (id int PRIMARY KEY, email text); INSERT INTO users VALUES (1, 'a@example.org'), (2, 'b@example.org');
+        CREATE TABLE topics (id int PRIMARY KEY, user_id int); INSERT INTO topics VALUES (1, 1);
+        CREATE TABLE poll_votes (topic_id int, choice int, vote_user_id int); INSERT INTO poll_votes VALUES (1, 1, 2);
+        CREATE TABLE newsletter (id int PRIMARY KEY, contact_email text)"""), tmp_path).stdout)
+    assert yaml.safe_load((tmp_path / "mirror.yaml").read_text())["collections"]["poll_votes"]["subject"] == "t.vote_user_id"
+    assert deleted_tables(tmp_path) == {"users"}
+    assert [each["reason"].split(",")[0] for each in shown["left_out"]] == ["the draft found no link to a person"]
+
+
 def test_a_terminal_is_asked_about_a_doubtful_link(postgres, tmp_path):
     keyboard, terminal = pty.openpty()
     os.write(keyboard, b"7\n1\n")

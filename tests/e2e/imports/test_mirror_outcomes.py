@@ -75,7 +75,8 @@ def test_the_id_of_a_persons_persona_is_searched_for(shop):
 
 def test_unmapped_text_under_a_deleted_row_lowers_the_outcome(shop):
     shop.sql("""CREATE TABLE order_notes (on_order int, body text); INSERT INTO order_notes VALUES (2, 'Ring twice'), (1, ''), (0, 'A template');
-                CREATE TABLE sales_orders (id int PRIMARY KEY); INSERT INTO sales_orders VALUES (50); INSERT INTO order_notes VALUES (50, 'Ten crates')""")
+                CREATE TABLE sales_orders (id int PRIMARY KEY); INSERT INTO sales_orders VALUES (50);
+                INSERT INTO order_notes VALUES (50, 'Ten crates')""")
     shop.start().wait()
     assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["checked", "partly-checked"]
     assert set(shop.wait()["gaps"]) == {"public.order_notes.on_order names deleted rows, which may have been theirs"}
@@ -86,7 +87,8 @@ def test_unmapped_text_under_a_deleted_row_lowers_the_outcome(shop):
 
 def test_a_uuid_is_found_as_a_primary_key_and_as_text(shop):
     shop.sql("""ALTER TABLE users ADD uid uuid; UPDATE users SET uid = md5(id::text)::uuid; CREATE TABLE settings (id uuid PRIMARY KEY, theme text);
-                CREATE TABLE audit (entity_id varchar(36)); INSERT INTO settings VALUES (md5('1')::uuid, 'dark'); INSERT INTO audit VALUES (md5('2')::uuid)""")
+                CREATE TABLE audit (entity_id varchar(36)); INSERT INTO settings VALUES (md5('1')::uuid, 'dark');
+                INSERT INTO audit VALUES (md5('2')::uuid)""")
     shop.edit("subject: t.id", "subject: t.uid\n    fields: {friend: NULL::text}")
     shop.sql("DELETE FROM orders")
     shop.start().wait()
