@@ -49,6 +49,7 @@ help:
 	@echo 'make quick             build/quick/bin/holdfast, unoptimised: for trials and tests'
 	@echo 'make build             build/release/bin/holdfast, optimised and hardened: for production and measurements'
 	@echo 'make deb               build/release/holdfast_VERSION_ARCH.deb, reproducibly, and its .buildinfo'
+	@echo 'make bundle            build/release/holdfast_VERSION_ARCH.tar.gz, with its libraries, for other distributions; DEB= names the package'
 	@echo 'make image [RADOS=1]   build/release/holdfast_VERSION_ARCH.image.tar, a container image; RADOS=1 adds the Ceph engine'
 	@echo 'make deps              install the Debian packages that building needs'
 	@echo 'make asan              the unit tests under the address and undefined-behaviour sanitizers of g++'
@@ -258,6 +259,10 @@ deb: deps
 
 # The file names of this version's packages, without those that an earlier version left in the folder. Expanded after `deb` has run.
 PACKAGE_SUFFIX = $(shell dpkg-parsechangelog -l build/release/packaging/changelog -S Version)_$(shell dpkg --print-architecture)
+
+bundle: $(if $(DEB),,deb)
+	@$(call INSTALL,patchelf)
+	@$(PYTHON) -B packaging/bundle.py $(TESTED_DEB) $(TESTED_DEB:.deb=.tar.gz)
 
 image: deb
 	@$(PYTHON) -B packaging/image.py build/release/holdfast_$(PACKAGE_SUFFIX).image.tar \
