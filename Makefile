@@ -21,7 +21,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -43,6 +43,7 @@ help:
 	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test-systemd      an upgrade from the last release, reboots and renewals under systemd; EARLIER_DEB= and DEB= name packages; as root'
+	@echo 'make test-stock-host   the bundle in an emulated Debian 13 with AppArmor and ufw, and a power cut; as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
 	@echo 'make test-debian13     build and test on Debian 13, in a folder beneath build/; as root'
@@ -131,7 +132,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-systemd test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -209,6 +210,10 @@ test-systemd: deps-test $(EARLIER_DEB) $(or $(DEB),deb)
 	@$(call INSTALL,debootstrap systemd-container)
 	tests/packaging/minimal_system.sh build/systemd/debian $(EARLIER_DEB) $(TESTED_DEB)
 	EARLIER_DEB=$(EARLIER_DEB) DEB=$(TESTED_DEB) $(PYTEST) -x -vv tests/packaging/check_unattended.py
+
+test-stock-host: bundle
+	@$(call INSTALL,qemu-system-x86 mmdebstrap e2fsprogs)
+	tests/packaging/stock_host.sh build/stock-host $(TESTED_DEB:.deb=.tar.gz)
 
 test-image: image
 	@$(call INSTALL,$(filter runc umoci,$(WORKLOAD_PACKAGES)) skopeo)
