@@ -21,7 +21,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -132,7 +132,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-mysql84 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -183,6 +183,11 @@ test-postgres18: quick deps-more
 	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 18 from conda-forge.' >&2; exit 1; }
 	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=18; \
 	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror*.py
+
+test-mysql84: quick deps-more
+	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install MySQL 8.4 from conda-forge.' >&2; exit 1; }
+	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; micromamba create -q -y -p "$$prefix/env" -c conda-forge mysql-server=8.4 mysql-client=8.4; \
+	  HOLDFAST_FULL= HOLDFAST_MYSQL=$$prefix/env/bin tests/in_memory.sh $(PYTEST) -k mysql tests/e2e/imports
 
 test-kubernetes: build deps-kubernetes
 	$(PYTEST) -x tests/kubernetes

@@ -68,6 +68,8 @@ holdfast_fuzz(rows importer/ingest/rows_fuzz.cc USES ingest)
 holdfast_fuzz(chunks importer/table/chunks_fuzz.cc USES importer_table)
 holdfast_fuzz(copy_line importer/postgres/copy_line_fuzz.cc USES importer_postgres)
 holdfast_fuzz(pgoutput importer/postgres/pgoutput_fuzz.cc USES importer_postgres)
+holdfast_fuzz(binlog importer/mysql/binlog_events_fuzz.cc USES importer_mysql)
+holdfast_fuzz(mysql_statement importer/mysql/statement_fuzz.cc USES importer_mysql)
 holdfast_fuzz(cell_format importer/table/cell_format_fuzz.cc USES importer_table)
 # These libraries are built without coverage instrumentation, so each fuzzer compiles its parser's files itself.
 holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc server/http/fields.cc server/http/query.cc server/http/router.cc

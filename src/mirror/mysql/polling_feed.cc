@@ -15,6 +15,8 @@ using Clock = std::chrono::steady_clock;
 
 /// Polling then takes at most a sixteenth of the time.
 constexpr int kRestsPerRound = 15;
+/// The session takes 0 for no position.
+constexpr std::int64_t kFirstPosition = 1;
 constexpr std::chrono::seconds kRestMin{1}, kLogRetry{60};
 
 bool has_deletion(const Changes& changes) {
@@ -34,7 +36,8 @@ class PollingFeed final : public ChangeFeed {
                                                  "@@global.log_bin AND @@global.binlog_format = 'ROW'"));
     server_start_ = rows.at(0)[0].value_or("");
     has_row_log_ = is_true(rows.at(0)[1]);
-    last_round_ = std::max(state_.setting("position").number, state_.setting("partial until").number - 1);
+    last_round_ =
+        std::max({kFirstPosition, state_.setting("position").number, state_.setting("partial until").number - 1});
     return {};
   }
 
@@ -43,7 +46,7 @@ class PollingFeed final : public ChangeFeed {
     HF_TRY(const bool has_counters, note_counters(false));
     const State::Value position = state_.setting("position");
     Slot out;
-    out.confirmed = position.number;
+    out.confirmed = std::max(kFirstPosition, position.number);
     out.end_of_log = last_round_ + 1;
     out.started = server_start_ + (has_counters ? "" : " with lower counters");
     out.is_usable = !position.is_null && (is_reset_ || out.started == state_.setting("started").text);
