@@ -28,7 +28,7 @@ export const mySummary = {
     unticketed: "An administrator without approval could see your data from any country.",
     pages: "The app’s pages can or could send data to any country.",
     externalLinks:
-      "The app’s pages can or could open sites in any country, even without a click, and pass them data in the link. Nothing records this.",
+      "The app’s pages can or could open sites in any country, even without a click, and pass them data in the link. This is not recorded.",
     restored: (day: string) => `The service was restored from a backup on ${day}, so earlier releases may be missing here.`,
     app: "This does not cover the app’s own copy.",
     explain: "What this means",

@@ -69,7 +69,7 @@ export const workloads = {
     notIsolated: "Not isolated from unlisted sites",
     links: "May link to any site",
     linksOpen:
-      "A port that may link to any site lets its pages send any data there, in the link’s address. No prohibition covers this, and nothing counts it.",
+      "A port that may link to any site lets its pages send any data there, in the link’s address. No prohibition covers this, and it is not counted.",
     apps: (targets: string) => `May redirect to apps: ${targets}`,
     appsWord: "The apps that a port redirects to pass no data on.",
     otherSites: "A port that is not isolated can let other sites read a signed-in person’s data. Scripts can always share cookies within a domain.",
