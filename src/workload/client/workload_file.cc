@@ -14,6 +14,7 @@
 #include "workload/client/confined_mirror.h"
 #include "workload/client/container_terms.h"
 #include "workload/client/own_image.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
@@ -282,8 +283,15 @@ class WorkloadFileReader {
         "workload.file", volume.at,
         names.empty()
             ? "no container that keeps running has a volume of this name"
-            : "several containers mount this volume; name PostgreSQL's with {save: postgresql, container: NAME}");
+            : "several containers mount this volume; name the server's, as in {save: postgresql, container: NAME}");
     return "";
+  }
+
+  /// Nothing if `word` is not one that stands for commands.
+  static std::optional<sealed::VolumeSpec> with_commands_of(const std::string& word, const sealed::VolumeSpec& volume) {
+    if (word == workload::kPostgresWord) return workload::with_postgres_commands(volume);
+    if (word == workload::kMysqlWord) return workload::with_mysql_commands(volume);
+    return std::nullopt;
   }
 
   void read_volume(const Node::Member& member) {
@@ -293,12 +301,12 @@ class WorkloadFileReader {
     if (member.value.kind != Node::Kind::map) {
       if (member.value.text == "files") {
         volume.method = Method::files;
-      } else if (member.value.text == workload::kPostgresWord) {
-        volume = workload::with_postgres_commands(volume);
+      } else if (const auto known = with_commands_of(member.value.text, volume)) {
+        volume = *known;
         volume.container = mounting_container(member);
       } else if (member.value.text != "none") {
         expected(member.value,
-                 "how the volume is saved: 'files', 'postgresql', 'none', or a mapping with a 'save' command");
+                 "how the volume is saved: 'files', 'postgresql', 'mysql', 'none', or a mapping with a 'save' command");
       }
       return;
     }
@@ -308,8 +316,8 @@ class WorkloadFileReader {
     constexpr std::string_view kWords = "a list of words, such as [mysqldump, app]";
     volume.method = Method::command;
     const Node* const save = terms.required("save", "a command that writes the data to standard output");
-    const bool is_postgres = save != nullptr && save->text == workload::kPostgresWord;
-    if (is_postgres && !terms.optional("container")) {
+    const bool is_word = save != nullptr && with_commands_of(save->text, volume);
+    if (is_word && !terms.optional("container")) {
       volume.container = mounting_container(member);
     } else if (const Node* node = terms.required("container", "the container in which the commands run")) {
       volume.container = text(*node, "a container's name");
@@ -322,13 +330,14 @@ class WorkloadFileReader {
     if (const Node* node = terms.optional("timeout")) {
       volume.timeout_s = agreement::number_of(*node, "a number of seconds, up to 86400", 86400, findings_).value_or(0);
     }
-    if (!is_postgres) {
-      volume.save = list(save, fmt::format("'postgresql', or {}", kWords));
+    if (!is_word) {
+      volume.save = list(save, fmt::format("'postgresql', 'mysql', or {}", kWords));
     } else if (volume.restore.empty() && volume.restore_when.empty() && volume.restore_to.empty()) {
-      volume = workload::with_postgres_commands(volume);
+      volume = with_commands_of(save->text, volume).value_or(volume);
     } else {
-      findings_.add("workload.file", save->at,
-                    "'postgresql' has its own commands; remove 'restore', 'restore-when' and 'restore-to'");
+      findings_.add(
+          "workload.file", save->at,
+          fmt::format("'{}' has its own commands; remove 'restore', 'restore-when' and 'restore-to'", save->text));
     }
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
 namespace holdfast::workload {
@@ -99,22 +100,28 @@ std::optional<Database> find_postgres(const sealed::WorkloadSpec& spec, const se
   return out;
 }
 
-std::optional<Database> find_mysql(const sealed::ContainerSpec& container, Variables& variables) {
-  if (!container.volumes.contains("/var/lib/mysql")) return {};
+std::optional<Database> find_mysql(const sealed::WorkloadSpec& spec, const sealed::ContainerSpec& container,
+                                   Variables& variables) {
+  const auto declared = std::ranges::find_if(spec.volumes, [&container](const sealed::VolumeSpec& each) {
+    return each.container == container.name && has_mysql_commands(each);
+  });
+  const bool is_declared = declared != spec.volumes.end();
+  if (!is_declared && !container.volumes.contains("/var/lib/mysql")) return {};
   const auto setting = [&variables](const char* name) {
     return stock_setting(variables, {"MARIADB_", "MYSQL_"}, name);
   };
   const bool has_root =
       setting("RANDOM_ROOT_PASSWORD").empty() &&
       !(setting("ROOT_PASSWORD") + setting("ALLOW_EMPTY_PASSWORD") + setting("ALLOW_EMPTY_ROOT_PASSWORD")).empty();
-  return Database{
-      Database::Engine::mysql,
-      starts_server(container, {"mysqld", "mariadbd"}) ? Database::Evidence::command : Database::Evidence::mount,
-      container.name,
-      volume_at(container, "/var/lib/mysql"),
-      has_root ? "root" : setting("USER"),
-      setting(has_root ? "ROOT_PASSWORD" : "PASSWORD"),
-      setting("DATABASE")};
+  return Database{Database::Engine::mysql,
+                  is_declared                                        ? Database::Evidence::declared
+                  : starts_server(container, {"mysqld", "mariadbd"}) ? Database::Evidence::command
+                                                                     : Database::Evidence::mount,
+                  container.name,
+                  is_declared ? declared->name : volume_at(container, "/var/lib/mysql"),
+                  has_root ? "root" : setting("USER"),
+                  setting(has_root ? "ROOT_PASSWORD" : "PASSWORD"),
+                  setting("DATABASE")};
 }
 
 /// A backup tool's image is often built on the server's, and so inherits its variables and its volume.
@@ -145,7 +152,7 @@ std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
     const ImageHints image = images.contains(each.name) ? images.at(each.name) : ImageHints();
     Variables variables = each.environment;
     variables.insert(image.environment.begin(), image.environment.end());
-    for (const auto& found : {find_postgres(spec, each, image.name, variables), find_mysql(each, variables)}) {
+    for (const auto& found : {find_postgres(spec, each, image.name, variables), find_mysql(spec, each, variables)}) {
       if (found) out.push_back(*found);
     }
   }

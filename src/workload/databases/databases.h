@@ -10,7 +10,7 @@ struct Database {
   enum class Evidence : std::uint8_t {
     mount,     ///< The container can write to the data folder. A backup tool may do so too.
     command,   ///< Its command also starts the server.
-    declared,  ///< The volume is saved as `postgresql` in this container.
+    declared,  ///< The volume is saved as `postgresql` or `mysql` in this container.
   };
   Engine engine = Engine::postgres;
   Evidence evidence = Evidence::mount;

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/hash.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
 namespace holdfast::workload {
@@ -21,6 +22,13 @@ TEST(Databases, TheSignedCommandsAreThoseOfRelease060) {
   const sealed::VolumeSpec volume = with_postgres_commands({"data"});
   EXPECT_EQ(to_hex(sha256({volume.restore_when[2], volume.save[2], volume.restore[2]}).view()),
             "441b59cd1a867b8c41562496f1c8bcca30e36b148745df2a6e006a5b9fa6a4a3")
+      << "an edit would leave the volumes of signed releases unrecognised";
+}
+
+TEST(Databases, TheSignedCommandsForMysqlAreThoseOfRelease070) {
+  const sealed::VolumeSpec volume = with_mysql_commands({"data"});
+  EXPECT_EQ(to_hex(sha256({volume.restore_when[2], volume.save[2], volume.restore[2]}).view()),
+            "64e0deca111fc50f7b03b0b45db9266bbf57cc88871c4a18cd82bdb2a1edeeec")
       << "an edit would leave the volumes of signed releases unrecognised";
 }
 

@@ -14,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   HF_ASSERT(once + whole.rest() == twice + split.rest() && once.size() + whole.rest().size() >= size);
   workload::MysqlDumpReader().add(bytes);
   workload::parse_postgres_owner(bytes);
-  workload::parse_postgres_inventory(bytes);
+  workload::SavedMysqlReader(true).add(bytes);
+  workload::parse_listed_server(workload::kPostgresWord, bytes);
   workload::parse_mysql_files(bytes);
   return 0;
 }

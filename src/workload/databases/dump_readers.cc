@@ -26,6 +26,16 @@ std::optional<ByteView> text_between(ByteView line, ByteView before, ByteView af
   return line.substr(start + before.size(), end - start - before.size());
 }
 
+/// The name in the first backticks of a line. A backtick within it is doubled.
+std::string name_in_backticks(ByteView line) {
+  std::string out;
+  for (std::size_t at = line.find('`') + 1; at < line.size(); ++at) {
+    if (line[at] == '`' && !line.substr(++at).starts_with('`')) break;
+    out += line[at];
+  }
+  return to_plain(out);
+}
+
 }  // namespace
 
 void LineSplitter::add(ByteView bytes, const OnPart& on_part) {
@@ -90,6 +100,38 @@ void MysqlDumpReader::add(ByteView bytes) {
     if (const auto name = text_between(part, "`", "`"); name && part.starts_with("CREATE TABLE "))
       tables_.emplace(*name);
   });
+}
+
+void SavedMysqlReader::add(ByteView bytes) {
+  lines_.add(bytes, [this](ByteView part, bool is_start) {
+    if (is_start && !is_in_insert_) take_statement(part);
+    if (is_in_insert_) count_rows(part);
+  });
+}
+
+void SavedMysqlReader::take_statement(ByteView line) {
+  if (line.starts_with("DELIMITER ;")) is_in_routine_ = line.starts_with("DELIMITER ;;");
+  if (is_in_routine_) return;
+  if (line == "-- Holdfast: MySQL 1 unlocked\n") is_unlocked_ = true;
+  if (line.starts_with("USE `")) tables_[database_ = name_in_backticks(line)];
+  if (line.starts_with("CREATE TABLE ")) rows_ = &tables_[database_][name_in_backticks(line)];
+  is_in_insert_ = counts_rows_ && rows_ != nullptr && line.starts_with("INSERT INTO `");
+}
+
+/// A row follows VALUES or a comma. The list of columns follows the table's name.
+void SavedMysqlReader::count_rows(ByteView part) {
+  for (const char each : part) {
+    if (std::exchange(is_escaped_, false)) continue;
+    if (quote_ != 0) {
+      is_escaped_ = each == '\\' && quote_ != '`';
+      if (each == quote_) quote_ = 0;
+    } else if (each != ' ' && each != '\n') {
+      if (each == '\'' || each == '`') quote_ = each;
+      if (each == '(' && (last_ == 'S' || last_ == ',')) ++*rows_;
+      if (each == ';') is_in_insert_ = false;
+      last_ = each;
+    }
+  }
 }
 
 }  // namespace holdfast::workload

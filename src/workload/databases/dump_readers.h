@@ -65,4 +65,26 @@ class MysqlDumpReader {
   bool has_begun_ = false, is_comment_ = false;
 };
 
+/// Reads the output of the `save` command of mysql_commands.h.
+class SavedMysqlReader {
+ public:
+  /// Counting looks at each byte.
+  explicit SavedMysqlReader(bool counts_rows = false) : counts_rows_(counts_rows) {}
+  void add(ByteView bytes);
+  const Tables& tables() const { return tables_; }
+  /// True if it has tables without transactions that could change while they were dumped.
+  bool is_unlocked() const { return is_unlocked_; }
+
+ private:
+  void take_statement(ByteView line);
+  void count_rows(ByteView part);
+
+  LineSplitter lines_;
+  Tables tables_;
+  std::string database_;
+  std::uint64_t* rows_ = nullptr;
+  bool counts_rows_, is_unlocked_ = false, is_in_routine_ = false, is_in_insert_ = false, is_escaped_ = false;
+  char quote_ = 0, last_ = 0;  ///< `last_` is the last character outside quotes that is no space.
+};
+
 }  // namespace holdfast::workload

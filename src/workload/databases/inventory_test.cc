@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "base/plain.h"
 #include "workload/databases/dump_readers.h"
 #include "workload/databases/mysql.h"
 #include "workload/databases/postgres.h"
@@ -61,8 +62,8 @@ TEST(PostgresOwner, IsTheNewestServerThatListensOnTcp) {
 TEST(PostgresInventory, NeedsItsLastLineAndHoldsNoTemplate) {
   const std::string lines =
       "S 0 7411\nC 0 closed\nD 5 postgres\nD 16384 my shop\nT 9 public.a b\nD 0 new\nT 8 public.c\n";
-  EXPECT_FALSE(parse_postgres_inventory(lines));
-  const PostgresInventory parsed = parse_postgres_inventory(lines + "E 0 \n").value_or(PostgresInventory());
+  EXPECT_FALSE(parse_listed_server(kPostgresWord, lines));
+  const ListedServer parsed = parse_listed_server(kPostgresWord, lines + "E 0 \n").value_or(ListedServer());
   EXPECT_EQ(parsed.server.tables,
             (Tables{{"postgres", {}}, {"my shop", {{"public.a b", 9}}}, {"new", {{"public.c", 8}}}}));
   EXPECT_EQ(parsed.server.closed, std::set<std::string>{"closed"});
@@ -88,6 +89,29 @@ TEST(MysqlFiles, ShowTheAppsTablesAndThoseWithoutTransactions) {
   EXPECT_EQ(files.unversioned.size(), 1U);
   EXPECT_EQ(parse_mysql_files(printed + "0:1 ./data/shop/cart.MAD\0"s).value_or(MysqlFiles()).unversioned.size(), 3U);
   EXPECT_FALSE(parse_mysql_files("1:2.5 ./shop/orders.frm\0"s));
+}
+
+TEST(SavedMysqlReader, CountsRowsOfBothServersHoweverTheDumpIsCut) {
+  constexpr std::string_view kSaved = R"(-- Holdfast: MySQL 1 unlocked
+USE `my``shop`;
+CREATE TABLE `Zoë's\` (
+INSERT INTO `Zoë's\` VALUES (1,'a\'),(;'),(2,_binary '\\');
+INSERT INTO `Zoë's\` (`a`, `b`) VALUES
+(3,NULL),
+(4,'it''s');
+DELIMITER ;;
+INSERT INTO `log` VALUES (1);
+CREATE TABLE `trap` (n int);
+DELIMITER ;
+CREATE TABLE `empty` (
+USE `other`;
+)";
+  for (const std::size_t step : {1U, 7U, 4096U}) {
+    SavedMysqlReader reader(true);
+    for (std::size_t at = 0; at < kSaved.size(); at += step) reader.add(kSaved.substr(at, step));
+    EXPECT_EQ(reader.tables(), (Tables{{"my`shop", {{to_plain("Zoë's\\"), 4}, {"empty", 0}}}, {"other", {}}}));
+    EXPECT_TRUE(reader.is_unlocked());
+  }
 }
 
 TEST(MysqlDumpReader, OnlyCommentsMayDiffer) {

@@ -1,16 +1,13 @@
-// The commands that a draft proposes for a volume of MySQL or MariaDB, and what the files of such a volume show.
+// What the files of a volume of MySQL or MariaDB show.
 #pragma once
 
-#include "workload/databases/databases.h"
+#include "sealed/provenance/workload_spec.h"
 #include "workload/databases/server_inventory.h"
 
 namespace holdfast::workload {
 
-/// The YAML lines below the volume's name. `container` is a YAML scalar.
-std::string drafted_mysql_commands(const Database& database, const std::string& container);
-
 /// True if the volume's own commands seem to dump and load MySQL or MariaDB.
-bool has_mysql_commands(const sealed::VolumeSpec& volume);
+bool runs_mysql_dump(const sealed::VolumeSpec& volume);
 
 /// Prints what parse_mysql_files reads. It runs in the volume's folder, and needs no account.
 inline constexpr const char* kListMysqlScript =

@@ -4,9 +4,6 @@
 
 #include <cstdlib>
 #include <sstream>
-#include <utility>
-
-#include "base/plain.h"
 
 namespace holdfast::workload {
 namespace {
@@ -210,30 +207,6 @@ done
 
 std::vector<std::string> postgres_inventory_command(const PostgresOwner& owner, bool counts_rows) {
   return postgres_command(owner, kPostgresInventory, {counts_rows ? "true" : "false"});
-}
-
-/// Each line has a letter, a number and a name.
-std::optional<PostgresInventory> parse_postgres_inventory(std::string_view printed) {
-  PostgresInventory out{{"postgresql", ""}, {}};
-  std::string database;
-  std::uint64_t oid = 0;
-  std::istringstream lines{std::string(printed)};
-  char kind = 0;
-  std::string name;
-  for (std::uint64_t number = 0; lines >> kind >> number && lines.get() == ' ' && std::getline(lines, name);) {
-    name = to_plain(name);
-    if (kind == 'E') return out;
-    if (kind == 'S') out.server.identity = name;
-    if (kind == 'C') out.server.closed.insert(name);
-    if (kind == 'D') {
-      out.server.tables[database = name];
-      oid = number;
-    }
-    if (kind != 'T') continue;
-    if (oid != 0) out.used.push_back(std::to_string(std::exchange(oid, 0)));
-    out.server.tables[database][name] += number;  // Two names can become the same when they are made printable.
-  }
-  return {};
 }
 
 std::string port_in_postgres_command(const std::vector<std::string>& words) {

@@ -31,20 +31,9 @@ std::vector<std::string> postgres_command(const PostgresOwner& owner, const std:
 std::vector<std::string> postgres_save_command(const PostgresOwner& owner, const std::vector<std::string>& held);
 std::vector<std::string> postgres_restore_command(const PostgresOwner& owner);
 
-/// It reads the catalogues, and with `counts_rows` each table.
+/// Prints what parse_listed_server reads. It reads the catalogues, and with `counts_rows` each table.
 std::vector<std::string> postgres_inventory_command(const PostgresOwner& owner, bool counts_rows);
-struct PostgresInventory {
-  ServerInventory server;
-  std::vector<std::string> used;  ///< the OIDs of the databases that have tables, without templates
-};
-/// Nothing if the output is malformed or cut short.
-std::optional<PostgresInventory> parse_postgres_inventory(std::string_view printed);
 
-/// Statements that must fit a database's schema.
-struct SchemaCheck {
-  std::string container, database;
-  std::vector<std::pair<std::string, std::string>> statements;  ///< each after its name for messages
-};
 /// It prepares the statements, and runs none.
 std::vector<std::string> postgres_schema_command(const PostgresOwner& owner, const SchemaCheck& check);
 

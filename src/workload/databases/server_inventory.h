@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace holdfast::workload {
 
@@ -16,7 +18,24 @@ struct ServerInventory {
   std::string identity;  ///< PostgreSQL's system identifier
   /// The number is a table's rows if they were counted. Otherwise it changes when the table is rewritten.
   Tables tables{};
-  std::set<std::string> closed{};  ///< databases that refuse connections
+  /// PostgreSQL's databases that refuse connections, or MySQL's objects that the account could not restore.
+  std::set<std::string> closed{};
+};
+
+/// What a server's catalogue lists.
+struct ListedServer {
+  ServerInventory server;
+  std::vector<std::string> used{};  ///< the OIDs of PostgreSQL's databases that have tables, without templates
+  /// Set if MySQL's account may not see every table. It counts those that have files.
+  std::optional<std::uint64_t> visible_tables{};
+};
+/// Nothing if the output of an inventory's command is malformed or cut short.
+std::optional<ListedServer> parse_listed_server(std::string_view engine, std::string_view printed);
+
+/// Statements that must fit a database's schema.
+struct SchemaCheck {
+  std::string container, database;
+  std::vector<std::pair<std::string, std::string>> statements;  ///< each after its name for messages
 };
 
 /// "DATABASE" or "DATABASE: TABLE" for the first one of `wanted` that `found` lacks. Empty if there is none.

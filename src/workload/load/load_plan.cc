@@ -8,6 +8,7 @@
 
 #include "base/plain.h"
 #include "workload/databases/databases.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 #include "workload/load/tar_input.h"
 
@@ -80,11 +81,10 @@ bool expects_sql(const sealed::VolumeSpec& volume) {
   return (is_mysql_volume(volume) || restores_with(volume, {"psql", "pg_restore"})) && !unpacks_itself(volume);
 }
 
-/// On Btrfs or without snapshots, a release does not say that a volume is PostgreSQL's.
-std::string find_postgres_container(const sealed::WorkloadSpec& spec, const std::string& volume) {
+/// On Btrfs or without snapshots, a release does not say that a volume is a database's.
+std::string find_server(const sealed::WorkloadSpec& spec, Database::Engine engine, const std::string& volume) {
   std::vector<Database> found = find_databases(spec);
-  std::erase_if(found,
-                [&](const auto& each) { return each.engine != Database::Engine::postgres || each.volume != volume; });
+  std::erase_if(found, [&](const auto& each) { return each.engine != engine || each.volume != volume; });
   return found.empty() ? "" : std::ranges::max_element(found, {}, &Database::evidence)->container;
 }
 
@@ -151,7 +151,7 @@ Result<void> plan_tar(const sealed::WorkloadSpec& spec, InputFile& in, LoadPlan&
 Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool is_archive, LoadPlan& plan) {
   sealed::VolumeSpec& volume = plan.volume;
   const bool has_own_commands = volume.method == sealed::VolumeSpec::Method::command && !has_postgres_commands(volume);
-  if (volume.container.empty()) volume.container = find_postgres_container(spec, volume.name);
+  if (volume.container.empty()) volume.container = find_server(spec, Database::Engine::postgres, volume.name);
   if (volume.container.empty() || is_mysql_volume(volume) ||
       (has_own_commands && expects_sql(volume) && !restores_with(volume, {is_archive ? "pg_restore" : "psql"}))) {
     return wrong_input(
@@ -173,11 +173,15 @@ Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool
   return {};
 }
 
-Result<void> plan_mysql(InputFile& in, LoadPlan& plan) {
+Result<void> plan_mysql(const sealed::WorkloadSpec& spec, InputFile& in, LoadPlan& plan) {
+  if (plan.volume.container.empty()) {
+    plan.volume.container = find_server(spec, Database::Engine::mysql, plan.volume.name);
+    if (!plan.volume.container.empty()) plan.volume = with_mysql_commands(plan.volume);
+  }
   if (plan.volume.restore.empty() || (expects_sql(plan.volume) && !is_mysql_volume(plan.volume))) {
     return wrong_input(
-        "this is a dump of MariaDB or MySQL, but the volume has no 'restore' command for it; add one as in "
-        "move-in/existing-data.md, or load the stopped server's data folder");
+        "this is a dump of MariaDB or MySQL, but the volume has no 'restore' command for it; declare it as "
+        "'mysql' under 'volumes', or load the stopped server's data folder");
   }
   plan.form = Form::mysql;
   HF_TRY(plan.mysql, copy_mysql_dump(in, "", discard_bytes));
@@ -205,7 +209,7 @@ Result<void> plan_file(const sealed::WorkloadSpec& spec, ReadCount& count, LoadP
   } else if (is_postgres_script(start)) {
     HF_CHECK(plan_postgres(spec, *in, false, plan));
   } else if (is_mysql_dump(start)) {
-    HF_CHECK(plan_mysql(*in, plan));
+    HF_CHECK(plan_mysql(spec, *in, plan));
   } else if (takes_any) {
     plan.form = Form::decompressed;
     plan.is_known_complete = false;

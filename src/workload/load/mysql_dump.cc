@@ -24,9 +24,13 @@ bool is_mysql_dump(ByteView start) {
   return has("-- MariaDB dump") || has("-- MySQL dump") || has(kMysqlOpening);
 }
 
+Result<void> check_mysql_name(const std::string& database) {
+  if (database.find_first_of("`\n\\") == std::string::npos) return {};
+  return wrong_input("the database's name must have no backtick, backslash or line break");
+}
+
 Result<MysqlDump> copy_mysql_dump(InputFile& in, const std::string& database, const ByteSink& sink) {
-  if (database.find_first_of("`\n\\") != std::string::npos)
-    return wrong_input("the database's name must have no backtick, backslash or line break");
+  HF_CHECK(check_mysql_name(database));
   if (!database.empty()) HF_CHECK(sink("USE `" + database + "`;\n"));
   MysqlDump out;
   bool lacks_trailer = false, lacks_closing = false, has_tables = false, has_rows = false;

@@ -13,6 +13,8 @@ struct MysqlDump {
 };
 
 bool is_mysql_dump(ByteView start);
+/// Succeeds if the name can stand between backticks.
+Result<void> check_mysql_name(const std::string& database);
 /// Checks that the dump is complete, and passes it on. Unless `database` is empty, all of it goes there.
 Result<MysqlDump> copy_mysql_dump(InputFile& in, const std::string& database, const ByteSink& sink);
 

@@ -98,7 +98,7 @@ Result<std::string> container_of_claim(const boost::json::array& objects, const 
   return fail(Code::invalid, "workload.manifest", "volumes." + claim,
               found.empty() ? "no Deployment or StatefulSet mounts a claim of this name; a StatefulSet's are named "
                               "TEMPLATE-NAME-0 and so on"
-                            : "several containers mount this claim; name PostgreSQL's with {save: postgresql, "
+                            : "several containers mount this claim; name the server's, as in {save: postgresql, "
                               "container: KIND/NAME/CONTAINER}");
 }
 

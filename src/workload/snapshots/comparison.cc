@@ -49,8 +49,11 @@ Result<void> RestoreComparison::compare(const sealed::VolumeSpec& volume) {
   } else if (has_postgres_commands(volume)) {
     HF_CHECK(compare_postgres(volume, listed));
     is_compared = listed.server.has_value();
-  } else if (listed.server && listed.server->engine == "mysql") {
-    HF_TRY(is_compared, compare_mysql(volume, *listed.server));
+  } else if (has_mysql_commands(volume)) {
+    HF_CHECK(compare_mysql(volume, listed));
+    is_compared = listed.server.has_value();
+  } else if (listed.server && listed.server->engine == kMysqlWord) {
+    HF_TRY(is_compared, compare_own_mysql_dump(volume, *listed.server));
   }
   if (is_compared) compared_.insert(volume.name);
   return {};
@@ -80,17 +83,30 @@ Result<void> RestoreComparison::compare_file(const sealed::VolumeSpec& volume) {
 
 Result<void> RestoreComparison::compare_postgres(const sealed::VolumeSpec& volume, const Inventory::Volume& listed) {
   HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume, steady_now() + kComparedServerWithin));
-  HF_TRY(const PostgresInventory restored, copier_.list_postgres(volume, owner, true));
-  if (listed.server)
-    HF_CHECK(require_none(volume, lack_of(find_missing_table(listed.server->tables, restored.server.tables))));
+  HF_TRY(const ListedServer restored, copier_.list_postgres(volume, owner, true));
   PostgresDumpReader dump;
   HF_CHECK(read(volume, [&dump](ByteView bytes) { dump.add(bytes); }));
-  return require_none(volume, find_other_count(dump.counted_tables(), restored.server.tables));
+  return compare_tables(volume, listed, dump.counted_tables(), restored.server.tables);
+}
+
+Result<void> RestoreComparison::compare_mysql(const sealed::VolumeSpec& volume, const Inventory::Volume& listed) {
+  HF_TRY(const MysqlOwner owner, copier_.await_mysql(volume, steady_now() + kComparedServerWithin));
+  HF_TRY(const ListedServer restored, copier_.list_mysql(volume, owner, true));
+  SavedMysqlReader dump(true);
+  HF_CHECK(read(volume, [&dump](ByteView bytes) { dump.add(bytes); }));
+  return compare_tables(volume, listed, dump.tables(), restored.server.tables);
+}
+
+Result<void> RestoreComparison::compare_tables(const sealed::VolumeSpec& volume, const Inventory::Volume& listed,
+                                               const Tables& dumped, const Tables& restored) {
+  if (listed.server) HF_CHECK(require_none(volume, lack_of(find_missing_table(listed.server->tables, restored))));
+  return require_none(volume, find_other_count(dumped, restored));
 }
 
 /// The commands have the only account, so the rows are compared by dumping them again. A dump that differs proves
 /// nothing, because the command may print more than the data.
-Result<bool> RestoreComparison::compare_mysql(const sealed::VolumeSpec& volume, const ServerInventory& listed) {
+Result<bool> RestoreComparison::compare_own_mysql_dump(const sealed::VolumeSpec& volume,
+                                                       const ServerInventory& listed) {
   HF_TRY(const std::string printed, copier_.inspect(volume, kListMysqlScript));
   const MysqlFiles restored = parse_mysql_files(printed).value_or(MysqlFiles());
   HF_CHECK(require_none(volume, lack_of(find_missing_table(listed.tables, restored.server.tables))));

@@ -22,8 +22,11 @@ class RestoreComparison {
   Result<void> compare_files(const sealed::VolumeSpec& volume, const Inventory::Volume& listed);
   Result<void> compare_file(const sealed::VolumeSpec& volume);
   Result<void> compare_postgres(const sealed::VolumeSpec& volume, const Inventory::Volume& listed);
+  Result<void> compare_mysql(const sealed::VolumeSpec& volume, const Inventory::Volume& listed);
+  Result<void> compare_tables(const sealed::VolumeSpec& volume, const Inventory::Volume& listed, const Tables& dumped,
+                              const Tables& restored);
   /// Returns false if the rows could not be compared.
-  Result<bool> compare_mysql(const sealed::VolumeSpec& volume, const ServerInventory& listed);
+  Result<bool> compare_own_mysql_dump(const sealed::VolumeSpec& volume, const ServerInventory& listed);
   Result<void> read(const sealed::VolumeSpec& volume, const std::function<void(ByteView)>& take);
   /// Succeeds if `difference` is empty.
   Result<void> require_none(const sealed::VolumeSpec& volume, const std::string& difference);

@@ -69,6 +69,12 @@ class VolumeLoader {
       HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
       return write_postgres(owner);
     }
+    if (has_mysql_commands(volume_)) {
+      HF_TRY(const MysqlOwner owner, copier_.await_mysql(volume_, until));
+      HF_CHECK(choose_mysql_database());
+      HF_CHECK(copier_.run_restore(volume_, mysql_load_command(owner, database_), source()));
+      return copier_.sync(volume_);
+    }
     if (!volume_.restore.empty()) HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, until));
     if (plan_.form == Form::mysql) HF_CHECK(choose_mysql_database());
     return copier_.write(volume_, source());
@@ -177,7 +183,7 @@ class VolumeLoader {
     }
     const std::set<std::string>& dumped = plan_.mysql.databases;
     if (database_.empty() && dumped.empty()) database_ = plan_.mysql.source;
-    if (dumped.size() <= 1) return {};
+    if (dumped.size() <= 1) return check_mysql_name(database_);
     HF_CHECK(require_among(dumped));
     database_.clear();
     return {};

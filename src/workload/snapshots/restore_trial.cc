@@ -76,9 +76,16 @@ Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, 
 /// After a restore, the app stays closed until its mirror has repeated the later erasures.
 Result<bool> fits_schema(const SchemaCheck& check, const sealed::WorkloadSpec& spec, VolumeCopier& copier) {
   for (const sealed::VolumeSpec& each : spec.volumes) {
-    if (each.container != check.container || !has_postgres_commands(each)) continue;
-    HF_TRY(const PostgresOwner owner, copier.await_postgres(each, steady_now() + kTestStartsWithin));
-    const Result<void> checked = copier.repeat(each, "mapping", postgres_schema_command(owner, check), steady_now());
+    if (each.container != check.container) continue;
+    std::vector<std::string> words;
+    if (has_postgres_commands(each)) {
+      HF_TRY(const PostgresOwner owner, copier.await_postgres(each, steady_now() + kTestStartsWithin));
+      words = postgres_schema_command(owner, check);
+    } else if (has_mysql_commands(each)) {
+      HF_TRY(const MysqlOwner owner, copier.await_mysql(each, steady_now() + kTestStartsWithin));
+      words = mysql_schema_command(owner, check);
+    }
+    const Result<void> checked = copier.repeat(each, "mapping", words, steady_now());
     if (!checked && checked.error().slug == "workload.command.failed") return false;
     HF_CHECK(checked);
   }

@@ -212,7 +212,7 @@ bool SnapshotSaver::report_doubts(const Attempt& last) const {
   if (last.has_moved_file && setup_.data.is_cluster()) {
     setup_.notify("warning: " + moved);
   } else if (last.has_moved_file) {
-    doubts.push_back(moved + ". Save the database as 'postgresql', or as 'files' on Btrfs");
+    doubts.push_back(moved + ". Save the database as 'postgresql' or 'mysql', or as 'files' on Btrfs");
   }
   for (const std::string& each : doubts) setup_.notify(each + " (see the workload's output file)");
   return doubts.empty() && last.has_settled;

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kRepeatAfterMin{100}, kRepeatAfterMax{2000};
 constexpr std::chrono::minutes kStillLoadingEvery{5};
+constexpr std::chrono::seconds kMysqlStartsWithin{600};
 constexpr std::size_t kInspectedBytesMax = 128U << 20;
 
 /// A new volume has the image's files, which the workload may have deleted since.
@@ -116,15 +117,53 @@ Result<PostgresOwner> VolumeCopier::await_postgres(const sealed::VolumeSpec& vol
   return out;
 }
 
-Result<PostgresInventory> VolumeCopier::list_postgres(const sealed::VolumeSpec& volume, const PostgresOwner& owner,
-                                                      bool counts_rows) {
-  std::string printed;
-  HF_CHECK(check(volume, "inventory",
-                 runtime_.execute(volume.container, postgres_inventory_command(owner, counts_rows),
-                                  {{}, append_to(printed), stop_, timeout_of(volume)})));
-  if (auto parsed = parse_postgres_inventory(printed)) return *std::move(parsed);
+Result<MysqlOwner> VolumeCopier::await_mysql(const sealed::VolumeSpec& volume, Moment until) {
+  MysqlOwner out;
+  const auto connect = [&]() -> Result<void> {
+    if (!setup_.data.is_cluster()) {
+      HF_TRY(out.folders, inspect(volume, kFindMysqlScript));
+      if (out.folders.empty()) {
+        return fail(Code::unavailable, "workload.command.failed", volume.name,
+                    "no MySQL or MariaDB has its data folder in this volume; see 'holdfast workload logs'");
+      }
+    }
+    return repeat(volume, "restore-when", mysql_command(out, ""), {});
+  };
+  HF_CHECK(retry(connect, until));
+  return out;
+}
+
+Result<std::string> VolumeCopier::output_of(const sealed::VolumeSpec& volume, const char* step,
+                                            const std::vector<std::string>& words) {
+  std::string out;
+  HF_CHECK(
+      check(volume, step, runtime_.execute(volume.container, words, {{}, append_to(out), stop_, timeout_of(volume)})));
+  return out;
+}
+
+Result<ListedServer> VolumeCopier::list(const sealed::VolumeSpec& volume, std::string_view engine,
+                                        const std::vector<std::string>& words) {
+  HF_TRY(const std::string printed, output_of(volume, "inventory", words));
+  if (auto parsed = parse_listed_server(engine, printed)) return *std::move(parsed);
   return fail(Code::unavailable, "workload.command.failed", volume.name,
               "the list of this server's tables ended early");
+}
+
+Result<ListedServer> VolumeCopier::list_postgres(const sealed::VolumeSpec& volume, const PostgresOwner& owner,
+                                                 bool counts_rows) {
+  return list(volume, kPostgresWord, postgres_inventory_command(owner, counts_rows));
+}
+
+Result<ListedServer> VolumeCopier::list_mysql(const sealed::VolumeSpec& volume, const MysqlOwner& owner,
+                                              bool counts_rows) {
+  return list(volume, kMysqlWord, mysql_inventory_command(owner, counts_rows));
+}
+
+Result<void> VolumeCopier::fill_mysql(const sealed::VolumeSpec& volume, const OnVolume& write_one) {
+  HF_TRY(const MysqlOwner owner, await_mysql(volume, steady_now() + std::min(kMysqlStartsWithin, timeout_of(volume))));
+  HF_TRY(const std::string undo, output_of(volume, "restore", mysql_begin_load_command(owner)));
+  HF_CHECK(write_one(volume));
+  return repeat(volume, "restore", mysql_end_load_command(owner, undo), {});
 }
 
 Result<void> VolumeCopier::run_restore(const sealed::VolumeSpec& volume, const std::vector<std::string>& words,
@@ -180,6 +219,9 @@ Result<void> VolumeCopier::write(const sealed::VolumeSpec& volume, const ByteSou
   if (has_postgres_commands(volume)) {
     HF_TRY(const PostgresOwner owner, await_postgres(volume, steady_now() + timeout_of(volume)));
     HF_CHECK(run_restore(volume, postgres_restore_command(owner), with_search_path(data)));
+  } else if (has_mysql_commands(volume)) {
+    HF_TRY(const MysqlOwner owner, await_mysql(volume, steady_now() + timeout_of(volume)));
+    HF_CHECK(run_restore(volume, mysql_restore_command(owner), data));
   } else if (!volume.restore.empty()) {
     HF_CHECK(repeat(volume, "restore-when", volume.restore_when, steady_now() + timeout_of(volume)));
     HF_CHECK(run_restore(volume, volume.restore, data));
@@ -227,7 +269,7 @@ Result<void> VolumeCopier::fill(std::vector<sealed::VolumeSpec> volumes, const O
     used.insert(volume.container);
     running.insert(used.begin(), used.end());
     HF_CHECK(run_only(running));
-    HF_CHECK(write_one(volume));
+    HF_CHECK(has_mysql_commands(volume) ? fill_mysql(volume, write_one) : write_one(volume));
     // PostgreSQL applies a restored wal_level only at its start. Another database may keep its data in memory.
     if (fmt::format("{}", fmt::join(volume.restore, " ")).find("psql") != std::string::npos) to_restart.merge(used);
   }

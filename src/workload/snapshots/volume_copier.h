@@ -1,5 +1,6 @@
 #pragma once
 
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 #include "workload/runtime.h"
 #include "workload/snapshots/data.h"
@@ -27,8 +28,10 @@ class VolumeCopier {
                            const ByteSource& data);
   /// Waits until the PostgreSQL that uses the volume accepts its superuser.
   Result<PostgresOwner> await_postgres(const sealed::VolumeSpec& volume, Moment until);
-  Result<PostgresInventory> list_postgres(const sealed::VolumeSpec& volume, const PostgresOwner& owner,
-                                          bool counts_rows);
+  Result<ListedServer> list_postgres(const sealed::VolumeSpec& volume, const PostgresOwner& owner, bool counts_rows);
+  /// The same for MySQL or MariaDB.
+  Result<MysqlOwner> await_mysql(const sealed::VolumeSpec& volume, Moment until);
+  Result<ListedServer> list_mysql(const sealed::VolumeSpec& volume, const MysqlOwner& owner, bool counts_rows);
   /// The output of a script that runs in the volume's folder.
   Result<std::string> inspect(const sealed::VolumeSpec& volume, const char* script);
   Result<void> sync(const sealed::VolumeSpec& volume) { return run_script(volume, "sync", "sync -f ."); }
@@ -54,6 +57,12 @@ class VolumeCopier {
  private:
   Result<void> retry(const std::function<Result<void>()>& attempt, Moment until);
   Result<void> restore(const sealed::VolumeSpec& volume, std::uint64_t snapshot);
+  Result<std::string> output_of(const sealed::VolumeSpec& volume, const char* step,
+                                const std::vector<std::string>& words);
+  Result<ListedServer> list(const sealed::VolumeSpec& volume, std::string_view engine,
+                            const std::vector<std::string>& words);
+  /// No event changes the rows while `write_one` loads or compares them.
+  Result<void> fill_mysql(const sealed::VolumeSpec& volume, const OnVolume& write_one);
   Result<void> run_script(const sealed::VolumeSpec& volume, const char* step, const char* script,
                           const ByteSource& input = {});
 

@@ -30,33 +30,54 @@ Result<void> VolumeDump::prepare() {
   const Moment until = steady_now() + std::min(kAcceptsSaveWithin, std::chrono::seconds(volume_.timeout_s));
   if (has_postgres_commands(volume_)) {
     HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
-    HF_TRY(PostgresInventory listed, copier_.list_postgres(volume_, owner, false));
+    HF_TRY(ListedServer listed, copier_.list_postgres(volume_, owner, false));
     postgres_ = owner;
     server_ = std::move(listed.server);
     shows_view_ = listed.used.size() <= kHeldViewsMax;
     if (shows_view_) held_ = std::move(listed.used);
     return {};
   }
+  if (has_mysql_commands(volume_)) {
+    HF_TRY(mysql_, copier_.await_mysql(volume_, until));
+    HF_TRY(files_, list_mysql_files());
+    HF_TRY(ListedServer listed, copier_.list_mysql(volume_, *mysql_, false));
+    server_ = std::move(listed.server);
+    visible_tables_ = listed.visible_tables;
+    shows_view_ = true;
+    return {};
+  }
   HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, until));
-  if (!has_mysql_commands(volume_) || setup_.data.is_cluster()) return {};
-  HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
-  if (std::optional<MysqlFiles> files = parse_mysql_files(printed)) {
-    server_ = std::move(files->server);
+  if (!runs_mysql_dump(volume_)) return {};
+  HF_TRY(files_, list_mysql_files());
+  if (files_) {
+    server_ = files_->server;
     const std::string save = fmt::format("{}", fmt::join(volume_.save, " "));
     // By default, each database's tables are locked only while that database is dumped.
     const auto is_named = [&save](const char* word) { return save.find(word) != std::string::npos; };
     const bool locks_all = is_named("--lock-all-tables"), has_transaction = is_named("--single-transaction");
     const bool is_compressed = std::ranges::any_of(std::array{"gzip", "pigz", "zstd", "xz", "bzip2", "lz4"}, is_named);
     shows_view_ = (has_transaction || locks_all) && !is_compressed;
-    if (has_transaction) unversioned_ = std::move(files->unversioned);
+    if (!has_transaction) files_->unversioned.clear();
   }
   return {};
 }
 
+Result<std::optional<MysqlFiles>> VolumeDump::list_mysql_files() {
+  if (setup_.data.is_cluster()) return std::nullopt;
+  HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
+  return parse_mysql_files(printed);
+}
+
 void VolumeDump::take(ByteView bytes) {
-  if (server_) postgres_ ? postgres_dump_.add(bytes) : mysql_dump_.add(bytes);
+  if (postgres_) {
+    postgres_dump_.add(bytes);
+  } else if (mysql_) {
+    saved_mysql_.add(bytes);
+  } else if (server_) {
+    mysql_dump_.add(bytes);
+  }
   const std::lock_guard lock(mutex_);
-  if (!has_view_ && (postgres_ || !shows_view_ || mysql_dump_.has_begun())) {
+  if (!has_view_ && (postgres_ || mysql_ || !shows_view_ || mysql_dump_.has_begun())) {
     has_view_ = true;
     changed_.notify_all();
   }
@@ -65,7 +86,9 @@ void VolumeDump::take(ByteView bytes) {
 void VolumeDump::start() {
   thread_ = std::jthread([this] {
     const Moment began = steady_now();
-    const std::vector<std::string> words = postgres_ ? postgres_save_command(*postgres_, held_) : volume_.save;
+    const std::vector<std::string> words = postgres_ ? postgres_save_command(*postgres_, held_)
+                                           : mysql_  ? mysql_save_command(*mysql_)
+                                                     : volume_.save;
     written_ = write_part(writer_, volume_part(volume_.name), [&](const ByteSink& sink) {
       return copier_.run_save(volume_, words, [&](ByteView bytes) {
         take(bytes);
@@ -88,19 +111,35 @@ Result<void> VolumeDump::finish() {
   if (thread_.joinable()) thread_.join();
   if (!written_ && postgres_ && server_) {
     // pg_dump fails if its view has a table that was dropped before it could lock it.
-    const Result<PostgresInventory> after = copier_.list_postgres(volume_, *postgres_, false);
+    const Result<ListedServer> after = copier_.list_postgres(volume_, *postgres_, false);
     if (after && !find_missing_table(server_->tables, after->server.tables).empty()) {
+      doubts_.failure = written_;
+      return {};
+    }
+  }
+  if (!written_ && mysql_ && server_) {
+    // A transaction cannot read a table that was created, rebuilt or dropped after it began.
+    const Result<ListedServer> after = copier_.list_mysql(volume_, *mysql_, false);
+    if (after && after->server.tables != server_->tables) {
       doubts_.failure = written_;
       return {};
     }
   }
   HF_CHECK(written_);
   if (!server_) return {};
-  return postgres_ ? check_postgres(*postgres_, *server_) : check_mysql(*server_);
+  if (postgres_) return check_postgres(*postgres_, *server_);
+  return mysql_ ? check_mysql(*mysql_, *server_) : check_own_mysql_dump(*server_);
+}
+
+void VolumeDump::require_dumped(const Tables& listed, const Tables& dumped) {
+  const std::string missing = find_missing_table(listed, dumped);
+  if (missing.empty()) return;
+  copier_.record(volume_, "save", "the dump lacks " + missing);
+  doubts_.lasting = "has a database or a table that its dump lacks";
 }
 
 Result<void> VolumeDump::check_postgres(const PostgresOwner& owner, ServerInventory& server) {
-  HF_TRY(const PostgresInventory after, copier_.list_postgres(volume_, owner, false));
+  HF_TRY(const ListedServer after, copier_.list_postgres(volume_, owner, false));
   const Tables& dumped = postgres_dump_.tables();
   server.tables = common_tables(server.tables, after.server.tables);
   if (!server.closed.empty()) {
@@ -109,9 +148,8 @@ Result<void> VolumeDump::check_postgres(const PostgresOwner& owner, ServerInvent
     doubts_.lasting =
         "has a database that refuses connections, so no dump can have it. Allow them with ALTER DATABASE "
         "... ALLOW_CONNECTIONS true, and keep the app out with CONNECTION LIMIT 0";
-  } else if (const std::string missing = find_missing_table(server.tables, dumped); !missing.empty()) {
-    copier_.record(volume_, "save", "the dump lacks " + missing);
-    doubts_.lasting = "has a database or a table that its dump lacks";
+  } else {
+    require_dumped(server.tables, dumped);
   }
   // A table that TRUNCATE or ALTER TABLE has rewritten looks empty to an older view (PostgreSQL's manual, 13.6).
   for (const auto& [database, tables] : common_tables(server.tables, dumped)) {
@@ -123,12 +161,41 @@ Result<void> VolumeDump::check_postgres(const PostgresOwner& owner, ServerInvent
   return {};
 }
 
-Result<void> VolumeDump::check_mysql(ServerInventory& server) {
-  HF_TRY(const std::string printed, copier_.inspect(volume_, kListMysqlScript));
-  const MysqlFiles after = parse_mysql_files(printed).value_or(MysqlFiles());
+Result<MysqlFiles> VolumeDump::compare_mysql_files(bool is_unlocked) {
+  HF_TRY(std::optional<MysqlFiles> listed, list_mysql_files());
+  const MysqlFiles before = files_.value_or(MysqlFiles());
+  MysqlFiles after = std::move(listed).value_or(MysqlFiles());
+  doubts_.has_unversioned_changes =
+      is_unlocked && !before.unversioned.empty() && before.unversioned != after.unversioned;
+  after.server.tables = common_tables(before.server.tables, after.server.tables);
+  return after;
+}
+
+Result<void> VolumeDump::check_mysql(const MysqlOwner& owner, ServerInventory& server) {
+  HF_TRY(const MysqlFiles files, compare_mysql_files(saved_mysql_.is_unlocked()));
+  HF_TRY(const ListedServer after, copier_.list_mysql(volume_, owner, false));
   server.tables = common_tables(server.tables, after.server.tables);
+  require_dumped(server.tables, saved_mysql_.tables());
+  std::uint64_t stored = 0;
+  for (const auto& each : files.server.tables) stored += each.second.size();
+  const std::string remedy = ". Give the container root's password as MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD";
+  if (stored > visible_tables_.value_or(stored)) {
+    doubts_.lasting = "has tables that the app's account cannot read" + remedy;
+  } else if (!server.closed.empty()) {
+    copier_.record(volume_, "save", fmt::format("these have another definer: {}", fmt::join(server.closed, ", ")));
+    doubts_.lasting = "has a view, trigger, routine or event that the app's account could not restore" + remedy;
+  } else if (saved_mysql_.is_unlocked() && files.unversioned.empty()) {
+    doubts_.lasting =
+        "has tables without transactions that could not be locked, and may have changed during the dump. Convert them "
+        "with ALTER TABLE ... ENGINE=InnoDB";
+  }
+  return {};
+}
+
+Result<void> VolumeDump::check_own_mysql_dump(ServerInventory& server) {
+  HF_TRY(const MysqlFiles files, compare_mysql_files(true));
+  server.tables = files.server.tables;
   doubts_.has_several_views = mysql_dump_.is_of_several_runs();
-  doubts_.has_unversioned_changes = !unversioned_.empty() && unversioned_ != after.unversioned;
   // The command may compress its output, and a file's name encodes other characters than letters and digits.
   std::size_t plain = 0, dumped = 0;
   for (const auto& [database, tables] : server.tables) {

@@ -56,7 +56,13 @@ class VolumeDump {
  private:
   void take(ByteView bytes);
   Result<void> check_postgres(const PostgresOwner& owner, ServerInventory& server);
-  Result<void> check_mysql(ServerInventory& server);
+  Result<void> check_mysql(const MysqlOwner& owner, ServerInventory& server);
+  Result<void> check_own_mysql_dump(ServerInventory& server);
+  void require_dumped(const Tables& listed, const Tables& dumped);
+  /// Nothing in a cluster, where reading a claim would take another pod.
+  Result<std::optional<MysqlFiles>> list_mysql_files();
+  /// Notes changes to tables without transactions. The result has only the tables that existed throughout the dump.
+  Result<MysqlFiles> compare_mysql_files(bool is_unlocked);
 
   const SnapshotSetup& setup_;
   const sealed::VolumeSpec volume_;
@@ -65,14 +71,17 @@ class VolumeDump {
   std::stop_callback<std::function<void()>> on_stop_;
   VolumeCopier copier_;
   std::optional<PostgresOwner> postgres_;
+  std::optional<MysqlOwner> mysql_;
   std::optional<ServerInventory> server_;
   std::vector<std::string> held_;  ///< the databases whose views are fixed at the start
-  std::map<std::string, std::string> unversioned_;
+  std::optional<MysqlFiles> files_;
+  std::optional<std::uint64_t> visible_tables_;
   bool shows_view_ = false;
   Doubts doubts_;
-  // Only `thread_` uses these four while it runs.
+  // Only `thread_` uses these five while it runs.
   PostgresDumpReader postgres_dump_;
   MysqlDumpReader mysql_dump_;
+  SavedMysqlReader saved_mysql_;
   Result<void> written_;
   std::chrono::steady_clock::duration duration_{};
 

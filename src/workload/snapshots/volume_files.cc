@@ -33,7 +33,7 @@ Result<void> refuse_database(const VolumeSource& source, const FoundDatabase& fo
   return fail(
       Code::refused, "workload.snapshot.database", source.volume,
       fmt::format("this volume has a {} database that is in use, and a copy of its files would be torn. Save it as "
-                  "'postgresql' or with a 'save' command, or under runc keep the volumes on Btrfs",
+                  "'postgresql', as 'mysql' or with a 'save' command, or under runc keep the volumes on Btrfs",
                   found.kind));
 }
 

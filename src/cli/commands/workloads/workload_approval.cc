@@ -22,6 +22,7 @@
 #include "workload/client/confined_mirror.h"
 #include "workload/client/release_changes.h"
 #include "workload/client/workload_file.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 #include "workload/image/archive.h"
 #include "workload/manifests/claims.h"
@@ -58,9 +59,10 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
   for (const sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.method == sealed::VolumeSpec::Method::files) print_line("volume " + volume.name + ": saved as files");
     if (volume.method != sealed::VolumeSpec::Method::command) continue;
-    if (workload::has_postgres_commands(volume)) {
-      print_line(
-          fmt::format("volume {}: saved by Holdfast's commands for PostgreSQL in {}", volume.name, volume.container));
+    if (const bool is_mysql = workload::has_mysql_commands(volume);
+        is_mysql || workload::has_postgres_commands(volume)) {
+      print_line(fmt::format("volume {}: saved by Holdfast's commands for {} in {}", volume.name,
+                             is_mysql ? "MySQL or MariaDB" : "PostgreSQL", volume.container));
     } else {
       print_line(fmt::format("volume {}: saved by a command in {}", volume.name, volume.container));
       print_release_row("save", words_in_one_line(volume.save));
@@ -81,7 +83,7 @@ void note_unlisted_volume(sealed::WorkloadSpec& spec, const std::string& name) {
   if (std::ranges::count(spec.volumes, name, &sealed::VolumeSpec::name) > 0) return;
   print_warning(
       fmt::format("volume '{}' is in no backup, escrow copy or handover. Under the file's top-level "
-                  "'volumes', give it 'files', 'postgresql', a 'save' command, or 'none'",
+                  "'volumes', give it 'files', 'postgresql', 'mysql', a 'save' command, or 'none'",
                   to_plain(name)));
   if (spec.cluster && !spec.volumes.empty()) spec.volumes.push_back({name});
 }

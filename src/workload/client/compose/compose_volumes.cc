@@ -6,7 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/json_access.h"
-#include "workload/databases/mysql.h"
+#include "workload/databases/databases.h"
 
 namespace holdfast::cli {
 namespace {
@@ -53,12 +53,12 @@ VolumeAdvice advise_postgres(const workload::Database& database, const sealed::C
 }
 
 VolumeAdvice advise_mysql(const workload::Database& database) {
-  const std::string note = "erasure does not reach MySQL or MariaDB, so the app must delete people itself. ";
-  if (database.user.empty()) return {database.volume, " files", note + std::string(kNeedsBtrfs)};
-  return {database.volume, workload::drafted_mysql_commands(database, drafted_scalar(database.container)),
-          fmt::format("{}The drafted commands save the databases that {} can read, but no accounts. On Btrfs, 'files' "
-                      "saves everything",
-                      note, database.user)};
+  const std::string note = "erasure does not reach this database until the workload file has a 'mirror'";
+  if (database.user.empty()) return {database.volume, " files", fmt::format("{}. {}", note, kNeedsBtrfs)};
+  return {database.volume, fmt::format(" {{save: mysql, container: {}}}", drafted_scalar(database.container)),
+          database.user == "root"
+              ? note
+              : note + ". Without root's password, snapshots have no accounts, and the mirror lacks its privileges"};
 }
 
 /// Without a note if the container runs no known database.

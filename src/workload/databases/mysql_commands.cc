@@ -1,0 +1,250 @@
+#include "workload/databases/mysql_commands.h"
+
+#include "base/bytes.h"
+
+namespace holdfast::workload {
+namespace {
+
+// Signed releases contain the next four scripts, and are recognised by them. Do not edit them.
+
+/// The variables are those of the official images' entry points. Without root's password, the app's account must do.
+/// The socket leads to this container's server, while another one may have the port. The entry points first run a
+/// temporary server without TCP.
+constexpr const char* kMysqlConnect = R"sh(set -euf
+export LC_ALL=C
+IFS='
+'
+fail() { echo "$*" >&2; exit 1; }
+setting() {
+  for name in "MARIADB_$1" "MYSQL_$1"; do
+    eval "value=\${$name-} file=\${${name}_FILE-}"
+    [ -z "$file" ] || value=$(cat "$file")
+    [ -z "$value" ] || break
+  done
+  printf %s "$value"
+}
+user=$(setting USER) MYSQL_PWD=$(setting ROOT_PASSWORD)
+if [ -n "$user" ] && { [ -n "$(setting RANDOM_ROOT_PASSWORD)" ] ||
+    [ -z "$MYSQL_PWD${MARIADB_ALLOW_EMPTY_ROOT_PASSWORD-}${MYSQL_ALLOW_EMPTY_PASSWORD-}" ]; }; then
+  MYSQL_PWD=$(setting PASSWORD)
+else
+  user=root
+fi
+export MYSQL_PWD
+client=$(command -v mariadb || command -v mysql) || fail 'this container has neither mariadb nor mysql'
+socket=${MYSQL_UNIX_PORT-}
+connect() {
+  program=$1; shift
+  "$program" -u "$user" -h localhost --protocol=socket ${socket:+"--socket=$socket"} \
+    --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"
+}
+sql() {
+  connect "$client" -BNnr --binary-mode --comments --init-command="SET sql_mode = '', autocommit = 1
+    /*M!, max_statement_time = 0 */ /*!80000 , max_execution_time = 0, information_schema_stats_expiry = 0 */" "$@"
+}
+[ -n "$socket" ] || sql -e 'DO 0' 2>/dev/null || socket=$("$client" -u "$user" -h 127.0.0.1 -BNe 'SELECT @@socket') || :
+server=$(sql -e "SELECT concat(@@skip_networking + 0, ' ', @@version)") ||
+  fail "cannot connect as $user; set MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD, and MYSQL_UNIX_PORT for another socket"
+[ "${server%% *}" = 0 ] || fail 'the server does not listen on TCP yet'
+)sh";
+
+/// The server keeps the account that connects, its internal ones, and the one whose password MariaDB's image has
+/// written into the new volume. A role of MariaDB has no host, and MySQL needs a default role before its user.
+/// With skip-name-resolve, the server ignores accounts that have a host's name, and cannot show them.
+constexpr const char* kMysqlDefinitions = R"sh(
+header='-- Holdfast: MySQL 1' divider='-- Holdfast: databases'
+system="('mysql', 'sys', 'information_schema', 'performance_schema')"
+schemas="FROM information_schema.schemata WHERE CAST(schema_name AS BINARY) NOT IN $system
+  AND schema_name NOT IN ('lost+found', '#mysql50#lost+found') AND schema_name NOT LIKE '#mysql50#.%'"
+tables="FROM information_schema.tables WHERE CAST(table_schema AS BINARY) NOT IN $system"
+case $server in
+  *MariaDB*) source="host = '' AS is_role, host <> '' AS place FROM mysql.global_priv" ;;
+  *) source='0 AS is_role, (user, host) IN (SELECT user, host FROM mysql.default_roles) AS place FROM mysql.user' ;;
+esac
+accounts="FROM (SELECT concat(quote(user), IF(host = '', '', concat('@', quote(host)))) AS name, $source
+  WHERE user NOT IN ('mariadb.sys', 'mysql.sys', 'mysql.session', 'mysql.infoschema', 'healthcheck')
+    AND CAST(concat(user, '@', host) AS BINARY) <> current_user() AND (host = '' OR
+    CAST(concat('''', user, '''@''', host, '''') AS BINARY) IN (SELECT CAST(grantee AS BINARY) FROM information_schema.user_privileges))) accounts"
+is_public="(is_role AND name = quote('PUBLIC'))"
+quoted() { printf %s "concat('\`', replace($1, '\`', '\`\`'), '\`')"; }
+offered() { case $("$1" --help) in *"$2"*) printf %s "$2${3-}" ;; esac; }
+dumper=$(command -v mariadb-dump || command -v mysqldump) || fail 'this container has neither mariadb-dump nor mysqldump'
+)sh";
+
+/// One transaction reads InnoDB's tables. Others have no versions, so all writes wait while those are dumped, and the
+/// transaction begins meanwhile. LOCK TABLES would not do: a waiting write would block the dump's own session. The lock
+/// ends by itself after a minute, so a successful KILL proves that it has lasted. If those tables are too large for
+/// that, or the lock is not granted, the header says `unlocked`.
+constexpr const char* kMysqlSave = R"sh(
+history=$(offered "$dumper" --dump-history) positions=$(offered "$dumper" --set-gtid-purged =OFF)
+dump() { connect "$dumper" --single-transaction --no-tablespaces $history $positions "$@"; }
+unversioned="$tables AND engine NOT IN ('InnoDB', 'MEMORY')"
+save_accounts() {
+  shows=$(sql -e "SELECT IF(is_role, concat('SELECT ', quote(concat('CREATE ROLE ', name)), ';'),
+      concat('SHOW CREATE USER ', name, ';')) $accounts WHERE NOT $is_public ORDER BY place, name;
+    SELECT concat('SHOW GRANTS FOR ', IF($is_public, 'PUBLIC', name), ';') $accounts ORDER BY place, name")
+  statements=$(printf '%s\n' 'SET autocommit = 1 /*!80017 , print_identified_with_as_hex = ON */;' "$shows" | sql)
+  for each in $statements; do printf '%s;\n' "$each"; done
+}
+save_locked() {
+  places=$(sql -e "SELECT DISTINCT hex(table_schema) $unversioned")
+  for place in $places; do
+    name=$(sql -e "SELECT CONVERT(x'$place' USING utf8mb4)")
+    names=$(sql -e "SELECT table_name $unversioned AND hex(table_schema) = '$place'")
+    dump --no-data --no-create-info --skip-triggers --databases -- "$name"
+    dump -- "$name" $names
+  done
+  sql -e "KILL $holder" || fail 'the MyISAM or Aria tables took over a minute to dump; convert them to InnoDB'
+}
+save() {
+  databases=$(sql -e "SELECT schema_name $schemas ORDER BY 1") locked=
+  [ "$1" != locked ] || locked=$(sql -e "SELECT concat('--ignore-table=', table_schema, '.', table_name) $unversioned")
+  { [ -z "$databases" ] || dump --routines --events $locked --databases -- $databases || echo failed >&4; } | {
+    start=
+    while read -r line; do
+      start=$start$line$IFS
+      case $line in 'CREATE TABLE '*) break ;; esac
+    done
+    echo "$header $1"
+    [ "$user" != root ] || save_accounts
+    echo "$divider"
+    [ "$1" != locked ] || save_locked
+    printf %s "$start"
+    cat
+  }
+}
+choose() {
+  mode=$(sql -e "SELECT CASE WHEN count(*) = 0 THEN 'versioned' WHEN sum(data_length) > 134217728 THEN 'unlocked'
+    ELSE 'locked' END $unversioned")
+  [ "$mode" = locked ] || { save "$mode"; return; }
+  sql -e 'SET lock_wait_timeout = 3; FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK; SELECT connection_id(); DO sleep(60)' 2>/dev/null | {
+    read -r holder || { save unlocked; exit; }
+    trap 'sql -e "KILL $holder" 2>/dev/null || :' EXIT
+    trap 'exit 1' PIPE TERM
+    save locked
+  }
+}
+exec 3>&1
+failed=$(choose 4>&1 >&3)
+[ -z "$failed" ] || fail 'the dump failed'
+echo "SET @holdfast_dump = 'complete';"
+)sh";
+
+/// It first drops what the image's init scripts have created. Grants come last, because they need their tables. A
+/// server keeps the grants on a table, column or routine that was dropped, and those three errors are passed over.
+constexpr const char* kMysqlRestore = R"sh(
+read -r line && [ "${line% *}" = "$header" ] ||
+  fail "this snapshot was not saved by 'mysql'. Release the 'volumes' of its version again, or choose another one"
+users= grants=
+while read -r line && [ "$line" != "$divider" ]; do
+  case $line in 'CREATE '*) users=$users$line$IFS ;; *) grants=$grants$line$IFS ;; esac
+done
+quiet=$(offered "$client" --print-query-on-error =0)
+drops=$(sql -e "SELECT concat('DROP DATABASE ', $(quoted schema_name), ';') $schemas")
+[ -z "$users" ] || drops=$drops$IFS$(sql -e "SELECT concat(IF(is_role, 'DROP ROLE ', 'DROP USER '), name, ';') $accounts
+  WHERE NOT $is_public")
+printf '%s\n' 'SET foreign_key_checks = 0;' "$drops" "$users" | sql $quiet
+loaded=$({ cat; printf '\n%s\n' 'SELECT @holdfast_dump;'; } | sql $quiet)
+[ "${loaded##*"$IFS"}" = complete ] || fail 'the dump is incomplete'
+granted=$(printf '%s\n' "$grants" "SELECT 'granted';" | sql $quiet --force 2>&1) || :
+for line in $granted; do
+  case $line in 'ERROR 1146 '* | 'ERROR 1054 '* | 'ERROR 1305 '*) ;; ERROR*) fail "a grant failed: ${line%%:*}" ;; esac
+done
+[ "${granted##*"$IFS"}" = granted ] || fail 'the grants were not restored'
+)sh";
+
+constexpr const char* kMysqlCheckOwner = R"sh(
+owner=$1; shift
+if [ -n "$owner" ]; then
+  folder=$(sql -e 'SELECT @@datadir')
+  case $owner in
+    *" $(stat -Lc %d:%i "$folder/mysql") "*) ;;
+    *) fail "the server in this container has its data in $folder, which is not in this volume" ;;
+  esac
+fi
+)sh";
+
+/// $1 is true if rows are counted. A dump has no rows of the engines that only refer to other tables. Only root can
+/// create an object for another definer, and MySQL has no file for a view.
+constexpr const char* kMysqlInventory = R"sh(
+history=$(offered "$dumper" --dump-history)
+[ "$user" = root ] || sql -e "SELECT concat('V ', count(*), ' ') $tables AND (table_type <> 'VIEW' OR @@version LIKE '%MariaDB%');
+  $(for kind in views:table triggers:trigger routines:routine events:event; do
+    echo "SELECT concat('C 0 ', ${kind#*:}_name) FROM information_schema.${kind%:*}
+      WHERE ${kind#*:}_schema NOT IN $system AND CAST(definer AS BINARY) <> current_user();"
+  done)"
+sql -e "SELECT concat('SELECT ', quote(concat('D 0 ', schema_name)), ';') $schemas;
+  SELECT concat('SELECT ', quote(concat('D 0 ', table_schema)), '; SELECT concat(''T '', ',
+    CASE WHEN NOT $1 THEN coalesce(floor(unix_timestamp(create_time)), 0)
+      WHEN engine IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'OQGRAPH', 'SPIDER') THEN 0
+      ELSE concat('(SELECT count(*) FROM ', $(quoted table_schema), '.', $(quoted table_name),
+        IF(table_type = 'SYSTEM VERSIONED' AND '$history' <> '', ' FOR SYSTEM_TIME ALL)', ')')) END,
+    ', '' '', ', quote(table_name), ');') $tables AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED');
+  SELECT 'SELECT ''E 0 '';'" | sql
+)sh";
+
+std::string mysql_script(const char* last) { return std::string(kMysqlConnect) + kMysqlDefinitions + last; }
+
+}  // namespace
+
+sealed::VolumeSpec with_mysql_commands(sealed::VolumeSpec volume) {
+  volume.method = sealed::VolumeSpec::Method::command;
+  volume.restore_when = {"sh", "-c", kMysqlConnect};
+  volume.save = {"sh", "-c", mysql_script(kMysqlSave)};
+  volume.restore = {"sh", "-c", mysql_script(kMysqlRestore)};
+  return volume;
+}
+
+bool has_mysql_commands(const sealed::VolumeSpec& volume) { return volume == with_mysql_commands(volume); }
+
+std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::string& script,
+                                       const std::vector<std::string>& arguments) {
+  std::vector<std::string> out{"sh", "-c", mysql_script(kMysqlCheckOwner) + script, "sh", owner.folders};
+  out.insert(out.end(), arguments.begin(), arguments.end());
+  return out;
+}
+
+std::vector<std::string> mysql_save_command(const MysqlOwner& owner) { return mysql_command(owner, kMysqlSave); }
+
+std::vector<std::string> mysql_restore_command(const MysqlOwner& owner) { return mysql_command(owner, kMysqlRestore); }
+
+std::vector<std::string> mysql_load_command(const MysqlOwner& owner, const std::string& database) {
+  return mysql_command(owner, R"sh([ -z "$1" ] || sql -e "CREATE DATABASE IF NOT EXISTS \`$1\`"
+sql $(offered "$client" --print-query-on-error =0) >/dev/null)sh",
+                       {database});
+}
+
+/// A row's statement can be twice as long as the row. With a binary log, MySQL refuses some functions.
+std::vector<std::string> mysql_begin_load_command(const MysqlOwner& owner) {
+  return mysql_command(owner, R"sh([ "$user" = root ] || exit 0
+sql -e "SELECT concat('SET GLOBAL max_allowed_packet = ', @@global.max_allowed_packet,
+    ', GLOBAL log_bin_trust_function_creators = ', @@global.log_bin_trust_function_creators + 0,
+    IF(@@global.event_scheduler = 'ON', ', GLOBAL event_scheduler = ON', ''));
+  SET GLOBAL max_allowed_packet = 1073741824, GLOBAL log_bin_trust_function_creators = 1"
+[ "$(sql -e 'SELECT @@global.event_scheduler')" != ON ] || sql -e 'SET GLOBAL event_scheduler = OFF')sh");
+}
+
+std::vector<std::string> mysql_end_load_command(const MysqlOwner& owner, const std::string& printed) {
+  return mysql_command(owner, R"sh([ -z "$1" ] || sql -e "$1")sh", {printed});
+}
+
+std::vector<std::string> mysql_inventory_command(const MysqlOwner& owner, bool counts_rows) {
+  return mysql_command(owner, kMysqlInventory, {counts_rows ? "true" : "false"});
+}
+
+std::vector<std::string> mysql_schema_command(const MysqlOwner& owner, const SchemaCheck& check) {
+  constexpr const char* kPrepareEach = R"sh(
+database=$1
+shift
+while [ $# -gt 0 ]; do
+  sql --database="$database" -e "SET sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT', @checked = CONVERT(x'$2' USING utf8mb4);
+    PREPARE checked FROM @checked" || fail "$1 does not fit the schema"
+  shift 2
+done
+)sh";
+  std::vector<std::string> arguments{check.database};
+  for (const auto& [name, sql] : check.statements) arguments.insert(arguments.end(), {name, to_hex(sql)});
+  return mysql_command(owner, kPrepareEach, arguments);
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,44 @@
+// The commands for which the word `mysql` stands in a workload file's `volumes`. They serve MySQL and MariaDB. As with
+// postgres.h, a statement has the commands themselves, and a gateway that recognises them adds lines of its own.
+#pragma once
+
+#include "sealed/provenance/workload_spec.h"
+#include "workload/databases/server_inventory.h"
+
+namespace holdfast::workload {
+
+inline constexpr std::string_view kMysqlWord = "mysql";
+
+/// Sets the method, `save`, `restore-when` and `restore`. `save` prints nothing until it has fixed its view.
+sealed::VolumeSpec with_mysql_commands(sealed::VolumeSpec volume);
+bool has_mysql_commands(const sealed::VolumeSpec& volume);
+
+/// The device and inode of each folder in a volume that may be a server's database `mysql`. If it is empty, the
+/// commands accept any server in their container.
+struct MysqlOwner {
+  std::string folders;
+};
+/// Prints those folders. It runs in the volume's folder.
+inline constexpr const char* kFindMysqlScript =
+    R"sh(find . -ignore_readdir_race -maxdepth 4 -type d -name mysql -printf ' %D:%i ' || :)sh";
+
+/// Runs `script` in the server's container, and fails if the server's data is in another volume. The script can call
+/// `sql` and `fail`.
+std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::string& script,
+                                       const std::vector<std::string>& arguments = {});
+std::vector<std::string> mysql_save_command(const MysqlOwner& owner);
+std::vector<std::string> mysql_restore_command(const MysqlOwner& owner);
+/// Runs the SQL of its input, after it has created `database` if that is named and missing.
+std::vector<std::string> mysql_load_command(const MysqlOwner& owner, const std::string& database);
+
+/// Stops events, and lifts the limits that a dump can exceed. It prints a statement that undoes this, or nothing if
+/// the account may not do it.
+std::vector<std::string> mysql_begin_load_command(const MysqlOwner& owner);
+std::vector<std::string> mysql_end_load_command(const MysqlOwner& owner, const std::string& printed);
+
+/// Prints what parse_listed_server reads. It reads the catalogue, and with `counts_rows` each table.
+std::vector<std::string> mysql_inventory_command(const MysqlOwner& owner, bool counts_rows);
+/// It prepares the statements, which have no parameters, and runs none.
+std::vector<std::string> mysql_schema_command(const MysqlOwner& owner, const SchemaCheck& check);
+
+}  // namespace holdfast::workload
