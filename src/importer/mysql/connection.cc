@@ -13,6 +13,7 @@
 
 #include "base/file.h"
 #include "importer/mysql/errors.h"
+#include "importer/mysql/plugins.h"
 #include "importer/mysql/statement.h"
 
 namespace holdfast::importer::mysql {
@@ -151,6 +152,8 @@ void set_options(MYSQL* handle, const Url& url) {
   mysql_optionsv(handle, MYSQL_OPT_CONNECT_TIMEOUT, &timeout_s);
   mysql_optionsv(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   mysql_optionsv(handle, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "holdfast");
+  static const std::string plugins = find_plugin_folder();
+  if (!plugins.empty()) mysql_optionsv(handle, MYSQL_PLUGIN_DIR, plugins.c_str());
   if (!url.password && url.password_file.empty()) mysql_optionsv(handle, MYSQL_READ_DEFAULT_GROUP, "client");
   // The library takes "localhost" for the default socket, even with a port.
   if (url.port != 0 || !url.socket.empty()) mysql_optionsv(handle, MYSQL_OPT_PROTOCOL, &protocol);

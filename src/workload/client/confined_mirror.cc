@@ -8,10 +8,12 @@
 #include "base/file.h"
 #include "base/plain.h"
 #include "fetch/proxy.h"
+#include "importer/mysql/url.h"
 #include "importer/postgres/url.h"
 #include "mirror/source/mapping.h"
 #include "workload/client/compose/compose_release.h"
 #include "workload/databases/databases.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
 namespace holdfast::cli {
@@ -21,6 +23,8 @@ constexpr const char* kMirrorName = "mirror";
 constexpr const char* kMirrorFolder = "/holdfast";
 constexpr const char* kMirrorState = "/holdfast/mirror.state";
 constexpr std::size_t kMirrorSecretBytesMax = 1U << 20;
+constexpr const char* kPublicPassword =
+    "the mapping is signed and public, so remove the password or its file; Holdfast supplies it";
 
 std::string path_in_mirror(const std::string& written) {
   return (std::filesystem::path(kMirrorFolder) / written / "").lexically_normal().parent_path();
@@ -91,8 +95,8 @@ class MirrorBuilder {
 
   /// A weak password may also be one of these, which the author cannot remove.
   std::string names_in_mapping() {
-    std::string out =
-        fmt::format("postgresql {} {} {} {}", source_["user"], source_["dbname"], mapping_.name, file_.name);
+    std::string out = fmt::format("postgresql mysql mariadb {} {} {} {}", source_["user"], source_["dbname"],
+                                  mapping_.name, file_.name);
     for (const Container& each : spec_.containers) out += " " + each.name;
     for (const mirror::CollectionMapping& each : mapping_.collections) {
       out += fmt::format(" {} {}", each.name, fmt::join(each.tables(), " "));
@@ -164,10 +168,11 @@ class MirrorBuilder {
   }
 
   Result<void> connect_database() {
+    if (importer::mysql::is_url(mapping_.source)) return connect_mysql();
     HF_TRY(const auto parameters, importer::postgres::parse_url(mapping_.source));
     source_ = {parameters.begin(), parameters.end()};
     if (source_.contains("password") || source_.contains("sslpassword") || source_.contains("passfile"))
-      refuse("source", "the mapping is signed and public, so remove the password or its file; Holdfast supplies it");
+      refuse("source", kPublicPassword);
     const std::string host = source_["host"];
     const bool is_socket = host.empty() || host.starts_with('/');
     if (!is_socket) database_ = container_at("source", host, workload::postgres_containers(spec_));
@@ -185,17 +190,71 @@ class MirrorBuilder {
     if (source_["user"].empty() && problems_.empty())
       refuse("source",
              "the superuser's password is not in POSTGRES_PASSWORD; name a role, as in postgres://mirror@db/shop");
-    set_from_secret("PGPASSWORD", "mirror-password");
+    ask_for_password("PGPASSWORD");
+  }
+
+  void ask_for_password(const std::string& variable) {
+    set_from_secret(variable, "mirror-password");
     offer_secret("mirror-password", "mirror-password");
   }
 
-  Result<void> connect_container() {
+  /// The database's container, with its image's command and variables.
+  Result<Container> need_server() {
     HF_TRY(const auto image, terms_.image_of(static_cast<std::size_t>(database_ - spec_.containers.data())));
     Container server = *database_;
     if (server.command.empty()) server.command = image.command;
     for (const std::string& each : image.environment)
       server.environment.emplace(each.substr(0, each.find('=')), each.substr(each.find('=') + 1));
     needs_.insert(server.name);
+    return server;
+  }
+
+  Result<void> connect_mysql() {
+    HF_TRY(const importer::mysql::Url url, importer::mysql::parse_url(mapping_.source));
+    source_ = {{"user", url.user}, {"dbname", url.database}};
+    if (url.password || !url.password_file.empty()) refuse("source", kPublicPassword);
+    const bool is_socket = url.host.empty() || !url.socket.empty() || (url.host == "localhost" && url.port == 0);
+    if (!is_socket)
+      database_ =
+          container_at("source", url.host, workload::server_containers(spec_, workload::Database::Engine::mysql));
+    if (is_socket || (!database_ && fetch::is_loopback_host(url.host)))
+      refuse("source", "expected the server's container as the host, as in mysql://db/shop");
+    for (const std::string& path : {url.ca_file, url.certificate_file, url.key_file}) add_private_file("source", path);
+    // libmariadb takes the name of the process's user, and this variable if /etc/passwd has none.
+    if (url.user.empty()) out_.environment["USER"] = "root";
+    if (database_) {
+      HF_TRY(const Container server, need_server());
+      copy_variable(server, "MYSQL_TCP_PORT", "MYSQL_TCP_PORT");
+      if (const std::string port = workload::port_in_mysql_command(server.command); !port.empty())
+        out_.environment["MYSQL_TCP_PORT"] = port;
+      if (copy_mysql_password(server, url.user.empty() ? "root" : url.user)) return {};
+    }
+    if (url.user.empty() && problems_.empty()) {
+      refuse("source",
+             "root's password is not in MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD, or root connects only locally; "
+             "name a user, as in mysql://mirror@db/shop");
+    }
+    ask_for_password("MYSQL_PWD");
+    return {};
+  }
+
+  /// Returns false unless the official image's variables create `user` for other containers. MARIADB_ comes first.
+  bool copy_mysql_password(Container server, const std::string& user) {
+    const auto setting = [&server](const std::string& name) {
+      const std::string own = server.environment["MARIADB_" + name];
+      return own.empty() ? server.environment["MYSQL_" + name] : own;
+    };
+    const auto copy = [&](const std::string& name) {
+      return copy_variable(server, "MARIADB_" + name, "MYSQL_PWD") ||
+             copy_variable(server, "MYSQL_" + name, "MYSQL_PWD");
+    };
+    if (user != "root") return user == setting("USER") && copy("PASSWORD");
+    if (!setting("RANDOM_ROOT_PASSWORD").empty() || setting("ROOT_HOST") == "localhost") return false;
+    return copy("ROOT_PASSWORD") || !(setting("ALLOW_EMPTY_ROOT_PASSWORD") + setting("ALLOW_EMPTY_PASSWORD")).empty();
+  }
+
+  Result<void> connect_container() {
+    HF_TRY(Container server, need_server());
     if (!copy_variable(server, "POSTGRES_USER", "PGUSER")) out_.environment["PGUSER"] = "postgres";
     if (source_["dbname"].empty()) copy_variable(server, "POSTGRES_DB", "PGDATABASE");
     copy_variable(server, "PGPORT", "PGPORT");
@@ -319,7 +378,7 @@ class MirrorBuilder {
   WorkloadFile& file_;
   sealed::WorkloadSpec& spec_;
   Container out_{kMirrorName, Hash{}};
-  std::map<std::string, std::string> source_;  ///< libpq's keywords
+  std::map<std::string, std::string> source_;  ///< by libpq's keywords
   Container* database_ = nullptr;
   const Container* app_ = nullptr;    ///< `erase` calls it.
   const Container* minio_ = nullptr;  ///< The mirror's environment has its credentials.

@@ -16,6 +16,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
+#include "importer/mysql/plugins.h"
 #include "sealed/provenance/workload_spec.h"
 #include "workload/client/compose/compose_images.h"
 #include "workload/image/store.h"
@@ -43,6 +44,8 @@ OwnFiles list_own_files() {
   };
   dl_iterate_phdr(add_library, &out);
   std::error_code absent;
+  for (const auto& each : fs::directory_iterator(importer::mysql::find_plugin_folder(), absent))
+    out[fs::path("/usr/lib") / importer::mysql::kPluginFolder / each.path().filename()].insert(each.path());
   for (fs::recursive_directory_iterator it("/usr/share/zoneinfo", absent), end; it != end; it.increment(absent)) {
     const std::string name = it->path().filename();
     if (name == "right" || name == "posix") it.disable_recursion_pending();

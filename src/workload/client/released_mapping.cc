@@ -4,7 +4,8 @@
 #include <strings.h>
 
 #include "fetch/proxy.h"
-#include "importer/postgres/url.h"
+#include "importer/mysql/statement.h"
+#include "importer/sql/connection.h"
 #include "mirror/erasure/erase_hook.h"
 #include "mirror/source/mapped_sql.h"
 #include "workload/client/confined_mirror.h"
@@ -13,8 +14,11 @@
 namespace holdfast::cli {
 namespace {
 
-std::string source_container(const sealed::WorkloadSpec& spec, const std::string& host) {
-  const std::vector<std::string> servers = workload::postgres_containers(spec);
+std::string source_container(const sealed::WorkloadSpec& spec, const importer::sql::Address& source) {
+  using Engine = workload::Database::Engine;
+  const std::string& host = source.host;
+  const std::vector<std::string> servers = workload::server_containers(
+      spec, source.engine == importer::sql::Engine::mysql ? Engine::mysql : Engine::postgres);
   if (fetch::is_loopback_host(host)) return servers.size() == 1 ? servers.front() : "";
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (answers_to(each, host)) return each.name;
@@ -44,12 +48,11 @@ std::optional<ReleasedMapping> find_released_mapping(const sealed::WorkloadSpec&
     if (file == each.files.end()) continue;
     Result<mirror::Mapping> mapping = mirror::parse_mapping_without_zone(file->second.data, kConfinedMappingPath);
     if (!mapping) continue;
-    const auto parameters = importer::postgres::parse_url(mapping->source).value_or(importer::postgres::Parameters());
-    std::map<std::string, std::string> source(parameters.begin(), parameters.end()), environment = each.environment;
-    ReleasedMapping out{*std::move(mapping), source_container(spec, source["host"]), ""};
+    const auto source = importer::sql::parse_address(mapping->source).value_or(importer::sql::Address());
+    std::map<std::string, std::string> environment = each.environment;
+    ReleasedMapping out{*std::move(mapping), source_container(spec, source), ""};
     // libpq takes the first of these that is set (PostgreSQL manual, "Parameter Key Words").
-    for (const std::string& name :
-         {source["dbname"], environment["PGDATABASE"], source["user"], environment["PGUSER"]}) {
+    for (const std::string& name : {source.database, environment["PGDATABASE"], source.user, environment["PGUSER"]}) {
       if (out.database.empty()) out.database = name;
     }
     // A name that comes from a secret is unknown here.
@@ -71,6 +74,10 @@ workload::SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec) {
       if (::strncasecmp(sql.c_str(), "call ", 5) != 0)
         out.statements.emplace_back(fmt::format("statement {} of {}", number, mapped.name), sql);
     }
+  }
+  // MySQL infers no types, so a statement fits with any text for $1.
+  if (importer::mysql::is_url(released->mapping.source)) {
+    for (auto& [name, sql] : out.statements) sql = importer::mysql::bind_parameters(sql, std::array{std::string("0")});
   }
   return out;
 }

@@ -3,7 +3,7 @@
 
 #include "mirror/source/mapping.h"
 #include "sealed/provenance/workload_spec.h"
-#include "workload/databases/postgres.h"
+#include "workload/databases/server_inventory.h"
 
 namespace holdfast::cli {
 

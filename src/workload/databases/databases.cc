@@ -162,10 +162,10 @@ std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
   return out;
 }
 
-std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec) {
+std::vector<std::string> server_containers(const sealed::WorkloadSpec& spec, Database::Engine engine) {
   std::vector<std::string> out;
   for (const Database& each : find_databases(spec)) {
-    if (each.engine == Database::Engine::postgres &&
+    if (each.engine == engine &&
         !std::ranges::find(spec.containers, each.container, &sealed::ContainerSpec::name)->is_task())
       out.push_back(each.container);
   }

@@ -30,7 +30,10 @@ struct ImageHints {
 std::vector<Database> find_databases(const sealed::WorkloadSpec& spec,
                                      const std::map<std::string, ImageHints>& images = {});
 
-/// The containers that seem to run PostgreSQL, without tasks.
-std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec);
+/// The containers that seem to run that engine, without tasks.
+std::vector<std::string> server_containers(const sealed::WorkloadSpec& spec, Database::Engine engine);
+inline std::vector<std::string> postgres_containers(const sealed::WorkloadSpec& spec) {
+  return server_containers(spec, Database::Engine::postgres);
+}
 
 }  // namespace holdfast::workload

@@ -247,4 +247,13 @@ done
   return mysql_command(owner, kPrepareEach, arguments);
 }
 
+std::string port_in_mysql_command(const std::vector<std::string>& words) {
+  std::string out;
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    if (words[i - 1] == "-P" || words[i - 1] == "--port" || words[i].starts_with("--port="))
+      out = words[i].substr(words[i].find('=') + 1);
+  }
+  return out;
+}
+
 }  // namespace holdfast::workload

@@ -41,4 +41,7 @@ std::vector<std::string> mysql_inventory_command(const MysqlOwner& owner, bool c
 /// It prepares the statements, which have no parameters, and runs none.
 std::vector<std::string> mysql_schema_command(const MysqlOwner& owner, const SchemaCheck& check);
 
+/// The port that the server's options set; empty if they set none.
+std::string port_in_mysql_command(const std::vector<std::string>& words);
+
 }  // namespace holdfast::workload

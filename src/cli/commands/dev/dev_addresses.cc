@@ -13,13 +13,15 @@
 #include "cli/commands/dev/dev_gateway.h"
 #include "workload/client/workload_settings.h"
 #include "workload/databases/databases.h"
+#include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 #include "workload/sandbox/substitution.h"
 
 namespace holdfast::cli {
 namespace {
 
-constexpr std::uint16_t kDevHttpsPort = 443, kDevOtherPortsFrom = 9443, kDevDatabasePortsFrom = 15432;
+constexpr std::uint16_t kDevHttpsPort = 443, kDevOtherPortsFrom = 9443, kDevDatabasePortsFrom = 15432,
+                        kDevMysqlPortsFrom = 13306;
 constexpr UnixMillis kDevRenewBeforeMs = 86'400'000;
 
 /// A browser remembers its exception for one certificate, so a fitting one is kept.
@@ -35,34 +37,49 @@ Result<void> issue_site_certificate(const WorkDir& dir, const std::string& stem,
   return replace_pair(stem + ".crt", stem + ".key", pair);
 }
 
-/// As in the stock image, NAME_FILE stands for NAME.
-Result<std::map<std::string, std::string>> database_settings(const sealed::ContainerSpec& container,
-                                                             const std::map<std::string, std::string>& secrets) {
-  HF_TRY(workload::Substituted out, workload::substitute_secrets(container, secrets));
-  for (const std::string name : {"POSTGRES_USER", "POSTGRES_PASSWORD", "POSTGRES_DB"}) {
-    const std::string path = out.environment[name + "_FILE"];
-    const auto file = container.files.find(path);
-    const auto secret =
-        secrets.find(file == container.files.end() ? path.substr(path.rfind('/') + 1) : file->second.data);
-    if (secret != secrets.end())
-      out.environment[name] = secret->second.substr(0, secret->second.find_last_not_of('\n') + 1);
+using Database = workload::Database;
+
+struct DatabaseLogin {
+  std::string user, password, name;
+  std::uint16_t port = 0;
+};
+
+/// As in the stock images, NAME_FILE stands for NAME, and MARIADB_NAME comes before MYSQL_NAME.
+Result<DatabaseLogin> database_login(const Database& database, const sealed::ContainerSpec& container,
+                                     const std::map<std::string, std::string>& secrets) {
+  HF_TRY(workload::Substituted given, workload::substitute_secrets(container, secrets));
+  const auto setting = [&](std::initializer_list<std::string> names, const std::string& otherwise = "") {
+    for (const std::string& name : names) {
+      const std::string path = given.environment[name + "_FILE"];
+      const auto file = container.files.find(path);
+      const auto secret =
+          secrets.find(file == container.files.end() ? path.substr(path.rfind('/') + 1) : file->second.data);
+      if (secret != secrets.end()) return secret->second.substr(0, secret->second.find_last_not_of('\n') + 1);
+      if (!given.environment[name].empty()) return given.environment[name];
+    }
+    return otherwise;
+  };
+  const auto port = [&setting](const std::string& option, const std::string& variable, std::uint16_t usual) {
+    return static_cast<std::uint16_t>(
+        agreement::parse_count(option.empty() ? setting({variable}) : option).value_or(usual));
+  };
+  if (database.engine == Database::Engine::postgres) {
+    const std::string user = setting({"POSTGRES_USER"}, "postgres");
+    return DatabaseLogin{user, setting({"POSTGRES_PASSWORD"}), setting({"POSTGRES_DB"}, user),
+                         port(workload::port_in_postgres_command(given.command), "PGPORT", 5432)};
   }
-  if (const std::string port = workload::port_in_postgres_command(out.command); !port.empty())
-    out.environment["PGPORT"] = port;
-  std::erase_if(out.environment, [](const auto& each) { return each.second.empty(); });
-  out.environment.emplace("POSTGRES_USER", "postgres");
-  out.environment.emplace("POSTGRES_DB", out.environment.at("POSTGRES_USER"));
-  return out.environment;
+  const bool is_root = database.user == "root";
+  return DatabaseLogin{is_root ? "root" : setting({"MARIADB_USER", "MYSQL_USER"}),
+                       is_root ? setting({"MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD"})
+                               : setting({"MARIADB_PASSWORD", "MYSQL_PASSWORD"}),
+                       setting({"MARIADB_DATABASE", "MYSQL_DATABASE"}, "mysql"),
+                       port(workload::port_in_mysql_command(given.command), "MYSQL_TCP_PORT", 3306)};
 }
 
 /// `dev` waits for each server to listen, so a backup tool that mounts the data must not count.
-bool is_postgres_server(const sealed::ContainerSpec& container, const sealed::WorkloadSpec& spec) {
-  using Database = workload::Database;
-  return std::ranges::any_of(workload::find_databases(spec), [&container](const Database& each) {
-    return each.container == container.name && each.engine == Database::Engine::postgres &&
-           (each.evidence == Database::Evidence::declared ||
-            (!container.is_task() && container.depends_on.empty() && !each.password.empty()));
-  });
+bool is_server(const Database& database, const sealed::ContainerSpec& container) {
+  return database.evidence == Database::Evidence::declared ||
+         (!container.is_task() && container.depends_on.empty() && !database.password.empty());
 }
 
 std::string password_file_field(std::string_view text) {
@@ -124,16 +141,24 @@ Result<void> DevAddresses::assign_databases(const WorkDir& dir, const WorkloadFi
   const std::string password_file = dir.path() + "/pgpass";
   std::string passwords;
   std::vector<workload::DevAccess::Forward> forwards;
-  for (const sealed::ContainerSpec& container : file.spec.containers) {
-    if (!is_postgres_server(container, file.spec)) continue;
-    HF_TRY(auto settings, database_settings(container, file.secret_values));
-    const std::uint16_t local = choose("database " + container.name, kDevDatabasePortsFrom, kDevDatabasePortsFrom).port;
-    forwards.push_back({sealed::dns_name(container.name),
-                        static_cast<std::uint16_t>(agreement::parse_count(settings["PGPORT"]).value_or(5432)), local});
-    passwords += fmt::format("*:{}:*:*:{}\n", local, password_file_field(settings["POSTGRES_PASSWORD"]));
-    out.databases[container.name] =
-        fmt::format("postgres://{}@127.0.0.1:{}/{}?passfile={}", percent_encode(settings["POSTGRES_USER"]), local,
-                    percent_encode(settings["POSTGRES_DB"]), path_in_query(password_file));
+  for (const Database& database : workload::find_databases(file.spec)) {
+    const auto& container = *std::ranges::find(file.spec.containers, database.container, &sealed::ContainerSpec::name);
+    if (!is_server(database, container) || out.databases.contains(container.name)) continue;
+    HF_TRY(const DatabaseLogin login, database_login(database, container, file.secret_values));
+    const bool is_mysql = database.engine == Database::Engine::mysql;
+    const std::uint16_t first = is_mysql ? kDevMysqlPortsFrom : kDevDatabasePortsFrom;
+    const std::uint16_t local = choose("database " + container.name, first, first).port;
+    forwards.push_back({sealed::dns_name(container.name), login.port, local});
+    const std::string address =
+        fmt::format("{}@127.0.0.1:{}/{}", percent_encode(login.user), local, percent_encode(login.name));
+    if (is_mysql) {
+      const std::string own_file = fmt::format("{}/mysql-password-{}", dir.path(), container.name);
+      HF_CHECK(write_file(own_file, login.password + "\n", 0600));
+      out.databases[container.name] = fmt::format("mysql://{}?password-file={}", address, path_in_query(own_file));
+    } else {
+      passwords += fmt::format("*:{}:*:*:{}\n", local, password_file_field(login.password));
+      out.databases[container.name] = fmt::format("postgres://{}?passfile={}", address, path_in_query(password_file));
+    }
   }
   out.run_options.push_back("--dev=" + encode_dev_settings(forwards));
   return write_file(password_file, passwords, 0600);

@@ -85,8 +85,10 @@ void DevApp::print_summary() {
     row("database " + name, url);
     if (plan_->collections.empty())
       row("to mirror it", fmt::format("{} agreement new {} --into {}", program, shell_word(url), document));
-    if (url.find("/postgres?") != std::string::npos)
-      row("", "if the app has its own database, put that name in place of /postgres");
+    for (const std::string unnamed : {"/postgres", "/mysql"}) {
+      if (url.find(unnamed + "?") != std::string::npos)
+        row("", "if the app has its own database, put that name in place of " + unnamed);
+    }
   }
   if (!is_first) return;
   output_.say(
