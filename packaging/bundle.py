@@ -10,6 +10,7 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 PROGRAMS = ("bin/holdfast", "libexec/holdfast/holdfast-sealed-worker")
 LIBRARIES = "lib/holdfast/bundled"
+MARIADB_PLUGINS = "libmariadb3/plugin"
 # The machine's own PKCS#11 and NSS modules are linked against its versions of these. Debian 13's OpenSC, for one, needs OpenSSL 3.4.
 HOST_PACKAGES = ("libc6", "libstdc++6", "libgcc-s1", "libssl3", "libssl3t64")
 
@@ -42,6 +43,8 @@ def add_libraries(root: pathlib.Path) -> None:
     (root / LIBRARIES).mkdir(parents=True)
     for path in libraries:
         shutil.copyfile(path, root / LIBRARIES / path.name)
+        if path.name.startswith("libmariadb.so"):  # src/importer/mysql/plugins.h
+            shutil.copytree(path.parent / MARIADB_PLUGINS, root / LIBRARIES / MARIADB_PLUGINS)
     for program in programs:
         # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies, so they stay unmodified (ld.so(8)).
         output_of("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/" + os.path.relpath(root / LIBRARIES, program.parent), program)

@@ -65,6 +65,28 @@ TEST_F(ConfinedMirror, GetsTheSecretsAndVolumesThatItsMappingNeeds) {
   EXPECT_EQ(find_evident_secrets(result.spec).size(), 1U);
 }
 
+TEST_F(ConfinedMirror, TakesThePasswordOfMysqlThatFitsItsUser) {
+  sealed::ContainerSpec& server = given.spec.containers[0];
+  server.command = {"mariadbd", "--port=3307"};
+  server.environment = {{"MYSQL_ROOT_PASSWORD_FILE", "/run/secrets/old"},
+                        {"MARIADB_ROOT_PASSWORD_FILE", "/run/secrets/root"},
+                        {"MYSQL_USER", "shop"},
+                        {"MYSQL_PASSWORD_FILE", "/run/secrets/app"}};
+  const auto password = [this](const std::string& source) {
+    const std::string error = add(source);
+    return error.empty() ? result.spec.containers.back().environment.at("MYSQL_PWD") : error;
+  };
+  EXPECT_EQ(password("mariadb://db/shop"), "${root}");
+  EXPECT_EQ(result.spec.containers.back().environment.at("MYSQL_TCP_PORT"), "3307");
+  EXPECT_EQ(result.spec.containers[0], server);
+  EXPECT_EQ(password("mysql://shop@db/shop"), "${app}");
+  EXPECT_EQ(password("mysql://reader@db/shop"), "${mirror-password}");
+  EXPECT_NE(password("mysql://db/shop?password-file=x").find("remove the password"), std::string::npos);
+  EXPECT_NE(password("mysql://db/shop?socket=/run/x").find("container as the host"), std::string::npos);
+  server.environment["MYSQL_RANDOM_ROOT_PASSWORD"] = "1";
+  EXPECT_NE(password("mysql://db/shop").find("name a user"), std::string::npos);
+}
+
 TEST_F(ConfinedMirror, ChangesOnlyACommandThatTakesOptions) {
   const auto is_changed = [this](const Words& command, const char* source = "postgres://shop@db/shop") {
     given.spec.containers[0].command = command;

@@ -68,12 +68,9 @@ Result<std::string> choose_database_container(const DraftTarget& target) {
   if (!file)
     return cannot_extend(target,
                          "name the database's container with --container NAME, or correct " + file.error().text());
-  std::vector<std::string> found;
-  for (const workload::Database& each : workload::find_databases(file->spec)) {
-    if ((each.engine == workload::Database::Engine::mysql) == target.options.is_mysql &&
-        !std::ranges::find(file->spec.containers, each.container, &sealed::ContainerSpec::name)->is_task())
-      found.push_back(each.container);
-  }
+  using Engine = workload::Database::Engine;
+  const std::vector<std::string> found =
+      workload::server_containers(file->spec, target.options.is_mysql ? Engine::mysql : Engine::postgres);
   if (found.size() == 1) return found.front();
   return cannot_extend(target, fmt::format("name this database's container or host with --container {}",
                                            found.empty() ? "NAME" : fmt::to_string(fmt::join(found, " or "))));

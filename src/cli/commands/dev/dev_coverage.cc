@@ -23,18 +23,17 @@ std::string some_of(const std::vector<std::string>& names) {
 
 Result<std::string> describe_coverage(const std::string& url, const mirror::Mapping& mapping) {
   namespace draft = importer::draft;
-  HF_TRY(importer::postgres::Connection connection, importer::postgres::Connection::open(url));
+  HF_TRY(mirror::Connection database, mirror::Connection::open(url));
   std::set<std::string> covered;
   if (!mapping.collections.empty()) {
-    HF_TRY(mirror::Connection database, mirror::connect_to_source(mapping));
-    HF_TRY(const mirror::Catalogue catalogue, mirror::read_catalogue(database, mapping));
+    HF_TRY(mirror::Connection mirrored, mirror::connect_to_source(mapping));
+    HF_TRY(const mirror::Catalogue catalogue, mirror::read_catalogue(mirrored, mapping));
     for (const mirror::CollectionMapping& each : mapping.collections) {
       std::string name = catalogue.at(each.table).name;
       std::erase(name, '"');
       covered.insert(std::move(name));
     }
   }
-  importer::sql::Connection database(std::move(connection));
   HF_TRY(draft::Source source, draft::read_catalogue(database, url, {}));
   HF_CHECK(draft::sample_tables(database, source, [](std::uint64_t, std::uint64_t) {}));
   draft::infer_keys(source);
@@ -42,7 +41,7 @@ Result<std::string> describe_coverage(const std::string& url, const mirror::Mapp
   std::vector<std::string> personal;
   std::size_t mapped = 0, unrelated = 0;
   for (const draft::SourceTable& table : source.tables) {
-    const std::string name = table.schema + "." + table.name;
+    const std::string name = (table.schema.empty() ? database.database() : table.schema) + "." + table.name;
     if (covered.contains(name)) {
       ++mapped;
     } else if (mapping.ignores(name, "") || std::ranges::count(proposal.coverage.unrelated, table.label) > 0) {
@@ -85,6 +84,12 @@ Result<std::string> describe_leftovers(const mirror::Mapping& mapping, const agr
                      people.id_prefix, id, some_of(places));
 }
 
+/// `url` is one that `dev` prints, and so has a path and a query.
+std::string with_database(std::string url, const std::string& database) {
+  const std::size_t query = url.find('?'), path = url.rfind('/', query) + 1;
+  return url.replace(path, query - path, percent_encode(database));
+}
+
 /// A database that is starting or has no people yet gives no line.
 std::vector<std::string> look_at_databases(const std::map<std::string, std::string>& databases,
                                            const std::optional<ReleasedMapping>& released,
@@ -93,7 +98,7 @@ std::vector<std::string> look_at_databases(const std::map<std::string, std::stri
   for (const auto& [container, url] : databases) {
     const bool is_mirrored = released && released->container == container;
     mirror::Mapping mapping = is_mirrored ? released->mapping : mirror::Mapping();
-    mapping.source = is_mirrored ? url + "&dbname=" + percent_encode(released->database) : url;
+    mapping.source = is_mirrored ? with_database(url, released->database) : url;
     if (const auto coverage = describe_coverage(mapping.source, mapping))
       out.push_back(to_plain(fmt::format("coverage of {}: {}", container, *coverage)));
     if (!is_mirrored) continue;
