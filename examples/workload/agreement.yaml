@@ -32,7 +32,7 @@ workloads:
   site:
     runs-as: site-us
     dns: answer-all
-    collects: [user.name, user.contact.email, user.account.username, user.authorization.password]
+    collects: [user.name, user.contact.email, user.account.username, user.authorization.password, user.device.ip_address]
     destinations:
       mail: {host: mail.example, port: 2525, protocol: smtp, party: mailer, use: essential.service.notifications.email, limit: 10MiB per day}
     # Django's superuser has powers only below /admin, which the public port closes. That makes `rights: none` true.

@@ -26,7 +26,7 @@ PUBLIC_PAGE = "/accounts/password_reset/"
 class Demo(SiteDemo):
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         super().__init__(binary, folder, cleanup, folder / "secrets", mocks.TELEMETRY_ADDRESS)
-        self.public, self.desk_port = HttpsPort(folder, SITE_HOST, self.port, DESK_HOST), mocks.available_port("127.0.0.1", 8443)
+        self.public, self.desk_port = HttpsPort(folder, SITE_HOST, self.port, DESK_HOST), mocks.available_port("127.0.0.1", 8001)
         self.url, self.ticket = self.public.url, ""
         (folder / "images").symlink_to(IMAGES)
         # The mocks use other ports if theirs are taken.
