@@ -15,8 +15,10 @@
 #include "importer/draft/administrators.h"
 #include "importer/draft/catalogues.h"
 #include "importer/draft/categories.h"
+#include "importer/draft/key_values.h"
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
 #include "importer/postgres/source.h"
 
@@ -32,8 +34,7 @@ Result<std::vector<Row>> select(sql::Connection& connection, const std::string& 
 
 /// The first characters of the column's text, which compare byte for byte.
 std::string start_of(const SourceTable& table, std::size_t column) {
-  return fmt::format("left({}, {}){}", sql_column_text(table, column), kCharactersSampled,
-                     table.is_mysql() ? "" : R"( COLLATE "C")");
+  return fmt::format("left({}, {})", sql_exact_text(table, column), kCharactersSampled);
 }
 
 bool fits_decimal(std::string value) {
@@ -192,10 +193,10 @@ Result<void> mark_lookup_columns(sql::Connection& connection, SourceTable& table
                           (table.is_unique({at}) && category_by_name(column.name, column.type, true));
     if (!is_login || column.sql_type != "text" || !column.unusable.empty()) continue;
     // A value with a visible ASCII character is never blank.
-    HF_TRY(const std::vector<Row> suspects,
-           select(connection, fmt::format("SELECT {} FROM {} t WHERE {} {} '^[^!-~]+$' LIMIT {}", start_of(table, at),
-                                          sql_name(table), sql_column_text(table, at),
-                                          table.is_mysql() ? "REGEXP" : R"(COLLATE "C" ~)", kSuspectsMax)));
+    HF_TRY(
+        const std::vector<Row> suspects,
+        select(connection, fmt::format("SELECT {} FROM {} t WHERE {} {} '^[^!-~]+$' LIMIT {}", start_of(table, at),
+                                       sql_name(table), sql_exact_text(table, at), sql_matches(table), kSuspectsMax)));
     const auto is_blank = [](const Row& row) { return disclosure::trimmed(text_at(row, 0)).empty(); };
     column.suits_lookup = suspects.size() < kSuspectsMax && std::ranges::none_of(suspects, is_blank);
   }
@@ -224,6 +225,49 @@ Result<void> read_role_values(sql::Connection& connection, SourceTable& table) {
   return {};
 }
 
+/// The first rows have only the keys of the first few people.
+Result<void> sample_keys(sql::Connection& connection, SourceTable& table) {
+  constexpr std::size_t kRowsMax = 1'000'000, kKeysMax = 1000;
+  const std::optional<KeyValueColumns> columns = key_value_columns(table);
+  if (!columns) return {};
+  HF_TRY(
+      const std::vector<Row> rows,
+      select(connection,
+             fmt::format(
+                 "SELECT k, count(*), min(v), max(v) FROM (SELECT {} AS k, nullif({}, '') AS v FROM {} t LIMIT {}) s "
+                 "GROUP BY k ORDER BY 2 DESC, 1 LIMIT {}",
+                 start_of(table, columns->key), start_of(table, columns->value), sql_name(table), kRowsMax, kKeysMax)));
+  for (const Row& row : rows) {
+    SampledKey& key = table.sampled_keys.emplace_back(
+        SampledKey{text_at(row, 0), std::strtoull(text_at(row, 1).c_str(), nullptr, 10)});
+    if (row.at(2)) key.values.push_back(text_at(row, 2));
+    if (row.at(3) != row.at(2)) key.values.push_back(text_at(row, 3));
+  }
+  // The first rows can show a secret that is neither the least nor the greatest value.
+  const std::vector<std::string>& values = table.columns[columns->value].sample;
+  for (std::size_t row = 0; row < values.size(); ++row) {
+    const std::string& name = table.columns[columns->key].sample[row];
+    const auto known = std::ranges::find(table.sampled_keys, name, &SampledKey::name);
+    SampledKey& key = known != table.sampled_keys.end() ? *known : table.sampled_keys.emplace_back(SampledKey{name, 1});
+    if (!values[row].empty()) key.values.push_back(values[row]);
+  }
+  return {};
+}
+
+/// At least three in four revisions must have their parent in the same table.
+Result<void> find_revisions(sql::Connection& connection, SourceTable& table) {
+  const std::optional<Revisions> columns = revision_columns(table);
+  if (!columns) return {};
+  HF_TRY(const std::vector<Row> parents,
+         select(connection,
+                fmt::format("SELECT {0} FROM {1} t LEFT JOIN {1} t1 ON {0} = {2} WHERE {3} LIMIT {4}",
+                            sql_column(table, table.primary_key.front(), "t1"), sql_name(table),
+                            sql_column(table, columns->parent), is_revision_sql(table, *columns), kTableRowsSampled)));
+  const auto found = std::ranges::count_if(parents, [](const Row& row) { return row.front().has_value(); });
+  if (found > 0 && 4 * found >= 3 * std::ssize(parents)) table.revisions = columns;
+  return {};
+}
+
 }  // namespace
 
 Result<Source> read_catalogue(sql::Connection& connection, const std::string& url,
@@ -244,6 +288,8 @@ Result<void> sample_tables(sql::Connection& connection, Source& source,
     progress(done++, source.tables.size());
     if (!table.unusable.empty()) continue;
     HF_CHECK(sample_table(connection, table));
+    HF_CHECK(sample_keys(connection, table));
+    HF_CHECK(find_revisions(connection, table));
     HF_CHECK(read_lowest_ids(connection, table, std::min(kSortedIdsMax, kNumbersMax / source.tables.size())));
     if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none) continue;
     HF_CHECK(read_person_ids(connection, table));

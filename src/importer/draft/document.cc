@@ -133,6 +133,9 @@ void write_fields(std::string& out, const SourceTable& table, const ProposedColl
               why);
   }
   lines.append_to(out);
+  if (collection.lacks_verified_mark())
+    out += fmt::format("      # {}: {{type: boolean, category: user.account}}  # for mail-sign-in; see the mapping\n",
+                       kAssertedMark);
 }
 
 /// The kind "email" would reject a row with "n/a", and "unique" a row whose value a stale record still has.

@@ -9,6 +9,7 @@
 
 #include "importer/draft/deletion_order.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
 
@@ -95,6 +96,7 @@ class ErasurePlanner {
 
   void remove(const Rows& rows, Batch& batch) {
     const bool may_be_in_use = !rows.path.empty() && rows.path.front().is_reversed && !owner_of(rows.table);
+    if (rows.are_own) remove_revisions(rows, batch);
     if (!may_be_in_use) follow_links_to(rows, batch);
     batch.deletions.push_back({rows.table, rows.path, may_be_in_use ? unless_in_use(rows) : ""});
     if (!source_.is_mysql() || rows.path.empty() || !rows.path.front().is_reversed || !rows.path.front().declared)
@@ -104,6 +106,16 @@ class ErasurePlanner {
     batch.deletions.pop_back();
     add_note(fmt::format("Rows of {} stay, because MySQL cannot delete them before the rows that lead to them.",
                          source_.tables[rows.table].label));
+  }
+
+  /// It comes before the statement that clears references to the rows, which would also detach their revisions.
+  void remove_revisions(const Rows& rows, const Batch& batch) {
+    const SourceTable& table = source_.tables[rows.table];
+    const std::optional<Path> path = path_of_revisions(source_, rows.table, rows.path);
+    if (!path || !table.revisions || path->front().cascades()) return;
+    const std::string question = path->front().declared ? batch.question : guess_question({rows.table, *path});
+    steps_.push_back({question, statement({rows.table, *path, " AND " + is_revision_sql(table, *table.revisions)}),
+                      !question.empty()});
   }
 
   bool is_held_in_place(const Rows& rows) const {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
 
@@ -28,6 +29,17 @@ class QueryBuilder {
   QueryBuilder(const Source& source, const Proposal& proposal, std::size_t table)
       : source_(source), proposal_(proposal), root_{table, "t"} {}
 
+  /// Call it before any other member.
+  void select_rows_of(const ProposedCollection& collection) {
+    if (!collection.where.empty()) filters_.push_back("(" + collection.where + ")");
+    const SourceTable& table = source_.tables[root_.table];
+    if (!collection.has_revisions || !table.revisions) return;
+    // The person's own revisions are in the table's main collection.
+    const std::size_t author = collection.rows.path[1].columns.back();
+    first_join_ = fmt::format("{} AND ({} = {}) IS NOT TRUE", is_revision_sql(table, *table.revisions),
+                              sql_column(table, author), sql_column(table, author, "t1"));
+  }
+
   void add_subject(const Path& path) {
     outputs_.push_back(person(path, "JOIN") + " AS subject");
     const SourceTable& table = source_.tables[path.size() > 1 ? path[path.size() - 2].target : root_.table];
@@ -41,6 +53,7 @@ class QueryBuilder {
   MirrorQuery for_mirror(const ProposedCollection& collection) {
     const Path& path = collection.rows.path;
     MirrorQuery out;
+    select_rows_of(collection);
     out.table = sql_name(source_.tables[root_.table]);
     checks_people_ = true;
     if (collection.rows.is_pointed_at && path.size() == 1 && !collection.key) {
@@ -176,6 +189,7 @@ class QueryBuilder {
       conditions.push_back(differs ? column_text(to, other) + " = " + column_text(from, own)
                                    : column(to, other) + " = " + column(from, own));
     }
+    if (joined_.empty() && !first_join_.empty()) conditions.push_back(first_join_);
     joined_.push_back(
         {to.name, sql_name(source_.tables[key.target]), fmt::format("{}", fmt::join(conditions, " AND "))});
     joins_ += fmt::format(" {} {} {} ON {}", kind, joined_.back().table, to.name, joined_.back().on);
@@ -217,6 +231,7 @@ class QueryBuilder {
   unsigned aliases_ = 0;
   std::vector<std::string> outputs_, filters_;
   std::string joins_;
+  std::string first_join_;  ///< a further condition of it
   std::vector<MirrorQuery::Join> joined_;
   bool checks_people_ = false;
   bool prints_times_ = false, prints_others_ = false;
@@ -225,6 +240,7 @@ class QueryBuilder {
 QueryBuilder build_query(const Source& source, const Proposal& proposal, const ProposedCollection& collection,
                          std::span<const ProposedField> fields) {
   QueryBuilder query(source, proposal, collection.rows.table);
+  query.select_rows_of(collection);
   query.add_subject(collection.rows.path);
   if (collection.key) query.add_key(*collection.key);
   for (const ProposedField& field : fields) query.add_field(field);
@@ -259,7 +275,7 @@ bool is_plain_table(const Source& source, const Proposal& proposal, const Propos
   const bool has_key = !collection.key || (collection.key->columns.size() == 1 && !collection.key->is_hashed);
   // --map splits its value at commas.
   const auto has_comma = [](const SourceColumn& column) { return column.name.find(',') != std::string::npos; };
-  return has_subject && has_key && std::ranges::none_of(table.columns, has_comma) &&
+  return has_subject && has_key && collection.where.empty() && std::ranges::none_of(table.columns, has_comma) &&
          std::ranges::all_of(fields,
                              [&](const ProposedField& field) { return !field.is_reference() || is_id(field.person); });
 }

@@ -8,6 +8,7 @@
 
 #include "disclosure/unicode.h"
 #include "importer/draft/categories.h"
+#include "importer/draft/key_values.h"
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/ownership.h"
@@ -470,6 +471,7 @@ void infer_keys(Source& source) {
   replace_guesses_against_owner(source, people);
   weigh_links_to_people(source, people);
   find_peoples_values(source, people);
+  mark_keys_to_show(source, people);
 }
 
 }  // namespace holdfast::importer::draft

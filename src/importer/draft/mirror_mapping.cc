@@ -100,12 +100,13 @@ std::string staff_terms(const std::optional<StaffSql>& staff, std::size_t table)
 }
 
 /// The mirror removes mapped files, and these are guessed, so the lines are comments.
-std::string files_hint(const SourceTable& table) {
+std::string files_hint(const SourceTable& table, const ProposedCollection& collection) {
   std::string out;
   Names names;
-  for (const auto& [column, path, note] : upload_columns(table)) {
+  for (const auto& [column, path, note, key] : upload_columns(table)) {
+    if (!key.empty() && !collection.where.empty() && std::ranges::count(collection.file_keys, key) == 0) continue;
     out += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
-                       names.take(table.columns[column].name, "file"), yaml_text(path), note);
+                       names.take(key.empty() ? table.columns[column].name : key, "file"), yaml_text(path), note);
   }
   return out.empty() ? out : "    # files:\n" + out;
 }
@@ -156,12 +157,19 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
                        query.joins.empty() ? "" : "    joins:\n");
     for (const auto& [alias, table, on] : query.joins)
       out += fmt::format("      {}: {{table: {}, on: {}}}\n", alias, yaml_text(table), yaml_text(on));
+    if (!collection.where.empty()) out += fmt::format("    where: {}\n", yaml_text(collection.where));
     out += fmt::format("    subject: {}\n", yaml_text(query.subject));
     if (collection.key) out += fmt::format("    key: {}\n", yaml_text(query.key));
     if (!query.fields.empty()) out += "    fields:\n";
     for (std::size_t i = 0; i < query.fields.size(); ++i)
       out += fmt::format("      {}: {}\n", collection.fields[i].name, yaml_text(query.fields[i]));
-    out += files_hint(source.tables[collection.rows.table]);
+    if (collection.lacks_verified_mark()) {
+      out += fmt::format(
+          "      # {}: \"true\"  # for mail-sign-in, if the app stores only addresses that their owners have "
+          "confirmed\n",
+          kAssertedMark);
+    }
+    out += files_hint(source.tables[collection.rows.table], collection);
     if (!collection.rows.path.empty()) continue;
     out += people_terms(source, proposal, collection.rows.table, is_confined);
     out += staff_terms(staff, collection.rows.table);

@@ -3,14 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include "agreement/taxonomy.h"
 #include "base/plain.h"
+#include "importer/draft/key_values.h"
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/revisions.h"
 #include "importer/draft/uploads.h"
+#include "importer/draft/value_shapes.h"
 
 namespace holdfast::importer::draft {
 namespace {
@@ -73,7 +77,9 @@ class CollectionBuilder {
           {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold",
            Harm::wrong_erasure});
     }
+    std::set<std::size_t> uploads;
     for (const UploadColumn& each : upload_columns(table_)) {
+      if (!uploads.insert(each.column).second) continue;
       proposal_.doubts.push_back({table_.label_of(each.column),
                                   "it seems to name uploaded files. They are outside erasures until you uncomment "
                                   "'stores' and 'files' in the mapping, and outside exports until you add 'copy-to'",
@@ -389,6 +395,77 @@ std::string wanted_name(const Source& source, const Owned& rows) {
   return is_repeated && source.is_database() ? table.label : table.name;
 }
 
+/// A collection for each kind of key, or only `whole` if its table is an ordinary one. It makes at most `room`.
+std::vector<ProposedCollection> divide_by_keys(const Source& source, ProposedCollection whole, std::size_t room,
+                                               Proposal& proposal) {
+  const SourceTable& table = source.tables[whole.rows.table];
+  const std::optional<KeyValueColumns> columns =
+      source.is_database() && whole.key ? key_value_columns(table) : std::nullopt;
+  if (!columns) return {whole};
+  const auto field_of = [](ProposedCollection& collection, std::size_t column) {
+    const auto found = std::ranges::find(collection.fields, column, &ProposedField::column);
+    return found == collection.fields.end() ? nullptr : &*found;
+  };
+  ProposedField* const value = field_of(whole, columns->value);
+  if (!value || value->is_reference()) return {whole};
+  const SourceColumn& column = table.columns[columns->value];
+  if (column.category.empty() && shape_of_values(column.sample) != ValueShape::unknown) {
+    // The values of some keys say nothing about those of others.
+    value->category =
+        category_of({.name = table.name, .columns = {{.name = column.name, .type = column.type}}}, 0, false);
+    if (value->type == FieldType::text) value->type = FieldType::raw_text;
+    if (!value->category.is_sure()) proposal.unsure.push_back({table.label_of(columns->value), value->category.reason});
+  }
+  if (is_secret(value->category.name)) return {whole};
+  if (room < 2) {
+    value->category = {"user.authorization.credentials",
+                       "some keys may hold secrets, and there is no room to part them"};
+    return {whole};
+  }
+  if (ProposedField* const key = field_of(whole, columns->key);
+      key && !key->category.is_sure() && table.columns[columns->key].category.empty()) {
+    key->category = category_of_rows(table, false);
+    std::erase_if(proposal.unsure, [&](const Remark& each) { return each.where == table.label_of(columns->key); });
+  }
+  for (const UploadColumn& each : upload_columns(table)) whole.file_keys.push_back(each.key);
+  std::vector<ProposedCollection> out;
+  for (const KeyKind& kind :
+       kinds_of_keys(table, value->category, whole.rows.path.size() == 1, whole.file_keys, room - 2)) {
+    ProposedCollection& part = out.emplace_back(whole);
+    part.name += " " + kind.suffix;
+    part.where = kind.condition;
+    field_of(part, columns->value)->category = kind.category;
+    if (kind.suffix.empty()) {
+      part.reason += ", without the keys that have their own collections";
+      continue;
+    }
+    part.reason = fmt::format("the rows of {} whose {} seems to mean {}", table.label, table.columns[columns->key].name,
+                              kind.category.name);
+    const auto is_in_kind = [&kind](const std::string& key) { return std::ranges::count(kind.keys, key) > 0; };
+    std::erase_if(part.file_keys, std::not_fn(is_in_kind));
+    std::erase_if(out.front().file_keys, is_in_kind);
+  }
+  return out;
+}
+
+std::optional<ProposedCollection> revisions_of(const Source& source, ProposedCollection out, Proposal& proposal) {
+  std::optional<Path> path = path_of_revisions(source, out.rows.table, out.rows.path);
+  if (!path || !out.key) return std::nullopt;
+  const SourceTable& table = source.tables[out.rows.table];
+  if (!path->front().declared) {
+    proposal.doubts.push_back(
+        {table.label_of(path->front().columns.front()),
+         "it seems to link revisions to their rows. Those by an editor or by nobody keep an erased "
+         "person's content until you uncomment their statement in the mapping",
+         Harm::wrong_erasure});
+  }
+  out.name += " revisions";
+  out.reason = fmt::format("the revisions that somebody else or nobody made of the person's rows in {}", table.label);
+  out.rows.path = *std::move(path);
+  out.has_revisions = true;
+  return out;
+}
+
 Category category_of_ids(const Source& source, const std::vector<PersonTable>& people) {
   std::set<std::string> categories;
   for (const PersonTable& each : people) {
@@ -541,6 +618,16 @@ Coverage coverage_of(const Source& source, const Proposal& proposal) {
 
 }  // namespace
 
+bool ProposedCollection::lacks_verified_mark() const {
+  const auto is_address = [](const ProposedField& field) {
+    return field.is_lookup && field.category.name == "user.contact.email";
+  };
+  const auto is_mark = [](const ProposedField& field) {
+    return any_listed(split_words(field.name), "verified confirmed");
+  };
+  return rows.path.empty() && std::ranges::any_of(fields, is_address) && std::ranges::none_of(fields, is_mark);
+}
+
 Result<Proposal> propose(const Source& source) {
   const Ownership ownership(source);
   HF_CHECK(require_followed(source, ownership));
@@ -557,8 +644,18 @@ Result<Proposal> propose(const Source& source) {
     if (out.collections.size() == kCollectionsMax) {
       out.left_out.push_back({source.tables[rows.table].label, "an agreement has at most 200 collections"});
     } else if (auto collection = CollectionBuilder(source, ownership, rows, out).build()) {
-      collection->name = names.take(wanted_name(source, rows), "table");
-      out.collections.push_back(*std::move(collection));
+      collection->name = wanted_name(source, rows);
+      // Each later table keeps room for one collection.
+      const std::size_t later =
+          ownership.owned().size() - 1 - static_cast<std::size_t>(&rows - ownership.owned().data());
+      const std::size_t room = kCollectionsMax - std::min(kCollectionsMax, out.collections.size() + later);
+      std::vector<ProposedCollection> parts = divide_by_keys(source, *collection, room, out);
+      if (auto revisions = parts.size() == 1 && room > 1 ? revisions_of(source, parts.front(), out) : std::nullopt)
+        parts.push_back(*std::move(revisions));
+      for (ProposedCollection& part : parts) {
+        part.name = names.take(part.name, "table");
+        out.collections.push_back(std::move(part));
+      }
     }
   }
   for (std::size_t at = 0; at < source.tables.size(); ++at) {

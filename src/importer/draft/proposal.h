@@ -12,6 +12,9 @@
 
 namespace holdfast::importer::draft {
 
+/// A field that the mapping can assert for 'mail-sign-in'.
+inline constexpr std::string_view kAssertedMark = "address_verified";
+
 struct ProposedField {
   std::string name;
   std::size_t column = 0;
@@ -39,6 +42,12 @@ struct ProposedCollection {
   std::vector<ProposedField> fields{};
   /// People whom a record references get only the reference in their export.
   bool hides_from_referenced = true;
+  std::string where{};                   ///< SQL on `t`, if the table's rows are divided among several collections
+  std::vector<std::string> file_keys{};  ///< of a table of keys and values: those among its rows that name uploads
+  bool has_revisions = false;            ///< it has the revisions that others made of the person's rows
+
+  /// True if it lists people and has their e-mail addresses, but no field says which of these are verified.
+  bool lacks_verified_mark() const;
 };
 
 /// The labels of all tables.

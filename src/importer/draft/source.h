@@ -88,6 +88,20 @@ struct ForeignKey {
   bool operator==(const ForeignKey&) const = default;
 };
 
+/// A key in a table of keys and values, such as "first_name".
+struct SampledKey {
+  std::string name;
+  std::size_t rows = 0;
+  std::vector<std::string> values{};  ///< a few, which must reach no output
+  bool may_be_shown = false;          ///< it is a programmer's name, and tells nothing about a person
+};
+
+/// Some rows of a table are earlier versions of others.
+struct Revisions {
+  std::size_t type = 0;  ///< the column that has the value "revision" in them
+  std::size_t parent = 0;
+};
+
 struct SourceTable {
   std::string name;
   std::string schema{};
@@ -100,6 +114,8 @@ struct SourceTable {
   std::vector<std::string> doubts{};  ///< what the user should check if it is used
   Engine engine = Engine::postgres;
   bool ignores_rollback = false;  ///< as in MyISAM and Aria
+  std::vector<SampledKey> sampled_keys{};
+  std::optional<Revisions> revisions{};
 
   std::string path{};                         ///< of a file
   std::vector<std::string> import_options{};  ///< what the import needs to read the file, such as --encoding

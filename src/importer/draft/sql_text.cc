@@ -79,4 +79,10 @@ std::string sql_column_text(const SourceTable& table, std::size_t column, std::s
   return sql::as_text(table.engine, table.is_mysql() && type == "bit" ? value + " + 0" : value);
 }
 
+std::string sql_exact_text(const SourceTable& table, std::size_t column) {
+  return sql_column_text(table, column) + (table.is_mysql() ? "" : R"( COLLATE "C")");
+}
+
+std::string_view sql_matches(const SourceTable& table) { return table.is_mysql() ? "REGEXP" : "~"; }
+
 }  // namespace holdfast::importer::draft

@@ -14,5 +14,9 @@ std::string sql_name(const SourceTable& table);
 std::string sql_column(const SourceTable& table, std::size_t column, std::string_view alias = "t");
 /// The column's value as a text. MySQL gives bytes as hexadecimal digits, and compares the text byte for byte.
 std::string sql_column_text(const SourceTable& table, std::size_t column, std::string_view alias = "t");
+/// The same, so that PostgreSQL too compares it byte for byte.
+std::string sql_exact_text(const SourceTable& table, std::size_t column);
+/// The operator that matches a regular expression.
+std::string_view sql_matches(const SourceTable& table);
 
 }  // namespace holdfast::importer::draft

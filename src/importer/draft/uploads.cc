@@ -6,6 +6,7 @@
 #include <iterator>
 #include <set>
 
+#include "importer/draft/key_values.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/sql_text.h"
 
@@ -71,14 +72,31 @@ UploadColumn describe(const SourceTable& table, std::size_t at, const Values& va
   return out;
 }
 
+std::vector<UploadColumn> uploads_by_key(const SourceTable& table, std::size_t value_column) {
+  std::vector<UploadColumn> out;
+  if (table.columns[value_column].sql_type != "text") return out;
+  for (const SampledKey& key : table.sampled_keys) {
+    const Values values(key.values.begin(), key.values.end());
+    if (!key.may_be_shown || values.empty() || !std::ranges::all_of(values, has_file_extension) ||
+        std::ranges::any_of(values, is_structured))
+      continue;
+    UploadColumn& each = out.emplace_back(describe(table, value_column, values));
+    // The mirror also asks the table's other rows which files they name.
+    each.path = fmt::format("CASE WHEN {} THEN {} END", has_key_among(table, {key.name}), each.path);
+    each.key = key.name;
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<UploadColumn> upload_columns(const SourceTable& table) {
-  std::vector<UploadColumn> out, labels;
+  const std::optional<KeyValueColumns> pair = table.sampled_keys.empty() ? std::nullopt : key_value_columns(table);
+  std::vector<UploadColumn> out = pair ? uploads_by_key(table, pair->value) : std::vector<UploadColumn>(), labels;
   bool has_path = false;
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     const SourceColumn& column = table.columns[at];
-    if (column.sql_type != "text" || !column.unusable.empty()) continue;
+    if (column.sql_type != "text" || !column.unusable.empty() || (pair && at == pair->value)) continue;
     Values values(column.sample.begin(), column.sample.end());
     std::erase(values, std::string_view());
     const Words words = split_words(column.name);

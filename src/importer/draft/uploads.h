@@ -10,8 +10,9 @@ namespace holdfast::importer::draft {
 
 struct UploadColumn {
   std::size_t column = 0;
-  std::string path;  ///< SQL for the file's path in its store. It contains no part of a sampled value
-  std::string note;  ///< what the reviewer must check about the path
+  std::string path;   ///< SQL for the file's path in its store. It contains no part of a sampled value
+  std::string note;   ///< what the reviewer must check about the path
+  std::string key{};  ///< in a table of keys and values
 };
 
 /// Empty for a table that is not from a database.

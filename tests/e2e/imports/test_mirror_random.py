@@ -1,61 +1,38 @@
 """Drafts, mirrors and erases one person in random schemas. The expectations come only from the generator's owners and foreign keys.
 
-HOLDFAST_FULL=1 runs 200 seeds, and HOLDFAST_SEED sets the first. A seed's folder keeps its schema.sql and the drafts."""
-import contextlib
+engines.py says how to select engines and seeds. A seed's folder keeps its schema.sql and the drafts."""
 import json
-import os
 import random
 import re
 import signal
-import subprocess
 
 import pytest
 
-from holdfast import BINARY, Holdfast
-from mirroring import SETTINGS, Mirror, draft_with_owners
-from postgres import MISSING, PASSWORD, Postgres
+import engines
+from engines import is_mysql
+from mirroring import SETTINGS, draft_with_owners
+from postgres import PASSWORD
 from random_schema import BLOCKING, MARKER, Schema, SchemaWithoutKeys
-
-pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
-FIRST_SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + (200 if os.environ.get("HOLDFAST_FULL") else 6))
 
 
 @pytest.fixture(scope="module")
-def postgres():
-    with Postgres(SETTINGS + "autovacuum = off") as one:
+def engine(request):
+    with engines.start(request.param, SETTINGS + "autovacuum = off") as one:
         yield one
 
 
-class DevServer(Holdfast):
-    """`holdfast dev` creates the keys, signs and adopts in one process."""
-
-    def __init__(self, folder):
-        self.folder, self.dir, self.log = folder, folder / "trial", open(folder / "server.log", "ab")
-        self.process = subprocess.Popen([BINARY, "dev", folder / "agreement.yaml", "--keep", self.dir, "--json"], stdout=subprocess.PIPE,
-                                        stderr=self.log)
-        assert self.process.stdout.readline(), (folder / "server.log").read_text()
-        self.ready = json.loads((self.dir / "ready.json").read_text())
+@pytest.fixture(autouse=True)
+def password(monkeypatch):
+    for name in ("PGPASSWORD", "MYSQL_PWD"):
+        monkeypatch.setenv(name, PASSWORD)
 
 
-@contextlib.contextmanager
-def drafted_mirror(postgres, database, folder, owners=()):
-    def drop_database():
-        server.wait_for(lambda: not postgres.sql("SELECT 1 FROM pg_replication_slots WHERE active"))
-        postgres.sql(f"DROP DATABASE {database} WITH (FORCE)")
-
-    draft_with_owners(postgres.url(database), folder, owners, "--app", "app-us")
-    with contextlib.ExitStack() as stack:
-        server = DevServer(folder)
-        stack.callback(server.kill)
-        stack.callback(drop_database)
-        mirror = Mirror(server, folder / "mirror.yaml").start()
-        stack.callback(mirror.kill)
-        server.wait_for(lambda: (mirror.state / "status.json").exists() or mirror.process.poll() is not None)
-        yield mirror
+def drafted_mirror(engine, database, folder, owners=()):
+    draft_with_owners(engine.url(database), folder, owners, "--app", "app-us")
+    return engines.running_mirror(engine, database, folder)
 
 
-def disturb_a_copy(postgres, database, schema, mirror):
+def disturb_a_copy(engine, database, schema, mirror):
     """Has everything copied again. Meanwhile rows vanish and return, values change, and the mirror is killed. The rows end as they began."""
     dice = random.Random(schema.sql())
     tables = dice.sample([table for table in schema.tables if table is not schema.people], 2 if len(schema.tables) > 2 else 1)
@@ -67,15 +44,16 @@ def disturb_a_copy(postgres, database, schema, mirror):
         mirror.server.wait_for(lambda: mirror.log.read_text().count("copying ") > copies)
         # The mirror stands still somewhere in its copy, while the app changes rows before and behind it.
         mirror.process.send_signal(signal.SIGSTOP)
-        postgres.sql(f"""SET session_replication_role = replica; CREATE TEMP TABLE kept AS SELECT * FROM {table.name} {where};
-                         DELETE FROM {table.name} {where}; INSERT INTO {table.name} TABLE kept;
-                         UPDATE {table.name} SET description = upper(description)""", database)
+        unchecked = "foreign_key_checks = 0" if is_mysql(engine) else "session_replication_role = replica"
+        engine.sql(f"""SET {unchecked}; CREATE TEMPORARY TABLE kept AS SELECT * FROM {table.name} {where};
+                       DELETE FROM {table.name} {where}; INSERT INTO {table.name} SELECT * FROM kept;
+                       UPDATE {table.name} SET description = upper(description)""", database)
         if dice.random() < 0.6:
             mirror.kill()
             mirror.start()
         mirror.process.send_signal(signal.SIGCONT)
         mirror.settle()
-        postgres.sql(f"UPDATE {table.name} SET description = lower(description)", database)
+        engine.sql(f"UPDATE {table.name} SET description = lower(description)", database)
     mirror.settle()
 
 
@@ -90,10 +68,12 @@ def read_exports(client, schema):
     return exports
 
 
-def read_database(postgres, database, schema):
+def read_database(engine, database, schema):
     """The values of each row that is left."""
     rows = {row.marker: row for row in schema.rows}
-    lines = postgres.sql("".join(f"SELECT to_json(t) FROM {table.name} t;" for table in schema.tables), database).splitlines()
+    function = "json_object" if is_mysql(engine) else "json_build_object"
+    pairs = {table.name: ", ".join(f"'{name}', {name}" for name in table.rows[0].values) for table in schema.tables}
+    lines = engine.sql("".join(f"SELECT {function}({each}) FROM {name};" for name, each in pairs.items()), database).splitlines()
     return {rows[values["description"]]: values for values in map(json.loads, lines)}
 
 
@@ -163,7 +143,7 @@ def unreported_rows(schema, person, left, status):
     yield "rows stay, and no pending erasure names their table", {row for row in staying if row.table.name not in named}
 
 
-def placeholder_faults(postgres, database, schema, mirror, exports):
+def placeholder_faults(engine, database, schema, mirror, exports):
     """The app deletes one more person, and keeps their rows under a placeholder user."""
     client, ghost, people = mirror.server.client("app-us"), schema.placeholder().values["id"], schema.people.name
     person = schema.random.choice(list(exports))
@@ -171,49 +151,48 @@ def placeholder_faults(postgres, database, schema, mirror, exports):
     blanked = schema.random.choice([set(), exports[person] - {person}, {row for row in schema.rows if row in own and schema.chance(0.5)}])
     way = schema.random.choice(["at once", "in two steps", "while the mirror is down", "after a request"])
     print(f"the app hands over {len(own)} rows of {person} {way}, and blanks {len(blanked)}")
-    postgres.sql(f"INSERT INTO {people} (id, description) VALUES ({ghost!r}, 'Ghost')", database)
+    engine.sql(f"INSERT INTO {people} (id, description) VALUES ({ghost!r}, 'Ghost')", database)
     before, script = mirror.wait()["outcomes"], schema.hand_over_sql(person, blanked)
     if way == "in two steps":
-        postgres.sql(script, database)
+        engine.sql(script, database)
         mirror.wait()
     elif way != "at once":
         mirror.kill()
     if way == "after a request":
         assert client.call("DELETE", f"/v1/subjects/{person.values['id']}").status == 200
-    postgres.sql(f"BEGIN; {script} DELETE FROM {people} WHERE id = {person.values['id']!r}; COMMIT", database)
+    engine.sql(f"BEGIN; {script} DELETE FROM {people} WHERE id = {person.values['id']!r}; COMMIT", database)
     if mirror.process.poll() is not None:
         mirror.start()
     after = mirror.wait(lambda status: sum(status["outcomes"].values()) > sum(before.values()))["outcomes"]
     returned = MARKER.findall(client.call("GET", f"/v1/subjects/{ghost}/export").body.decode())
     yield "rows returned under the placeholder", {row for row in own if row.marker in returned}
-    left = postgres.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
+    left = engine.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
     yield "rows were deleted because they had been the person's", {row for row in own - blanked if row.marker not in left}
     if after.get("residue-found") == before.get("residue-found"):
         yield "rows keep their content, but no residue was reported", own - blanked
     present = read_exports(client, schema)
     # The hand-over can unblock the first erasure, whose cascade then deletes rows in the database.
-    left = postgres.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
+    left = engine.sql("".join(f"SELECT description FROM {table.name};" for table in schema.tables), database).split()
     deleted = {row for row in schema.rows if any(each.marker not in left for each in (row, *(step for step, _ in row.chain())))}
     for other, rows in present.items():
         unrelated = exports[other] & rows_of(schema, other) - exports[person] - rows_of(schema, person, "recipient", "partner")
         yield f"the vault lost records of {other} with the hand-over", unrelated - rows - deleted
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path, monkeypatch, seed):
-    monkeypatch.setenv("PGPASSWORD", PASSWORD)
+@engines.on_each_engine
+def test_an_erasure_removes_one_person_and_harms_nobody_else(engine, tmp_path, seed):
     schema = Schema(seed)
     person = schema.random.choice(schema.people.rows)
-    (tmp_path / "schema.sql").write_text(schema.sql())
-    database = postgres.create(schema.sql())
-    with drafted_mirror(postgres, database, tmp_path) as mirror:
+    (tmp_path / "schema.sql").write_text(schema.sql(is_mysql(engine)))
+    database = engine.create(schema.sql(is_mysql(engine)))
+    with drafted_mirror(engine, database, tmp_path) as mirror:
         client = mirror.server.client("app-us")
         mirror.wait(lambda status: not status["problems"] and not status["rejected_rows"])
-        disturb_a_copy(postgres, database, schema, mirror)
+        disturb_a_copy(engine, database, schema, mirror)
         before = read_exports(client, schema)
         status = erase(mirror, client, person)
-        after, left = read_exports(client, schema), read_database(postgres, database, schema)
-        handed_over = list(placeholder_faults(postgres, database, schema, mirror, after))
+        after, left = read_exports(client, schema), read_database(engine, database, schema)
+        handed_over = list(placeholder_faults(engine, database, schema, mirror, after))
     print(f"seed {seed}: erasing {person} deleted {len(schema.rows) - len(left)} of {len(schema.rows)} rows; pending: {status['erasures']}")
     checks = [*export_faults(schema, before), *harm_in_database(schema, person, left), *harm_in_vault(schema, person, left, before, after),
               *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"]), *handed_over]
@@ -221,22 +200,21 @@ def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path,
     assert not faults, "\n".join([f"see {tmp_path}", *faults])
 
 
-def outcomes_of_deletion(postgres, database, mirror, script):
+def outcomes_of_deletion(engine, database, mirror, script):
     """Returns the new outcomes. There is none if the erasure stays pending, because mapped rows remain."""
     before = mirror.wait(lambda status: not status["pending_erasures"])["outcomes"]
-    postgres.sql(f"BEGIN; {script} COMMIT", database)
+    engine.sql(f"BEGIN; {script} COMMIT", database)
     after = mirror.wait(lambda status: status["incomplete_erasures"] or (status["outcomes"] != before and not status["pending_erasures"]))
     return {word for word, count in after["outcomes"].items() if count > before.get(word, 0)}
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(postgres, tmp_path, monkeypatch, seed):
+@engines.on_each_engine
+def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(engine, tmp_path, seed):
     """The mapping is incomplete, and each of the app's deletions forgets one table. The last deletion leaves nothing."""
-    monkeypatch.setenv("PGPASSWORD", PASSWORD)
     schema = SchemaWithoutKeys(seed)
-    (tmp_path / "schema.sql").write_text(schema.sql())
-    database, present = postgres.create(schema.sql()), set(schema.rows)
-    with drafted_mirror(postgres, database, tmp_path, schema.owner_options(0.4, with_targets=True)) as mirror:
+    (tmp_path / "schema.sql").write_text(schema.sql(is_mysql(engine)))
+    database, present = engine.create(schema.sql(is_mysql(engine))), set(schema.rows)
+    with drafted_mirror(engine, database, tmp_path, schema.owner_options(0.4, with_targets=True)) as mirror:
         mirror.wait()
         exports = read_exports(mirror.server.client("app-us"), schema)
         for person in schema.random.sample(schema.people.rows, 3):
@@ -246,12 +224,12 @@ def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(postg
             # Other people's rows go too if they refer to the person, so that those do not lower the outcome.
             related = rows_of(schema, person, "recipient", "partner") | {row for row in schema.rows if person in row.targets.values()}
             gone = related - set(schema.people.rows) | {person}
-            outcomes = outcomes_of_deletion(postgres, database, mirror, schema.delete_sql(gone - left))
+            outcomes = outcomes_of_deletion(engine, database, mirror, schema.delete_sql(gone - left))
             markers = {row for row in left if row in exports[person] or schema.shows_owner(row, exports[person])}
             print(f"seed {seed}: {person} gets {outcomes or 'no outcome'}; {len(left)} rows stay, {len(markers)} of them with a marker")
             assert not (markers and "checked" in outcomes), f"see {tmp_path}"
             # A wrong mapping can give the person other people's rows, which keep the erasure pending.
             gone |= exports[person]
-            postgres.sql(schema.delete_sql(gone), database)
+            engine.sql(schema.delete_sql(gone), database)
             present -= gone
-        assert outcomes_of_deletion(postgres, database, mirror, schema.delete_sql(present)) == {"checked"}, f"see {tmp_path}"
+        assert outcomes_of_deletion(engine, database, mirror, schema.delete_sql(present)) == {"checked"}, f"see {tmp_path}"
