@@ -11,7 +11,6 @@ import pytest
 import engines
 from engines import is_mysql
 from mirroring import SETTINGS, draft_with_owners
-from postgres import PASSWORD
 from random_schema import BLOCKING, MARKER, Schema, SchemaWithoutKeys
 
 
@@ -19,12 +18,6 @@ from random_schema import BLOCKING, MARKER, Schema, SchemaWithoutKeys
 def engine(request):
     with engines.start(request.param, SETTINGS + "autovacuum = off") as one:
         yield one
-
-
-@pytest.fixture(autouse=True)
-def password(monkeypatch):
-    for name in ("PGPASSWORD", "MYSQL_PWD"):
-        monkeypatch.setenv(name, PASSWORD)
 
 
 def drafted_mirror(engine, database, folder, owners=()):
