@@ -22,6 +22,7 @@ Result<void> run_guarded(const SqlErasure& erasure) {
   HF_TRY(const bool is_done, engine_of(erasure.database).run_if_only_own_row(erasure));
   if (is_done) return {};
   HF_CHECK(erasure.begin(SqlErasure::Snapshot::one));
+  HF_CHECK(engine_of(erasure.database).lock_account(erasure));
   HF_TRY(const auto others, erasure.count_others());
   HF_CHECK(erasure.run_statements());
   return erasure.check_others(others);

@@ -3,6 +3,7 @@
 
 #include "base/plain.h"
 #include "importer/mysql/statement.h"
+#include "mirror/erasure/erase_sql.h"
 #include "mirror/mysql/engine.h"
 
 namespace holdfast::mirror::mysql {
@@ -31,7 +32,16 @@ Result<void> MysqlEngine::check_rollback(Connection& source) const {
 
 /// Under statement-based logging, InnoDB refuses writes at a lower level of isolation. MySQL cannot time writes out.
 Result<void> MysqlEngine::begin_writes(Connection& source, Snapshot, std::chrono::seconds) const {
-  HF_CHECK(source.query("START TRANSACTION READ WRITE, WITH CONSISTENT SNAPSHOT"));
+  HF_CHECK(source.query("START TRANSACTION READ WRITE"));
+  return {};
+}
+
+/// InnoDB writes the latest rows whatever the snapshot shows. That begins with the first read after this lock.
+Result<void> MysqlEngine::lock_account(const SqlErasure& erasure) const {
+  HF_TRY(const std::string from, from_sql(erasure.catalogue, erasure.people));
+  HF_CHECK(erasure.database.query(
+      fmt::format("SELECT 1 FROM {} WHERE {} FOR UPDATE", from, is_id_sql(enclosed(erasure.people.subject))),
+      {erasure.id}));
   return {};
 }
 

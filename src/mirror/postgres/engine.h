@@ -38,6 +38,7 @@ class PostgresEngine final : public SourceEngine {
   Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const override;
   Result<void> run_statements(Connection& source, std::span<const std::string> statements,
                               const std::string& id) const override;
+  Result<void> lock_account(const SqlErasure& erasure) const override;
   Result<bool> run_if_only_own_row(const SqlErasure& erasure) const override;
   Result<void> rehearse(const SqlErasure& erasure, Preview& out) const override;
   Result<void> prepare_search(Connection& source) const override;

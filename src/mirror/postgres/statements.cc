@@ -45,6 +45,9 @@ Result<void> PostgresEngine::begin_writes(Connection& source, Snapshot snapshot,
   return {};
 }
 
+/// A write of a row that has changed since the snapshot fails by itself.
+Result<void> PostgresEngine::lock_account(const SqlErasure&) const { return {}; }
+
 Result<void> PostgresEngine::run_statements(Connection& source, std::span<const std::string> statements,
                                             const std::string& id) const {
   for (const std::string& statement : statements) HF_CHECK(source.query(statement, {id}));

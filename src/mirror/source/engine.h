@@ -97,6 +97,8 @@ class SourceEngine {
   virtual Result<void> check_rollback(Connection& source) const = 0;
   enum class Snapshot : std::uint8_t { per_statement, one };
   virtual Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const = 0;
+  /// Keeps the app from restoring the account unnoticed until the transaction ends. It precedes every read.
+  virtual Result<void> lock_account(const SqlErasure& erasure) const = 0;
   /// All their triggers have run afterwards.
   virtual Result<void> run_statements(Connection& source, std::span<const std::string> statements,
                                       const std::string& id) const = 0;

@@ -99,6 +99,20 @@ def test_a_table_that_becomes_myisam_stops_the_next_erasure(shop):
     assert shop.users()[0] == 1
 
 
+def test_an_account_that_is_being_restored_keeps_its_rows(shop):
+    shop.edit("      erase:", """      clean-up: DELETE FROM `lines` WHERE order_id = $1\n      erase:""")
+    shop.start().wait()
+    shop.kill()
+    shop.sql("UPDATE users SET gone = true WHERE id = 3")
+    with subprocess.Popen(shop.client(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as app:
+        print("BEGIN; UPDATE users SET gone = false WHERE id = 3; SELECT 1;", file=app.stdin, flush=True)
+        app.stdout.readline()
+        shop.start().wait(lambda status: "Lock wait" in str(status["erasures"]))
+        app.communicate("COMMIT;")
+    shop.settle()
+    assert shop.read(3)["lines"] == [{"amount": 3}]
+
+
 @contextlib.contextmanager
 def slow_comparison(shop):
     """Yields a running `compare`, whose read of the users takes minutes."""
