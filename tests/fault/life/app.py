@@ -2,6 +2,7 @@
 
 POST /ACTION/LOGIN/ITEM acts for the user with that login. With IDS=counter, ids come from a table, so a restore hands them out again.
 A scan moves between the volumes, and only its row says whose it is. A second PostgreSQL has the number of each post.
+With ENGINE=mariadb, the first database is a MariaDB.
 """
 import contextlib
 import functools
@@ -16,11 +17,11 @@ import threading
 
 UPLOADS = pathlib.Path("/uploads")
 PLACES = {"inbox": pathlib.Path("/inbox"), "filed": UPLOADS}
-NEXT_ID = {"sequence": "SELECT nextval('users_id_seq') AS id", "counter": "UPDATE counter SET id = id + 1 RETURNING id"}
 
 
 class Database:
     """PostgreSQL's simple query protocol, so that the image needs no driver."""
+    KEEP_ROW = "FOR KEY SHARE"
 
     def __init__(self, port):
         self.port, self.stream, self.lock = port, None, threading.Lock()
@@ -31,13 +32,16 @@ class Database:
             try:
                 if not self.stream:
                     self.stream = socket.create_connection(("127.0.0.1", self.port)).makefile("rwb")
-                    self.exchange(b"", b"\0\3\0\0user\0postgres\0")
+                    self.log_in()
                 self.query("BEGIN")
                 yield self.query
                 self.query("COMMIT")
             except OSError:
                 self.stream = None
                 raise
+
+    def log_in(self):
+        self.exchange(b"", b"\0\3\0\0user\0postgres\0")
 
     def query(self, text):
         """Returns the first column."""
@@ -56,6 +60,48 @@ class Database:
             if kind == b"Z":
                 return rows
         raise OSError("the database has closed the connection")
+
+
+def mariadb_packet(number, body):
+    return len(body).to_bytes(3, "little") + bytes([number]) + body
+
+
+#: The flags ask for protocol 4.1, a database and several statements in a query. Root has no password.
+MARIADB_LOGIN = mariadb_packet(1, struct.pack("<IIB23x", 0x38209, 1 << 24, 45) + b"root\0\0app\0")
+
+
+class MariaDB(Database):
+    """The same for MariaDB's text protocol, with values of under 251 bytes."""
+    KEEP_ROW = "LOCK IN SHARE MODE"
+
+    def log_in(self):
+        self.receive()
+        self.send(MARIADB_LOGIN)
+        self.query("SET sql_mode = 'STRICT_ALL_TABLES,PIPES_AS_CONCAT', tx_isolation = 'READ-COMMITTED'")
+
+    def query(self, text):
+        if self.send(mariadb_packet(0, b"\3" + text.encode()))[0] == 0:
+            return []
+        self.receive_list()  # the columns
+        return [row[1:1 + row[0]].decode() for row in self.receive_list()]
+
+    def send(self, packet):
+        self.stream.write(packet)
+        self.stream.flush()
+        return self.receive()
+
+    def receive_list(self):
+        packets = []
+        while (packet := self.receive())[0] != 0xfe:
+            packets.append(packet)
+        return packets
+
+    def receive(self):
+        size = int.from_bytes(self.stream.read(4)[:3], "little")
+        body = self.stream.read(size)
+        if not body or len(body) < size or body[0] == 0xff:
+            raise OSError(body or "the database has closed the connection")
+        return body
 
 
 @functools.cache
@@ -102,6 +148,14 @@ def move_scans(query, user):
         query(f"UPDATE scans SET place = '{other}' WHERE name = '{name}'")
         old.append(PLACES[place] / name)
     return old
+
+
+def sign_up(query, login, item):
+    number = "DEFAULT"
+    if os.environ["IDS"] == "counter":
+        query("UPDATE counter SET id = id + 1")
+        [number] = query("SELECT id FROM counter")
+    query(f"INSERT INTO users (id, login, email) VALUES ({number}, '{login}', '{item}@example.org')")
 
 
 def act(query, action, user, item):
@@ -152,8 +206,8 @@ def respond_from_database(action, login, item):
         if action == "unfound":
             return 200, rows_without_files(query)
         if action == "sign-up":
-            query(f"WITH new AS ({NEXT_ID[os.environ['IDS']]}) INSERT INTO users SELECT id, '{login}', '{item}@example.org' FROM new")
-        user = "".join(query(f"SELECT id FROM users WHERE login = '{login}' FOR KEY SHARE"))
+            sign_up(query, login, item)
+        user = "".join(query(f"SELECT id FROM users WHERE login = '{login}' {DATABASE.KEEP_ROW}"))
         if not user:
             return 404, ""
         if action in ("export", "restrict"):
@@ -186,7 +240,8 @@ class Handler(socketserver.StreamRequestHandler):
 
 
 if __name__ == "__main__":
-    DATABASE, SECOND, MOVING = Database(5432), Database(5433), threading.Lock()
+    DATABASE = MariaDB(3306) if os.environ["ENGINE"] == "mariadb" else Database(5432)
+    SECOND, MOVING = Database(5433), threading.Lock()
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     socketserver.ThreadingTCPServer.allow_reuse_address = True
     socketserver.ThreadingTCPServer(("", 8000), Handler).serve_forever()

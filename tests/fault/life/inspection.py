@@ -5,6 +5,7 @@ import json
 import tarfile
 import time
 
+import mariadb_cluster
 from custody.people import audit
 from model import Violation, items_in, people_in
 from workload_api import Gateway
@@ -87,7 +88,9 @@ class Inspection:
             parts = {part: self.read_part(gateway, number, part) for part in snapshot["parts"]}
             assert parts["volume/mirror"].startswith(b"SQLite format 3")
             assert tarfile.open(fileobj=io.BytesIO(parts["volume/uploads"])).getnames()
-            assert (b"global/pg_control" if self.site.setup.database == "files" else b"dump complete") in parts["volume/database"]
+            signs = {"files": b"ibdata1" if mariadb_cluster.IS_CHOSEN else b"global/pg_control", "postgresql": b"dump complete",
+                     "mysql": b"SET @holdfast_dump = 'complete'"}
+            assert signs[self.site.setup.database] in parts["volume/database"]
             assert b"dump complete" in parts["volume/numbers"] and set(snapshot["gaps"]) <= {"instant"}, snapshot
             self.read[number] = store
         return True

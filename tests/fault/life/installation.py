@@ -14,6 +14,7 @@ import threading
 import time
 
 import campaign
+import mariadb_cluster
 import yaml
 from custody.rig import Incumbent
 from disk_image import mounted
@@ -204,7 +205,8 @@ class Installation(contextlib.ExitStack):
     def query(self, sql):
         """As the trustee would, in the first database."""
         words = ["workload", "exec", "site", "db", "--state", self.state, "--dir", self.trustee.dir, "--as", self.trustee.name]
-        return run(*words, "--", "psql", "-XqAt", "-h", "127.0.0.1", "-U", "postgres", "-c", sql).stdout
+        client = mariadb_cluster.SQL_COMMAND if mariadb_cluster.IS_CHOSEN else ["psql", "-XqAt", "-h", "127.0.0.1", "-U", "postgres", "-c"]
+        return run(*words, "--", *client, sql).stdout
 
     def signed_entries(self):
         answer = self.call("GET", "/log/checkpoint")

@@ -16,6 +16,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent), str(HERE.parents[1] / "e2e")]
 from holdfast import BINARY  # noqa: E402
+from mariadb_cluster import ENGINE  # noqa: E402
 from one_life import Life  # noqa: E402
 from releases import build_images  # noqa: E402
 from schedule import Event, Setup, choose_events  # noqa: E402
@@ -63,7 +64,7 @@ def supervise(options, work, seed):
         kept = options.keep / f"life-{seed}"
         shutil.rmtree(kept, ignore_errors=True)
         shutil.copytree(folder / "logs", kept)
-        text += f"\n  {failure}\n  logs: {kept}\n  replay: HOLDFAST_BINARY={BINARY} {' '.join(command)}"
+        text += f"\n  {failure}\n  logs: {kept}\n  replay: HOLDFAST_LIFE_ENGINE={ENGINE} HOLDFAST_BINARY={BINARY} {' '.join(command)}"
     print(text, flush=True)
     shutil.rmtree(folder)
     return bool(failure), collections.Counter(counts)

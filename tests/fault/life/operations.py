@@ -22,7 +22,7 @@ LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"ope
          "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
          "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"},
          "ticket:stall": {"trustee"}, "promote": {"staff"}}
-COMMANDS = {"db": b"postgres\0-D", "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
+COMMANDS = {"db": (b"postgres\0-D", b"mariadbd\0"), "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
 MONTH = 30 * 86400
 UNAVAILABLE = 3  # an exit code
 STAFF_PARTY = "app-us"

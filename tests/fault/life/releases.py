@@ -13,6 +13,8 @@ import subprocess
 import sys
 import sysconfig
 
+import mariadb_cluster
+from app import MARIADB_LOGIN, mariadb_packet
 from holdfast import BINARY
 from postgres import INSTALLED
 from workload_rig import Image, digest, tar_of
@@ -36,7 +38,7 @@ STAFF = {"when": "t.is_admin", "grant": "UPDATE users SET is_admin = true WHERE 
 
 
 def stub_image():
-    image = Image(Env=["PATH=/usr/bin:/bin:" + str(INSTALLED[-1].parent)])
+    image = Image(Env=["PATH=/usr/bin:/bin:/usr/sbin:" + str(INSTALLED[-1].parent)])
     image.layers = [tar_of({"stub": b""})]
     image.config = json.dumps(json.loads(image.config) | {"rootfs": {"type": "layers", "diff_ids": [digest(image.layers[0])]}}).encode()
     image.id = digest(image.config)
@@ -53,7 +55,7 @@ def copy_programs(root):
     postgres, python = INSTALLED[-1].parents[1], pathlib.Path(sysconfig.get_path("stdlib"))
     programs = [*(postgres / "bin" / name for name in ("postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isready")),
                 *(postgres / f"lib/{name}.so" for name in ("pgoutput", "plpgsql", "dict_snowball")), *python.glob("lib-dynload/_ssl*"),
-                "/bin/sh", "/bin/cat"]
+                "/bin/sh", "/bin/cat", *mariadb_cluster.PROGRAMS]
     libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", BINARY, sys.executable, *programs], capture_output=True, text=True).stdout)
     shutil.copytree(python, f"{root}{python}", symlinks=True, ignore=shutil.ignore_patterns("test", "config-*"))
     data = ["/usr/share/zoneinfo/UTC", f"/usr/share/postgresql/{postgres.name}/timezonesets"]
@@ -86,7 +88,11 @@ def create_clusters(root):
     for cluster in dumped, copied:
         as_postgres("pg_resetwal", cluster)
     subprocess.run(["cp", "-a", dumped, root / "clusters/second"], check=True)
-    subprocess.run(["chown", "-R", f"{USER}:{USER}", dumped, copied, root / "clusters/second"], check=True)
+    if mariadb_cluster.IS_CHOSEN:
+        shutil.rmtree(copied)
+        mariadb_cluster.create(copied)
+        subprocess.run(["cp", "-a", copied, root / "clusters/mysql"], check=True)
+    subprocess.run(["chown", "-R", f"{USER}:{USER}", *root.glob("clusters/*")], check=True)
 
 
 def build_images(folder):
@@ -103,23 +109,28 @@ def build_images(folder):
 
 
 def migration(code):
-    """Each run adds rows with a name of its own. The text is PostgreSQL's protocol: a start, a query and the end.
+    """Each run adds rows with a name of its own. The text is the database's protocol: a start, a query and the end.
 
     It ignores a stop, so that it never reports a failure after its commit.
     """
     sql = f"ALTER TABLE posts ADD IF NOT EXISTS extra_{code} int; INSERT INTO migrations VALUES ({code}, '{'#' * 36}')"
     messages = (b"", b"\0\3\0\0user\0postgres\0\0"), (b"Q", sql.encode() + b"\0"), (b"X", b"")
-    sent = "".join(f"\\{byte:03o}" for kind, body in messages for byte in kind + struct.pack(">I", len(body) + 4) + body)
+    packets, port = b"".join(kind + struct.pack(">I", len(body) + 4) + body for kind, body in messages), 5432
+    if mariadb_cluster.IS_CHOSEN:
+        query = f"\3{sql}; SELECT concat('INSERT 0 ', row_count())".encode()
+        packets, port = MARIADB_LOGIN + mariadb_packet(0, query) + mariadb_packet(0, b"\1"), 3306
+    sent = "".join(f"\\{byte:03o}" for byte in packets)
     sent = sent.replace("\\043" * 36, "%s")
     return (f"read run </proc/sys/kernel/random/uuid; "
-            f"until printf '{sent}' $run | nc 127.0.0.1 5432 2>&1 | grep -q 'INSERT 0 1'; do sleep 0.5; done")
+            f"until printf '{sent}' $run | nc 127.0.0.1 {port} 2>&1 | grep -q 'INSERT 0 1'; do sleep 0.5; done")
 
 
 def mapping(setup):
     stores = {"disk": {"folder": "/uploads"}, "inbox": {"folder": "/inbox"}}
-    return {"mirror": 1, "source": "postgres://db/postgres", "stores": stores, "collections": {
+    source, as_text = ("mysql://db/app", "CAST(t.id AS CHAR)") if mariadb_cluster.IS_CHOSEN else ("postgres://db/postgres", "t.id::text")
+    return {"mirror": 1, "source": source, "stores": stores, "collections": {
         "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook], "staff": STAFF},
-                  "files": {"folder": {"store": "disk", "prefix": "t.id::text"}}},
+                  "files": {"folder": {"store": "disk", "prefix": as_text}}},
         "posts": {"table": "posts", "subject": "t.author", "key": "t.id"},
         "scans": {"table": "scans", "subject": "t.owner", "key": "t.id", "files": {name: {"store": name, "path": "t.name"} for name in stores}},
         "uploads": {"table": "uploads", "subject": "t.owner", "key": "t.id",
@@ -137,8 +148,11 @@ def write_workload(folder, images, setup, version, code, flaw=None):
         "migrate": {"image": str(images / "migrate.tar"), "once": True,
                     "command": ["sh", "-c", "exit 1" if flaw == "migration" else migration(code)]},
         "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"],
-                "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "environment": {"CODE": str(code), "IDS": setup.ids},
-                "depends-on": {"migrate": "completed"}}}
+                "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "depends-on": {"migrate": "completed"},
+                "environment": {"CODE": str(code), "IDS": setup.ids, "ENGINE": mariadb_cluster.ENGINE}}}
+    if mariadb_cluster.IS_CHOSEN:
+        containers["db"] = {**stub, "command": mariadb_cluster.command(data), "volumes": {data: "database"},
+                            "environment": {**mariadb_cluster.ENVIRONMENT, "UNUSED": {"secret": "database"}}}
     shutil.copytree(images / "holdfast-images", folder / "holdfast-images", dirs_exist_ok=True)
     (folder / "mirror.yaml").write_text(json.dumps(mapping(setup)) + "\n")
     volumes = {"database": setup.database, "numbers": "postgresql", "uploads": "files", "inbox": "files"}

@@ -2,6 +2,8 @@
 import dataclasses
 import random
 
+import mariadb_cluster
+
 #: For each event, its weight and its variants.
 EVENTS = {
     "sign-up": (4, [""]), "write": (3, [""]), "upload": (3, [""]), "rename": (3, [""]), "sign-in": (3, [""]),
@@ -35,8 +37,8 @@ class Setup:
     @classmethod
     def of(cls, seed):
         """Any 32 seeds in a row have every combination, apart from `has_staff`."""
-        is_btrfs = seed % 2 == 1
-        return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else "postgresql",
+        is_btrfs, dumped = seed % 2 == 1, "mysql" if mariadb_cluster.IS_CHOSEN else "postgresql"
+        return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else dumped,
                    "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16), seed % 3 != 2)
 
 
