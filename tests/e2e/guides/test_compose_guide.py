@@ -136,7 +136,7 @@ class ShopReader(Reader):
         elif "released: shop version 2" in (printed or ""):
             wait_until(lambda: self.site() == {"version": "1.1", **remaining})
         elif "--test" in text:
-            assert "the data loaded, and the app started" in printed and self.site()["version"] == "1.1", printed
+            assert "equals what was saved, and the app started" in printed and self.site()["version"] == "1.1", printed
         elif "holdfast verify" in text:
             assert printed.splitlines()[-1].startswith("GOOD"), printed
 
