@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "mirror/source/file_list.h"
 #include "mirror/source/row_source.h"
 
 namespace holdfast::mirror {
@@ -133,10 +134,34 @@ std::string plain_spelling(std::string_view path) {
 }
 
 /// A placeholder can be named by millions of rows, so two of their owners stand for all.
-constexpr std::string_view kClaimsQuery = R"(
-  SELECT path, max(CASE WHEN may_stay THEN 1 ELSE 0 END), min(owner), max(owner)
-  FROM (SELECT {} AS path, {} || {} AS owner, {} AS may_stay FROM {} WHERE {}) r
-  WHERE may_stay OR (owner = {}) IS NOT TRUE GROUP BY 1)";
+constexpr std::string_view kClaimsOnPaths =
+    "SELECT path, max(CASE WHEN may_stay THEN 1 ELSE 0 END), min(owner), max(owner) FROM {} GROUP BY 1";
+constexpr std::string_view kClaimingRows = R"(
+  (SELECT {} AS path, {} || {} AS owner, {} AS may_stay FROM {} WHERE {}) r
+  WHERE may_stay OR (owner = {}) IS NOT TRUE)";
+
+/// The database cannot look into a list, so this reads them all. It returns the columns of kClaimsOnPaths.
+Result<std::vector<Row>> read_claims_of_lists(Connection& database, const FileMapping& file, const std::string& from,
+                                              const Parameters& parameters, const std::set<std::string>& paths) {
+  std::map<std::string, Row> found;
+  const std::string sql = "SELECT path, may_stay IS TRUE, owner FROM " + from;
+  HF_CHECK(database.stream(sql, parameters, [&](std::span<Cell> cells) {
+    for (const std::string& path : paths_claimed_by(file, cells[0].text)) {
+      if (!paths.contains(path)) continue;
+      Row& row = found.try_emplace(path, Row{path, {}, {}, {}}).first->second;
+      if (is_true(cells[1].text)) row[1] = "1";
+      if (cells[2].is_null) continue;
+      const std::string owner(cells[2].text);
+      row[2] = std::min(row[2].value_or(owner), owner);
+      row[3] = std::max(row[3].value_or(owner), owner);
+    }
+    return Result<void>();
+  }));
+  std::vector<Row> out;
+  out.reserve(found.size());
+  for (auto& [path, row] : found) out.push_back(std::move(row));
+  return out;
+}
 
 Result<void> read_claims(const LiveRows& live, const std::string& store, const std::set<std::string>& paths,
                          const std::string& subject, Claims& out) {
@@ -155,11 +180,14 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
                                                       : "NOT " + is_attributed_sql(mapped);
       const std::string path = text_sql(mapped, file.sql);
       Selection named =
-          select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
+          file.is_list()
+              ? Selection{path + " IS NOT NULL", {}}
+              : select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
       const std::string prefix = text_sql(mapped, add_parameter(named.parameters, mapped.id_prefix));
-      const std::string sql = fmt::format(kClaimsQuery, path, prefix, text_sql(mapped, mapped.subject), may_stay, from,
-                                          named.where, add_parameter(named.parameters, subject));
-      auto found = database.query(sql, named.parameters);
+      const std::string claiming = fmt::format(kClaimingRows, path, prefix, text_sql(mapped, mapped.subject), may_stay,
+                                               from, named.where, add_parameter(named.parameters, subject));
+      auto found = file.is_list() ? read_claims_of_lists(database, file, claiming, named.parameters, paths)
+                                  : database.query(fmt::format(kClaimsOnPaths, claiming), named.parameters);
       // Skipping the rows on which it fails could remove a file that one of them needs.
       if (is_bad_value(found)) {
         found.error().what = fmt::format(
@@ -255,8 +283,11 @@ Result<std::vector<KnownFile>> LiveRows::files_of(const std::string& subject) co
   std::vector<KnownFile> out;
   for (const CollectionMapping& mapped : mapping.collections) {
     for (const FileMapping& file : mapped.files) {
-      HF_TRY(auto paths, own_texts(*this, mapped, subject, location_sql(mapped, file)));
-      for (std::string& path : paths) out.push_back(known_file(plan, mapped, file, std::move(path)));
+      HF_TRY(const auto values, own_texts(*this, mapped, subject, location_sql(mapped, file)));
+      for (const std::string& value : values) {
+        for (std::string& path : locations_in(file, value))
+          out.push_back(known_file(plan, mapped, file, std::move(path)));
+      }
     }
   }
   return out;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "mirror/source/content.h"
+#include "mirror/source/file_list.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -60,7 +61,9 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
     return live.database.stream(sql, selection.parameters, [&](std::span<Cell> cells) {
       auto cell = cells.begin() + 2;
       for (const FileMapping& file : mapped.files) {
-        if (const Cell& path = *cell++; !path.is_null) out.files[file.store][std::string(path.text)] = &mapped;
+        const Cell& named = *cell++;
+        if (named.is_null) continue;
+        for (const std::string& path : locations_in(file, named.text)) out.files[file.store][path] = &mapped;
       }
       for (auto value = values.begin(); cell != cells.end(); ++cell, ++value)
         value->text = cell->is_null ? "" : cell->text;

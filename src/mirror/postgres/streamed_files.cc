@@ -26,7 +26,7 @@ Result<void> remember_versions(Connection& source, State& state, const Collectio
   Result<void> read = source.stream(sql, arrays, [&](std::span<Cell> cells) {
     for (std::size_t i = 1; i < cells.size() && !cells[0].is_null; ++i) {
       if (!cells[i].is_null)
-        Traces(state).add_file(mapped.id_prefix + std::string(cells[0].text), mapped.files[i - 1], cells[i].text);
+        Traces(state).add_files(mapped.id_prefix + std::string(cells[0].text), mapped.files[i - 1], cells[i].text);
     }
     return Result<void>();
   });

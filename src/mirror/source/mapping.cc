@@ -127,13 +127,13 @@ Join read_join(const Node::Member& member, Findings& findings) {
   return out;
 }
 
-CollectionMapping read_collection(const Node::Member& member, const std::vector<StoreAddress>& stores,
-                                  Findings& findings) {
+CollectionMapping read_collection(const Node::Member& member, const Mapping& mapping, Findings& findings) {
   const Terms terms(member.value, "a collection",
                     {"table", "joins", "where", "subject", "key", "fields", "people", "anonymised-when",
                      "after-erasure", "files", "distinctive"},
                     findings);
   CollectionMapping out;
+  out.engine = mapping.engine();
   out.name = member.key;
   read_text(terms.required("table", "a table or view, such as public.users"), out.table, findings);
   read_text(terms.required("subject", "the person's id, such as t.user_id"), out.subject, findings);
@@ -150,7 +150,7 @@ CollectionMapping read_collection(const Node::Member& member, const std::vector<
       if (field.value.kind != Node::Kind::null) read_text(&field.value, sql, findings);
     });
   }
-  if (const Node* const files = terms.optional("files")) out.files = read_files(*files, out, stores, findings);
+  if (const Node* const files = terms.optional("files")) out.files = read_files(*files, out, mapping.stores, findings);
   if (const Node* const values = terms.optional("distinctive")) {
     std::vector<std::string>& list = out.distinctive.emplace();
     each_text(*values, "SQL expressions", true, findings, [&](const Node& item) { list.push_back(item.text); });
@@ -204,9 +204,8 @@ Mapping read_root(const Node& root, Findings& findings) {
   if (const Node* const stores = terms.optional("stores")) out.stores = read_stores(*stores, findings);
   const Node* const collections = terms.required("collections", "the table of each collection");
   if (!collections) return out;
-  each_named(*collections, "collections", 1000, findings, [&](const Node::Member& member) {
-    out.collections.emplace_back(read_collection(member, out.stores, findings)).engine = out.engine();
-  });
+  each_named(*collections, "collections", 1000, findings,
+             [&](const Node::Member& member) { out.collections.push_back(read_collection(member, out, findings)); });
   collect_fillers(out);
   if (std::ranges::stable_partition(out.collections, &CollectionMapping::is_people).size() == out.collections.size())
     findings.add(kMappingError, collections->at,

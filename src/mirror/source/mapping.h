@@ -39,6 +39,10 @@ struct FileMapping {
   std::string copy_to;            ///< a `file` field
   std::string name_sql = "NULL";  ///< for the copy
   std::string definition;         ///< all that decides which locations a person gets
+  /// For a list: the keys that lead to its names, of which "*" stands for any.
+  std::vector<std::string> steps;
+
+  bool is_list() const { return !steps.empty(); }
 };
 
 /// Who is an administrator of the app, and the statements that change it for the id in $1.

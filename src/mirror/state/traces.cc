@@ -7,6 +7,7 @@
 #include <map>
 
 #include "mirror/residue/residue.h"
+#include "mirror/source/file_list.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -72,6 +73,10 @@ void Traces::add_file(const std::string& subject, const FileMapping& file, std::
   // A query for the rows that name a file cannot try every spelling.
   if (const std::string normal = std::filesystem::path(path).lexically_normal(); normal != path)
     add(subject, file.store, kRespelt, encode_location(as_location(normal, file.is_prefix)));
+}
+
+void Traces::add_files(const std::string& subject, const FileMapping& file, std::string_view value) {
+  for (const std::string& path : locations_in(file, value)) add_file(subject, file, path);
 }
 
 void Traces::add_value(const std::string& subject, std::string_view value) {

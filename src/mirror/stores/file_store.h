@@ -21,6 +21,9 @@ struct FileLocation {
   bool is_prefix = false;
 };
 
+/// The path that stands for the files of a list that cannot be read. Every store refuses it.
+inline constexpr std::string_view kUnreadableList{"\0list", 5};
+
 /// A version or delete marker in S3, or a file or link in a folder.
 struct StoredObject {
   std::string path, version;

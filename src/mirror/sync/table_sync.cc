@@ -188,7 +188,7 @@ void TableSync::remember_traces(const SourceRow& row) {
     note_row_without_person(state_, source_, row);
   Traces traces(state_);
   for (std::size_t i = 0; i < row.files.size(); ++i) {
-    if (!row.files[i].is_null) traces.add_file(row.subject, source_.mapping().files[i], row.files[i].text);
+    if (!row.files[i].is_null) traces.add_files(row.subject, source_.mapping().files[i], row.files[i].text);
   }
   for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
   for (std::size_t i = 0; row.is_live && i < row.names.size(); ++i)

@@ -86,6 +86,47 @@ def test_an_erasure_reaches_the_app_and_its_files_and_is_checked(shop, tmp_path)
     assert shop.pauses() == {"returned": 1} and shop.read(1) == 404
 
 
+def test_listed_files_are_removed_unless_somebody_else_names_them(shop, tmp_path):
+    def php(value):
+        if isinstance(value, str):
+            return f's:{len(value.encode())}:"{value}";'
+        return f"a:{len(value)}:{{{''.join(php(key) + php(each) for key, each in value.items())}}}"
+
+    def set_list(person, *names, write=php, **more):
+        text = write({"sizes": {str(n): {"file": name} for n, name in enumerate(names)}, **more})
+        shop.sql(f"UPDATE users SET about = '{text}' WHERE id = {person}")
+
+    staying = {"2.png", "listed.png", "damaged.png", "unmapped.png", "moved.png"}
+    (folder := tmp_path / "uploads/a||b").mkdir(parents=True)
+    for name in (*staying, "1.png", "old.png", "brief.png", "é.png"):
+        (folder / name).write_text(name)
+    shop.sql("""UPDATE users SET friend = NULL, avatar = CONCAT('a||b/', id, '.png'); DELETE FROM "lines";
+                ALTER TABLE orders ADD scans text; UPDATE orders SET scans = '["a||b/moved.png"]' WHERE id = 5""")
+    set_list(1, "old.png")
+    set_list(2, "./listed.png", write=json.dumps)
+    set_list(3, "damaged.png", write=lambda value: php(value)[:-1])
+    set_list(4, "../a||b/unmapped.png")
+    shop.edit("collections:", f"stores: {{disk: {{folder: {folder.parent}}}}}\ncollections:")
+    shop.edit("    people:", "    files:\n      face: {store: disk, path: t.avatar}\n"
+                             "      sizes: {store: disk, list: t.about, names: sizes.*.file, relative-to: t.avatar}\n    people:")
+    shop.edit("subject: t.buyer,", "subject: t.buyer, files: {scans: {store: disk, list: t.scans}},")
+    shop.start().wait()
+    set_list(1, "brief.png")
+    if shop.schema != "public":  # Only PostgreSQL's stream has every version of a row.
+        shop.wait()
+    set_list(1, "é.png", "2.png", "listed.png", "damaged.png", caption=php({"file": "unmapped.png"}))
+    shown = json.loads(run("mirror", "preview", 1, shop.mapping, "--json").stdout)["files"]["disk"]
+    assert (shown["removed"], len(shown["needed"])) == (["a||b/1.png", "a||b/é.png"], 3)
+    shop.erase(1)
+    shop.wait(lambda status: status["outcomes"] == {"checked": 1})
+    assert outcome_after(shop, "BEGIN; UPDATE orders SET buyer = 10 WHERE id = 5; DELETE FROM users WHERE id = 5; COMMIT") == "residue-found"
+    shop.erase(3)
+    shop.wait(lambda status: "neither JSON nor" in str(status["erasures"]))
+    shop.erase(4)
+    shop.wait(lambda status: "'..' segment" in str(status["erasures"]))
+    assert {each.name for each in folder.iterdir()} == staying
+
+
 def test_an_endpoint_erases_and_the_clean_up_follows(shop):
     def erase(request):
         shop.sql(f"UPDATE users SET gone = true WHERE email = '{request.path[1:].replace('%40', '@')}'")
