@@ -256,6 +256,19 @@ Result<void> Session::note_position() {
   return mirror_.report();
 }
 
+/// A poll of all rows can take long, and a hook needs only those of its person.
+Result<void> Session::read_requesters() {
+  if (feed_->interval() == 0ms || !knows_people_ || !is_settled_ || !mirror_.health.problems.empty()) return {};
+  const UnixMillis begun = now();
+  const std::vector<std::string> ids = mirror_.erasures.requests_since(std::max(requesters_read_at_, streamed_at_));
+  if (ids.empty()) return {};
+  for (TableSync& table : tables_) {
+    if (!table.source().is_polled() && !table.is_copy_due()) HF_CHECK(table.copy_people(ids));
+  }
+  requesters_read_at_ = begun;
+  return {};
+}
+
 Result<void> Session::run_hooks() {
   if (is_copying_ && Restoration(state_).is_from_snapshot()) return {};
   HF_CHECK(copy_leaving_people());
@@ -263,13 +276,16 @@ Result<void> Session::run_hooks() {
   if (!mirror_.mapping.stores.empty() && !mirror_.checks.has_inspected() && Restoration(state_).is_from_snapshot())
     return {};
   // After the hook, nothing shows which rows and files were the person's.
-  UnixMillis files_known_at = mirror_.mapping.stores.empty() ? reached_at_ : streamed_at_;
+  HF_CHECK(read_requesters());
+  UnixMillis files_known_at =
+      std::max(requesters_read_at_, mirror_.mapping.stores.empty() ? reached_at_ : streamed_at_);
   const auto needs_poll = [](const TableSync& table) {
     return table.source().is_polled() && !table.is_copy_due() &&
            (!table.source().mapping().is_people || !table.source().mapping().files.empty());
   };
   if (std::ranges::any_of(tables_, needs_poll)) {
-    if (!polled_table_ && now() >= poll_rests_until_ && mirror_.erasures.has_request_since(polled_at_)) next_poll_ = {};
+    if (!polled_table_ && now() >= poll_rests_until_ && !mirror_.erasures.requests_since(polled_at_).empty())
+      next_poll_ = {};
     files_known_at = std::min(files_known_at, polled_at_);
   }
   return mirror_.erasures.run_hooks(files_known_at);

@@ -99,6 +99,7 @@ class Session {
   void note_people_known();
   Result<void> save_state(UnixMillis followed_at);
   Result<void> note_position();
+  Result<void> read_requesters();
   Result<void> run_hooks();
 
   Mirror& mirror_;
@@ -129,6 +130,7 @@ class Session {
   UnixMillis reached_at_ = 0;       ///< the time of the last marker that was reached
   UnixMillis streamed_at_ = 0;      ///< as Health::current_at, but it also advances during a copy or a poll
   UnixMillis polled_at_ = 0;
+  UnixMillis requesters_read_at_ = 0;    ///< the state has the rows that people with earlier requests had then
   UnixMillis poll_rests_until_ = 0;      ///< before this, no erasure brings a long poll forward
   std::set<std::string> copied_people_;  ///< ahead of the running copy
   bool is_settled_ = false, is_partial_ = false, is_poll_due_ = false;

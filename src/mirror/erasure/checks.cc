@@ -97,7 +97,8 @@ void Checks::hurry() {
 UnixMillis Checks::awaited_time() {
   constexpr const char* kLatestStep = R"(
     SELECT max(max(c.since, coalesce(p.since, 0), coalesce(deleted_at, 0), iif(outcome IS NULL, 0, coalesce(ended, 0))))
-    FROM checks c LEFT JOIN people p USING (subject))";
+    FROM checks c LEFT JOIN people p USING (subject)
+    WHERE (stage = 'requested' AND hold = 'approved' AND retry_at = 0) IS NOT TRUE)";
   return state_.value(kLatestStep).number;
 }
 

@@ -17,7 +17,7 @@ class Checks {
   Result<void> advance(const agreement::PlanPtr& plan, UnixMillis current_at);
   /// Has everything inspected again without the usual delay.
   void hurry();
-  /// An open check can continue once the feed has passed this time; 0 if there is none.
+  /// An open check whose hook has run can continue once the feed has passed this time; 0 if there is none.
   UnixMillis awaited_time();
   /// Gets the start of the last complete poll. Returns true if an erasure waits for another.
   bool note_poll(UnixMillis polled_at);

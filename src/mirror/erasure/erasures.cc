@@ -250,13 +250,8 @@ Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
   return {};
 }
 
-bool Erasures::has_request_since(UnixMillis time) {
-  return !state_
-              .value(
-                  "SELECT 1 FROM people WHERE stage = 'requested' AND hold = 'approved' AND retry_at = 0 AND since >= "
-                  "?",
-                  {time})
-              .is_null;
+std::vector<std::string> Erasures::requests_since(UnixMillis time) {
+  return state_.texts("SELECT subject FROM people WHERE stage = 'requested' AND retry_at = 0 AND since >= ?", {time});
 }
 
 }  // namespace holdfast::mirror

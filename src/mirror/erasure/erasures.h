@@ -33,7 +33,8 @@ class Erasures {
   /// Starts the app's hook for those who wait for it, and records its results. It does not block. A request
   /// waits until it is older than `files_known_at`, because afterwards no row names the person's files.
   Result<void> run_hooks(UnixMillis files_known_at);
-  bool has_request_since(UnixMillis time);
+  /// Those whose hook has yet to run.
+  std::vector<std::string> requests_since(UnixMillis time);
 
  private:
   void approve(Leaving leaving, std::string_view pause);

@@ -52,7 +52,7 @@ TableSync::Cause TableSync::copy_cause() const {
 }
 
 Result<void> TableSync::copy_people(std::span<const std::string> subjects) {
-  begin(copy_cause());
+  begin(is_copy_due_ ? copy_cause() : Cause::retry);
   const Selection theirs = source_.by_subjects(subjects);
   std::unordered_set<std::string> seen;
   Result<void> outcome = read(theirs, [&](const std::string& id) { return seen.insert(id).second; });

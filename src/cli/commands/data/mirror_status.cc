@@ -99,7 +99,11 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
                          ? "the first copy is not complete"
                          : count("lag_seconds") +
                                (json_member(status, "current") == true ? " s" : " s; the vault is NOT CURRENT"));
-  status_line("retained WAL", size_text(json_count(status, "retained_wal_bytes")));
+  if (const std::uint64_t poll_ms = json_count(status, "poll_ms"); poll_ms > 0) {
+    status_line("polled", fmt::format("about every {} s", (poll_ms + 500) / 1000));
+  } else {
+    status_line("retained WAL", size_text(json_count(status, "retained_wal_bytes")));
+  }
   status_line("rejected rows", count("rejected_rows"));
   std::size_t shown = 0;
   for (const auto& row : json_items(status, "rejected")) {
