@@ -41,16 +41,30 @@ FieldExpressions fields_of(const LiveRows& live, const CollectionMapping& mapped
   return collection ? fields_sql(live.mapping, live.catalogue, mapped, *collection) : FieldExpressions();
 }
 
+/// True for a row that another collection mirrors as the same person's, as when keys divide a table.
+Result<std::string> is_mapped_elsewhere_sql(const LiveRows& live, const CollectionMapping& mapped) {
+  HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
+  std::string out = "false";
+  for (const CollectionMapping& other : live.mapping.collections) {
+    if (&other == &mapped || other.is_people || other.subject != mapped.subject || other.table != mapped.table)
+      continue;
+    if (from_sql(live.catalogue, other).value_or("") == from) out += " OR " + enclosed(other.where);
+  }
+  return enclosed(out) + " IS TRUE";
+}
+
 Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, const std::vector<std::string>& subjects,
                         std::vector<RowsOfPerson>& out) {
   using Account = RowsOfPerson::Account;
   if (!mapped.is_people && is_under_hold(live.plan, mapped)) return {};
+  HF_TRY(const std::string is_elsewhere, is_mapped_elsewhere_sql(live, mapped));
   HF_TRY(const auto groups, group_by_person(live, mapped, mapped.subject, mapped.id_prefix, subjects,
                                             {enclosed(mapped.anonymised_when) + " IS TRUE", is_kept_sql(mapped),
-                                             enclosed(mapped.where) + " IS TRUE"}));
+                                             enclosed(mapped.where) + " IS TRUE", is_elsewhere}));
   for (const Row& group : groups) {
     RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
     const bool is_filtered = !mapped.is_people && !is_true(group[4]);
+    if (is_filtered && is_true(group[5])) continue;
     if (mapped.after_erasure == AfterErasure::kept) {
       if (!is_true(group[2])) person.kept[live.catalogue.at(mapped.table).name] += to_number(group[1]);
       continue;
