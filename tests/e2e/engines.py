@@ -52,7 +52,8 @@ def drafted_statements(folder, uncomment=False):
 def after_erasure(server, database, statements, person, query):
     """Runs a mapping's statements without the mirror, returns the rows of `query`, and rolls back."""
     if is_mysql(server):
-        script = "SET sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,STRICT_ALL_TABLES';" + "".join(sql.replace("$1", f"'{person}'") + ";" for sql in statements)
+        script = "SET sql_mode = 'ANSI_QUOTES,PIPES_AS_CONCAT,STRICT_ALL_TABLES';"
+        script += "".join(sql.replace("$1", f"'{person}'") + ";" for sql in statements)
     else:
         script = "".join(f"PREPARE s{n} AS {sql}; EXECUTE s{n}({person!r});" for n, sql in enumerate(statements))
     return server.sql(f"BEGIN; {script} {query}; ROLLBACK", database)

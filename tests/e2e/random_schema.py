@@ -234,7 +234,8 @@ class SchemaWithoutKeys(Schema):
         return "caption" in row.values or any(link.meaning == "owner" and leads_to_owner(link, target) for link, target in row.targets.items())
 
     def delete_sql(self, rows: set[Row]) -> str:
-        return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};" for row in self.rows if row in rows)
+        return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};"
+                       for row in self.rows if row in rows)
 
     def sql(self, is_mysql: bool = False) -> str:
         return super().sql(is_mysql) + "".join(f"ALTER TABLE {table.name} RENAME COLUMN {old} TO {new};\n"

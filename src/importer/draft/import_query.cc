@@ -34,10 +34,12 @@ class QueryBuilder {
     if (!collection.where.empty()) filters_.push_back("(" + collection.where + ")");
     const SourceTable& table = source_.tables[root_.table];
     if (!collection.has_revisions || !table.revisions) return;
-    // The person's own revisions are in the table's main collection.
+    first_join_ = is_revision_sql(table, *table.revisions);
+    // The person's own revisions are in the table's main collection already. But the mirror takes a row for an orphan
+    // only if the join's columns have values, so an optional author must stay out of the join.
     const std::size_t author = collection.rows.path[1].columns.back();
-    first_join_ = fmt::format("{} AND ({} = {}) IS NOT TRUE", is_revision_sql(table, *table.revisions),
-                              sql_column(table, author), sql_column(table, author, "t1"));
+    if (table.columns[author].required)
+      first_join_ += fmt::format(" AND {} <> {}", sql_column(table, author), sql_column(table, author, "t1"));
   }
 
   void add_subject(const Path& path) {

@@ -52,6 +52,12 @@ std::unordered_set<std::string> words_of_names(const Source& source, const std::
   return out;
 }
 
+/// True for a structure with a member such as "reset_token".
+bool has_secret_member(const std::string& value) {
+  const auto has = [lower = ascii_lower(value)](const char* ending) { return lower.find(ending) != std::string::npos; };
+  return is_structured(value) && (has("token\"") || has("secret\"") || has("password\"") || has("hash\""));
+}
+
 /// A key is judged like a column of its name.
 Category category_of_key(const SourceTable& table, const SampledKey& key, bool of_people) {
   return category_of({.name = table.name, .columns = {{.name = key.name, .sql_type = "text", .sample = key.values}}}, 0,
@@ -103,7 +109,7 @@ std::vector<KeyKind> kinds_of_keys(const SourceTable& table, const Category& res
   for (const SampledKey& key : table.sampled_keys) {
     if (has_secret_part(key.name)) continue;
     Category category = category_of_key(table, key, of_people);
-    if (is_secret(category.name)) {
+    if (is_secret(category.name) || std::ranges::any_of(key.values, has_secret_member)) {
       if (key.may_be_shown)
         out[1].keys.push_back(key.name);
       else

@@ -85,6 +85,12 @@ class CollectionBuilder {
                                   "'stores' and 'files' in the mapping, and outside exports until you add 'copy-to'",
                                   Harm::wrong_erasure});
     }
+    if (has_lists_of_files(table_)) {
+      proposal_.doubts.push_back({table_.label,
+                                  "some values seem to list further files, such as thumbnails. They are outside "
+                                  "erasures until you add them to 'files' in the mapping",
+                                  Harm::wrong_erasure});
+    }
     note_rows_that_stay();
     note_rows_without_owner();
     note_soft_deletion();
@@ -460,7 +466,8 @@ std::optional<ProposedCollection> revisions_of(const Source& source, ProposedCol
          Harm::wrong_erasure});
   }
   out.name += " revisions";
-  out.reason = fmt::format("the revisions that somebody else or nobody made of the person's rows in {}", table.label);
+  out.reason =
+      fmt::format("the revisions of the person's rows in {}, even if they name an editor or nobody", table.label);
   out.rows.path = *std::move(path);
   out.has_revisions = true;
   return out;

@@ -44,7 +44,7 @@ struct ProposedCollection {
   bool hides_from_referenced = true;
   std::string where{};                   ///< SQL on `t`, if the table's rows are divided among several collections
   std::vector<std::string> file_keys{};  ///< of a table of keys and values: those among its rows that name uploads
-  bool has_revisions = false;            ///< it has the revisions that others made of the person's rows
+  bool has_revisions = false;            ///< it has the revisions of the person's rows
 
   /// True if it lists people and has their e-mail addresses, but no field says which of these are verified.
   bool lacks_verified_mark() const;

@@ -90,6 +90,19 @@ std::vector<UploadColumn> uploads_by_key(const SourceTable& table, std::size_t v
 
 }  // namespace
 
+bool has_lists_of_files(const SourceTable& table) {
+  const auto lists_file = [](std::string_view value) {
+    if (!is_structured(value)) return false;
+    for (std::size_t end = value.find('"'); end != std::string_view::npos; end = value.find('"')) {
+      if (has_file_extension(value.substr(0, end))) return true;
+      value.remove_prefix(end + 1);
+    }
+    return false;
+  };
+  return std::ranges::any_of(table.sampled_keys,
+                             [&](const SampledKey& key) { return std::ranges::any_of(key.values, lists_file); });
+}
+
 std::vector<UploadColumn> upload_columns(const SourceTable& table) {
   const std::optional<KeyValueColumns> pair = table.sampled_keys.empty() ? std::nullopt : key_value_columns(table);
   std::vector<UploadColumn> out = pair ? uploads_by_key(table, pair->value) : std::vector<UploadColumn>(), labels;

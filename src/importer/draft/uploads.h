@@ -18,4 +18,7 @@ struct UploadColumn {
 /// Empty for a table that is not from a database.
 std::vector<UploadColumn> upload_columns(const SourceTable& table);
 
+/// True if a key's values are JSON or serialised PHP that names a file.
+bool has_lists_of_files(const SourceTable& table);
+
 }  // namespace holdfast::importer::draft

@@ -16,11 +16,13 @@ CREATE TABLE posts (id int PRIMARY KEY, post_author int NOT NULL, post_parent in
 CREATE TABLE postmeta (meta_id int PRIMARY KEY, post_id int NOT NULL, meta_key varchar(99), meta_value text);
 INSERT INTO users VALUES (1, 'vossberg', '$P$hidden-hash-of-a-password', 'ida@example.org'), (2, 'aydin', 'hidden', 'cem@example.org');
 INSERT INTO usermeta VALUES (1, 1, 'first_name', 'Ida'), (2, 1, 'session_tokens', 'hidden'), (3, 1, 'old', '$P$hidden-hash-of-a-password'),
-    (4, 1, 'colour', 'teal'), (5, 1, NULL, 'keyless'), (6, 1, 'vossberg_phone', 'landline'), (7, 1, 'First_Name', 'Idchen'), (8, 2, 'first_name', 'Cem');
+    (4, 1, 'colour', 'teal'), (5, 1, NULL, 'keyless'), (6, 1, 'vossberg_phone', 'landline'), (7, 1, 'First_Name', 'Idchen'),
+    (8, 2, 'first_name', 'Cem'), (11, 1, '_new_email', 'a:1:{s:4:"hash";s:6:"hidden";}');
 INSERT INTO posts VALUES (1, 1, 0, 'post', 'her post'), (2, 1, 1, 'revision', 'her revision'), (3, 0, 1, 'revision', 'an ownerless copy'),
     (4, 2, 1, 'revision', 'an edited copy'), (5, 2, 1, 'attachment', 'his upload'), (6, 1, 1, 'attachment', 'her upload'),
     (7, 2, 0, 'post', 'his post'), (8, 0, 7, 'revision', 'his copy');
-INSERT INTO postmeta VALUES (1, 6, '_attached_file', 'ida.png'), (2, 5, '_attached_file', 'cem.png'), (3, 1, 'mood', 'glad'), (4, 7, 'mood', 'calm');
+INSERT INTO postmeta VALUES (1, 6, '_attached_file', 'ida.png'), (2, 5, '_attached_file', 'cem.png'), (3, 1, 'mood', 'glad'), (4, 7, 'mood', 'calm'),
+    (5, 5, '_sizes', 'a:1:{s:4:"file";s:13:"cem-small.png";}');
 """
 pytestmark = pytest.mark.parametrize("engine", [pytest.param(name, marks=engines.needs(name)) for name in ("postgres", "mysql")], indirect=True)
 
@@ -42,6 +44,7 @@ def test_secrets_stay_out_of_the_export_and_the_erasure_takes_revisions_and_uplo
     assert {name: categories[name] for name in categories if name.startswith("usermeta")} == {
         "usermeta": "user", "usermeta_secrets": "user.authorization.credentials", "usermeta_name_first": "user.name.first"}
     assert "vossberg" not in mapping.read_text() and "first_name" not in agreement.read_text()
+    assert "CHECK: some values seem to list further files" in agreement.read_text()
     assert len(engines.drafted_statements(tmp_path)) == 1
     uploads.mkdir()
     for name in ("ida.png", "cem.png"):
@@ -64,15 +67,17 @@ def test_secrets_stay_out_of_the_export_and_the_erasure_takes_revisions_and_uplo
         assert [each.name for each in uploads.iterdir()] == ["cem.png"]
 
 
-def test_a_revision_that_the_apps_deletion_leaves_keeps_the_erasure_pending(engine, tmp_path):
-    database = engine.create(BLOG)
+@pytest.mark.parametrize("nobody", ["0", "NULL"])
+def test_a_revision_and_a_key_that_the_apps_deletion_leaves_keep_the_erasure_pending(engine, tmp_path, nobody):
+    database = engine.create(BLOG if nobody == "0" else BLOG.replace("post_author int NOT NULL", "post_author int").replace("(3, 0,", "(3, NULL,"))
     draft(engine, database, tmp_path)
     with engines.running_mirror(engine, database, tmp_path) as mirror:
         mirror.settle()
         engine.sql("""BEGIN; DELETE FROM postmeta WHERE post_id IN (1, 6); DELETE FROM posts WHERE post_author = 1 OR id = 4;
-                      DELETE FROM usermeta WHERE user_id = 1; DELETE FROM users WHERE id = 1; COMMIT""", database)
+                      DELETE FROM usermeta WHERE user_id = 1 AND umeta_id > 1; DELETE FROM users WHERE id = 1; COMMIT""", database)
         status = mirror.wait(lambda status: status["incomplete_erasures"] or status["outcomes"])
-        assert "posts" in str(status["erasures"]) and not status["outcomes"]
+        assert status["erasures"][0]["rows"].keys() == {name if engines.is_mysql(engine) else "public." + name for name in ("posts", "usermeta")}
+        assert not status["outcomes"] and not status["pauses"]
 
 
 def test_a_secret_under_a_personal_key_withholds_the_unrecognised_keys(engine, tmp_path):

@@ -6,6 +6,7 @@ import re
 import subprocess
 
 import pytest
+import yaml
 
 import engines
 from holdfast import BINARY, HANG_SECONDS, run

@@ -1,4 +1,4 @@
-"""Drafts from MySQL and MariaDB. The drafted statements run here without the mirror."""
+"""Drafts from MySQL and MariaDB, and runs what was drafted."""
 import json
 import re
 
@@ -18,8 +18,8 @@ SHOP = """
 SET sql_mode = '';
 CREATE TABLE addresses (id int PRIMARY KEY, street text, replaces int, FOREIGN KEY (replaces) REFERENCES addresses (id));
 CREATE TABLE users (ID bigint unsigned PRIMARY KEY, email varchar(99) UNIQUE, `key` text, is_admin tinyint(1), level tinyint(1), newsletter bit(1),
-                    role enum('member', 'admin'), settings json, born date, huge bigint unsigned, deleted_at datetime NOT NULL, seen_at timestamp NULL,
-                    avatar text, invited_by bigint unsigned, billing_address_id int, shipping_address_id int,
+                    role enum('member', 'admin'), settings json, born date, huge bigint unsigned, deleted_at datetime NOT NULL,
+                    seen_at timestamp NULL, avatar text, invited_by bigint unsigned, billing_address_id int, shipping_address_id int,
                     FOREIGN KEY (invited_by) REFERENCES users (ID), FOREIGN KEY (billing_address_id) REFERENCES addresses (id),
                     FOREIGN KEY (shipping_address_id) REFERENCES addresses (id));
 CREATE TABLE `order` (id binary(2) PRIMARY KEY, user_id bigint unsigned NOT NULL, FOREIGN KEY (user_id) REFERENCES users (ID));
@@ -27,7 +27,8 @@ CREATE TABLE payments (id int PRIMARY KEY, user_id bigint unsigned NOT NULL, ord
                        FOREIGN KEY (user_id) REFERENCES users (ID), FOREIGN KEY (order_id) REFERENCES `order` (id));
 CREATE TABLE comments (id int PRIMARY KEY, user_id bigint unsigned NOT NULL, parent_id int,
                        FOREIGN KEY (user_id) REFERENCES users (ID), FOREIGN KEY (parent_id) REFERENCES comments (id));
-CREATE TABLE logins (user_id bigint unsigned, `at``x` datetime, ip varchar(40) CHARSET latin1, FOREIGN KEY (user_id) REFERENCES users (ID) ON DELETE SET NULL);
+CREATE TABLE logins (user_id bigint unsigned, `at``x` datetime, ip varchar(40) CHARSET latin1,
+                     FOREIGN KEY (user_id) REFERENCES users (ID) ON DELETE SET NULL);
 CREATE VIEW names AS SELECT email FROM users;
 INSERT INTO addresses VALUES (1, 'Own Road', NULL), (2, 'Shared Road', NULL);
 INSERT INTO users VALUES (1, 'ida@example.org', 'k', 1, 3, 1, 'admin', '{}', '1990-00-00', 18446744073709551615, 0, NULL, '/a/ida.png', NULL, 1, 2),
@@ -84,6 +85,19 @@ def test_a_reader_gets_types_keys_and_an_erasure_in_the_order_of_the_foreign_key
     left = after_erasure(server, database, drafted_statements(tmp_path), 1, """SELECT ID, invited_by FROM users; SELECT street FROM addresses;
                          SELECT hex(id) FROM `order`; SELECT id FROM payments; SELECT id, parent_id FROM comments""")
     assert left.splitlines() == ["2|NULL", "Shared Road", "FF02", "2", "3|NULL"]
+
+
+def test_the_mirror_copies_every_drafted_type_and_runs_the_erasure(server, tmp_path):
+    database = server.create(SHOP)
+    draft(server.url(database), tmp_path, "--app", "app-us")
+    with engines.running_mirror(server, database, tmp_path) as mirror:
+        mirror.settle()
+        client = mirror.server.client("app-us")
+        export = client.call("GET", "/v1/subjects/1/export").body.decode()
+        assert all(value in export for value in ("18446744073709551615", "1990-00-00", "Own Road", "ff01", "198.51.100.1"))
+        assert client.call("DELETE", "/v1/subjects/1").status == 200
+        mirror.wait(lambda status: status["outcomes"])
+        assert server.sql("SELECT ID FROM users; SELECT street FROM addresses", database).splitlines() == ["2", "Shared Road"]
 
 
 def test_a_text_is_not_compared_with_a_number_and_binary_ids_are_hexadecimal(server, tmp_path):
