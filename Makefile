@@ -187,7 +187,8 @@ test-postgres18: quick deps-more
 test-mysql84: quick deps-more
 	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install MySQL 8.4 from conda-forge.' >&2; exit 1; }
 	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; micromamba create -q -y -p "$$prefix/env" -c conda-forge mysql-server=8.4 mysql-client=8.4; \
-	  HOLDFAST_FULL= HOLDFAST_MYSQL=$$prefix/env/bin tests/in_memory.sh $(PYTEST) -k mysql tests/e2e/imports
+	  HOLDFAST_FULL= HOLDFAST_MYSQL=$$prefix/env/bin tests/in_memory.sh $(PYTEST) -k mysql tests/e2e/imports; \
+	  HOLDFAST_FULL=1 HOLDFAST_MYSQL=$$prefix/env/bin $(PYTEST) tests/e2e/workloads/test_*mysql*.py
 
 test-kubernetes: build deps-kubernetes
 	$(PYTEST) -x tests/kubernetes

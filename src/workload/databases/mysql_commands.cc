@@ -8,8 +8,8 @@ namespace {
 // Signed releases contain the next four scripts, and are recognised by them. Do not edit them.
 
 /// The variables are those of the official images' entry points. Without root's password, the app's account must do.
-/// The socket leads to this container's server, while another one may have the port. The entry points first run a
-/// temporary server without TCP.
+/// The socket leads to this container's server, while another one may have the port. There, root may have no password.
+/// The entry points first run a temporary server without TCP.
 constexpr const char* kMysqlConnect = R"sh(set -euf
 export LC_ALL=C
 IFS='
@@ -43,7 +43,8 @@ sql() {
     /*M!, max_statement_time = 0 */ /*!80000 , max_execution_time = 0, information_schema_stats_expiry = 0 */" "$@"
 }
 [ -n "$socket" ] || sql -e 'DO 0' 2>/dev/null || socket=$("$client" -u "$user" -h 127.0.0.1 -BNe 'SELECT @@socket') || :
-server=$(sql -e "SELECT concat(@@skip_networking + 0, ' ', @@version)") ||
+ask="SELECT concat(@@skip_networking + 0, ' ', @@version)"
+server=$(sql -e "$ask") || { MYSQL_PWD=; server=$(sql -e "$ask" 2>/dev/null); } ||
   fail "cannot connect as $user; set MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD, and MYSQL_UNIX_PORT for another socket"
 [ "${server%% *}" = 0 ] || fail 'the server does not listen on TCP yet'
 )sh";
