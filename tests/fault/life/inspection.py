@@ -11,6 +11,7 @@ from model import Violation, items_in, people_in
 from workload_api import Gateway
 
 KEEP_SECONDS = 2 * 3600
+POLL_GAP = "the app gave another owner new rows at that time, which may have their content"
 WAIVERS = {f"mirror confirm {pause}" for pause in ("strangers", "unchecked", "other-people", "returned")}
 
 
@@ -28,11 +29,18 @@ class Inspection:
         for person in self.people.all:
             self.until(f"the erasure of {person.name}", lambda: self.people.read_receipt(person))
             if person.outcome not in (None, "checked") and not WAIVERS & self.operations.administrator.remedies.keys():
-                raise Violation(5, f"the erasure of {person.name} ended as {person.outcome}, although nobody waived its check")
+                self.require_poll_doubt(person)
             self.until(f"the vault and the app to agree on {person.name}", lambda: self.is_in_step(person), 3)
         self.until("the end of rights without an open ticket", self.staff.is_settled, 8)
         self.until("the snapshots to be read", self.read_snapshots, 4)
         self.verify()
+
+    def require_poll_doubt(self, person):
+        """A poll cannot rule out that others' new rows are copies of the deleted ones. This app copies none, so rule 2 applies."""
+        if not mariadb_cluster.IS_CHOSEN or person.outcome != "partly-checked" or self.site.mirror_status()["gaps"].keys() - {POLL_GAP}:
+            raise Violation(5, f"the erasure of {person.name} ended as {person.outcome}, although nobody waived its check")
+        self.model.checked[person.name] = time.time(), time.time()
+        self.model.partly_checked.add(person.name)
 
     def serves(self):
         answer = self.site.visit("version")

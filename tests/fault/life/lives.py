@@ -44,7 +44,9 @@ def live(options):
     folder = options.inside
     life = Life(folder, folder.parent / "images", options.seed[0], options.play, options.patience, not options.no_crowd)
     failure = life.run()
-    counts = life.counts + life.administrator.remedies + collections.Counter({"checked receipts": len(life.model.checked)})
+    lowered = len(life.model.partly_checked)
+    receipts = collections.Counter({"checked receipts": len(life.model.checked) - lowered, "partly checked receipts": lowered})
+    counts = life.counts + life.administrator.remedies + receipts
     (folder / "result.json").write_text(json.dumps([failure, counts]))
     os._exit(0)  # After a failure, other events are still under way.
 

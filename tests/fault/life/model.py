@@ -158,6 +158,7 @@ class Model:
         self.writes, self.numbers = [], itertools.count()
         self.app_losses, self.vault_losses = [], []
         self.checked = {}  # for each person, when their receipt was requested and received
+        self.partly_checked = set()  # those of them whose receipt only a poll has lowered
         self.snapshots = {}  # for each saved one, when it began
         self.gaps, self.rights = [], Rights()
         self.in_vault = set()  # whom the flow has served since the last loss of the vault
