@@ -52,8 +52,8 @@ def start_site(confined: Confined) -> tuple[HttpsPort, str]:
 
 
 def nginx_master(confined: Confined) -> int:
-    master, = (pid for pid in descendants(confined.process.pid) if program_of(pid).startswith("nginx: master"))
-    return int(master)
+    """A worker has the master's title at first, but is listed after it."""
+    return int(next(pid for pid in descendants(confined.process.pid) if program_of(pid).startswith("nginx: master")))
 
 
 def start_baseline(confined: Confined, port: HttpsPort, cleanup: contextlib.ExitStack) -> HttpsPort:
@@ -153,13 +153,13 @@ def start_fast_site(bench: Any, host: str, staff_paths: str, gateway: str, clean
     return confined, port
 
 
-def requests_per_cpu_second(site: tuple[Confined, HttpsPort]) -> float:
-    """The time is that of the gateway and its nginx, during one second of load on 32 connections."""
+def requests_per_cpu_second(site: tuple[Confined, HttpsPort], seconds: int) -> float:
+    """The time is that of the gateway and its nginx, under load on 32 connections."""
     confined, port = site
     processes = [confined.process.pid, *descendants(nginx_master(confined))]
     before = cpu_seconds(*processes)
-    report = subprocess.check_output(["wrk", "-t1", "-c32", "-d1s", "-H", f"Host: {port.host}", f"https://127.0.0.1:{port.number}{PUBLIC_PATH}"],
-                                     text=True, timeout=WAIT_SECONDS)
+    report = subprocess.check_output(["wrk", "-t1", "-c32", f"-d{seconds}s", "-H", f"Host: {port.host}",
+                                      f"https://127.0.0.1:{port.number}{PUBLIC_PATH}"], text=True, timeout=seconds + WAIT_SECONDS)
     assert "Non-2xx" not in report, report
     return int(re.findall(r"(\d+) requests in", report)[0]) / float(cpu_seconds(*processes) - before)
 
@@ -169,8 +169,12 @@ def measure_staff_paths(bench: Any) -> None:
     gateway = earlier if not earlier or os.path.isfile(earlier) else str(against.build_commit(against.resolve_commit(earlier)) / "bin/holdfast")
     with contextlib.ExitStack() as cleanup:
         sites = [start_fast_site(bench, "closed.localhost", STAFF_PATHS, "", cleanup), start_fast_site(bench, "open.localhost", "", gateway, cleanup)]
-        compare(bench, "https_staff_paths", "small requests on a public port with three staff paths", "requests/CPU s", requests_per_cpu_second,
-                sites, f"a port without them, on the gateway of {earlier or 'this build'}", reach=0.95)
+        work, seconds = "small requests on a public port with three staff paths", max(1, round(bench.seconds))
+        # Both ports are under load at once, so that other work on the machine affects them alike.
+        with concurrent.futures.ThreadPoolExecutor(len(sites)) as pool:
+            ours, baseline = zip(*[list(pool.map(lambda site: requests_per_cpu_second(site, seconds), sites)) for _ in bench.rounds(work)])
+        bench.table.row("https_staff_paths", work, "requests/CPU s", ours, f"a port without them, on the gateway of {earlier or 'this build'}",
+                        baseline, reach=0.95)
 
 
 def measure(bench: Any) -> None:
