@@ -420,6 +420,10 @@ def exercise_workloads(call, one, nobody):
     gateway.serve_reads(lambda: "a line")
     call(oracle, "POST", "/v1/workloads/site/output", "{}", JSON)
     gateway.stop()
+    with_rights = SECTION + STAFF_PORT.replace("rights: none", "rights: mirror") + KUBERNETES
+    one.adopt(version + 2, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 2}\n"), with_rights))
+    unknown = {"flow": "site", "purpose": "spam", "engineer": "employee 1", "account": "nobody"}
+    call(one.client("mailer"), "POST", "/v1/tickets", json.dumps(unknown), JSON)
 
 
 def exercise_private_parts(call, one, nobody):
@@ -467,6 +471,8 @@ def exercise_mirror(call, trustee, app, nobody):
         call(client, "POST", "/v1/mirror/reports", json.dumps(body), JSON)
     for client, body in ((nobody, {"holders": []}), (trustee, {"holders": []}), (app, {"holders": [7]}), (app, {"holders": ["7"]})):
         call(client, "POST", "/v1/mirror/rights", json.dumps(body), JSON)
+    for holders in ([], ["7"]):
+        call(app, "POST", "/v1/mirror/rights", json.dumps({"holders": holders}), {**JSON, "Idempotency-Key": "rights"})
     for client, count in ((nobody, 2), (app, 2), (trustee, "all"), (trustee, 1), (trustee, 2)):
         call(client, "POST", "/v1/mirror/confirmations", json.dumps({"pause": "returned", "count": count}), JSON)
 
