@@ -98,7 +98,8 @@ def measure(bench: Any) -> None:
     with mariadb.MariaDB(*mariadb.BINARY_LOG) as server, copied(bench, server, ROWS // 10) as (mirror, database):
         changes = [change_seconds(mirror, server, database, mark) for mark in range(20)]
     row = bench.table.row
-    row("mysql_copy", f"the mirror's CPU time for a first copy of {ROWS:,} rows from MariaDB", "s", [copy], "from PostgreSQL", [baseline], reach=1.5, less=True)
+    row("mysql_copy", f"the mirror's CPU time for a first copy of {ROWS:,} rows from MariaDB", "s", [copy], "from PostgreSQL", [baseline], reach=1.5,
+        less=True)
     row("mysql_memory", "its peak memory", "MB", [large], f"{ROWS // 10:,} rows", [small], reach=1.5, less=True)
     row("mysql_idle", "polling those rows while nothing changes, database and mirror together", "% of a core", [idle], reach=10, less=True)
     row("mysql_erasure", "the slowest of three erasures from the vault to the polled app", "s", [max(erasures)], reach=10, less=True)

@@ -4,15 +4,15 @@
 namespace holdfast::mirror {
 
 const SourceEngine& engine_of(Engine engine) {
-  static const PostgresEngine kPostgres;
-  static const mysql::MysqlEngine kMysql;
+  static const PostgresEngine postgres_engine;
+  static const mysql::MysqlEngine mysql_engine;
   switch (engine) {
     case Engine::postgres:
       break;
     case Engine::mysql:
-      return kMysql;
+      return mysql_engine;
   }
-  return kPostgres;
+  return postgres_engine;
 }
 
 }  // namespace holdfast::mirror

@@ -50,26 +50,34 @@ check("staff ask for rights, and for the staff port alone", { as: "party:support
   await ticketRow(page, "monthly figures").getByText("The staff port of “site” for support-ie").waitFor();
 });
 
-check("the approver sees the engineer and the account, approves one and refuses the other", { as: "party:oracle", path: "#/border" }, async (page) => {
-  const dialog = page.getByRole("dialog");
-  await ticketRow(page, "spam wave").getByRole("button", { name: /^Approve/ }).click();
-  await dialog.getByText(given.markup).waitFor();
-  assert.match(await dialog.innerText(), /Account: 12.*support-ie \(Ireland\).*order: approve ticket \d+ to administer site for 1h/s);
-  await picture(page, "approve");
-  await chooseKey(dialog, "oracle");
-  await dialog.getByRole("button", { name: "Sign and approve as oracle" }).click();
-  await ticketRow(page, "spam wave").getByText("The rights have not been granted yet").waitFor();
-  await reportRights("7", "12");
-  await ticketRow(page, "spam wave").getByText("The account has administrator’s rights").waitFor();
-  await ticketRow(page, "monthly figures").getByRole("button", { name: /^Refuse/ }).click();
-  await dialog.getByLabel("Reason").fill("not now");
-  await chooseKey(dialog, "oracle");
-  await dialog.getByRole("button", { name: "Sign and refuse as oracle" }).click();
-  await page.getByText(/You refused ticket/).waitFor();
-  await go(page, "#/workloads");
-  await page.getByText("administrator’s rights for account 12").waitFor();
-  await picture(page, "workloads");
-});
+check(
+  "the approver sees the engineer and the account, approves one and refuses the other",
+  { as: "party:oracle", path: "#/border" },
+  async (page) => {
+    const dialog = page.getByRole("dialog");
+    await ticketRow(page, "spam wave")
+      .getByRole("button", { name: /^Approve/ })
+      .click();
+    await dialog.getByText(given.markup).waitFor();
+    assert.match(await dialog.innerText(), /Account: 12.*support-ie \(Ireland\).*order: approve ticket \d+ to administer site for 1h/s);
+    await picture(page, "approve");
+    await chooseKey(dialog, "oracle");
+    await dialog.getByRole("button", { name: "Sign and approve as oracle" }).click();
+    await ticketRow(page, "spam wave").getByText("The rights have not been granted yet").waitFor();
+    await reportRights("7", "12");
+    await ticketRow(page, "spam wave").getByText("The account has administrator’s rights").waitFor();
+    await ticketRow(page, "monthly figures")
+      .getByRole("button", { name: /^Refuse/ })
+      .click();
+    await dialog.getByLabel("Reason").fill("not now");
+    await chooseKey(dialog, "oracle");
+    await dialog.getByRole("button", { name: "Sign and refuse as oracle" }).click();
+    await page.getByText(/You refused ticket/).waitFor();
+    await go(page, "#/workloads");
+    await page.getByText("administrator’s rights for account 12").waitFor();
+    await picture(page, "workloads");
+  },
+);
 
 check("the overseer learns of the open ticket, and of rights without one", { as: "party:treasury" }, async (page) => {
   await reportRights("7", "12", "13");
@@ -104,22 +112,29 @@ check("staff get a link to their port, and end the ticket", { as: "party:support
   await own.getByText("The rights have ended").waitFor({ state: "attached" });
 });
 
-check("the report says who, why, how long and who approved; only an auditor sees the name", { as: "party:treasury", path: "#/report" }, async (page) => {
-  const section = page.getByRole("region", { name: "Who could administer the app" });
-  await section.getByText(given.markup).first().waitFor();
-  assert.match(
-    await section.innerText(),
-    /support-ie\s+Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+not now.*but no ticket/s,
-  );
-  assert.match(await page.locator(".possible-transfers").innerText(), /Until .* administrators could.*without a ticket.*support-ie \(Ireland\) had a/s);
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: /JSON/ }).click()]);
-  await download.saveAs(join(given.folder, "report.json"));
-  await picture(page, "report");
-  await looksGood(page);
-  await page.getByLabel("Language", { exact: true }).selectOption("fr");
-  await page.getByText("Approuvé par oracle pour 1").waitFor();
-  await picture(page, "report-fr");
-});
+check(
+  "the report says who, why, how long and who approved; only an auditor sees the name",
+  { as: "party:treasury", path: "#/report" },
+  async (page) => {
+    const section = page.getByRole("region", { name: "Who could administer the app" });
+    await section.getByText(given.markup).first().waitFor();
+    assert.match(
+      await section.innerText(),
+      /support-ie\s+Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+not now.*but no ticket/s,
+    );
+    assert.match(
+      await page.locator(".possible-transfers").innerText(),
+      /Until .* administrators could.*without a ticket.*support-ie \(Ireland\) had a/s,
+    );
+    const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: /JSON/ }).click()]);
+    await download.saveAs(join(given.folder, "report.json"));
+    await picture(page, "report");
+    await looksGood(page);
+    await page.getByLabel("Language", { exact: true }).selectOption("fr");
+    await page.getByText("Approuvé par oracle pour 1").waitFor();
+    await picture(page, "report-fr");
+  },
+);
 
 check("the public sees the ticket without the name", { path: "#/report" }, async (page) => {
   await page.getByText("Only auditors see the name").first().waitFor();

@@ -100,7 +100,8 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
 function judgeTicketRequest(plan: Plan, entry: Entry): Code {
   const flow = flowNamed(plan, entry.flow);
   if (flow) return flow.to === entry.party ? judgeTerm(plan, flow, entry) : "recipient";
-  if (!plan.workloads.some((one) => one.name === entry.flow && (entry.staff ? staffPartiesOf : logReadersOf)(one).includes(entry.party))) return "recipient";
+  if (!plan.workloads.some((one) => one.name === entry.flow && (entry.staff ? staffPartiesOf : logReadersOf)(one).includes(entry.party)))
+    return "recipient";
   return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
 }
 

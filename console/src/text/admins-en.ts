@@ -58,7 +58,8 @@ export const admins = {
   },
   links: {
     title: "Open the staff port",
-    text: (expires: string, until: string) => `Each link works once, until ${expires}. You then stay signed in until the ticket ends, at the latest ${until}.`,
+    text: (expires: string, until: string) =>
+      `Each link works once, until ${expires}. You then stay signed in until the ticket ends, at the latest ${until}.`,
     open: (host: string) => `Open ${host}`,
   },
 
@@ -80,7 +81,8 @@ export const admins = {
     uncounted: (lastDay: string) =>
       `${lastDay ? `Until ${lastDay}, the app’s administrators could` : "The app’s administrators can"} read anybody’s data from any country, without a ticket or a log entry.`,
     unticketed: "An account had administrator’s rights without a ticket, and could read anybody’s data from any country.",
-    admitted: (party: string, countries: string) => `Staff of ${party} (${countries}) had a ticket to administer the app, and could read anybody’s data.`,
+    admitted: (party: string, countries: string) =>
+      `Staff of ${party} (${countries}) had a ticket to administer the app, and could read anybody’s data.`,
     title: "Who could administer the app",
     tickets: "Tickets for staff",
     text: "During a ticket, staff can read any data that the app holds. The log does not say whose data they opened. Names and places rest on their party’s word.",

@@ -15,7 +15,8 @@ export const admins: typeof english = {
     missing:
       "Ils n’ont pas besoin de ticket, car l’accord ne prévoit rien pour le personnel. Ils peuvent lire toute donnée, depuis tout pays, sans que cela soit compté.",
     who: (parties, approver, most) => `Le personnel de ${parties}, avec un ticket que ${approver} approuve pour ${most} au plus.`,
-    mirror: (delay) => `Le miroir accorde et retire leurs droits. Les ports de l’application se ferment si un retrait n’est pas confirmé sous ${delay}.`,
+    mirror: (delay) =>
+      `Le miroir accorde et retire leurs droits. Les ports de l’application se ferment si un retrait n’est pas confirmé sous ${delay}.`,
     noRights: "Un ticket n’ouvre que les ports du personnel. L’opérateur déclare que les ports publics n’ont aucun compte privilégié.",
     except: (accounts) => `Comptes de service qui gardent leurs droits sans ticket : ${accounts}.`,
   },
@@ -25,7 +26,8 @@ export const admins: typeof english = {
     keyboard: "L’ingénieur nommé dans un ticket est bien celui qui administre l’application, depuis le pays de sa partie.",
     roles: "La correspondance du miroir couvre tous les rôles privilégiés de l’application.",
     noRights: "Les ports publics n’ont aucun compte privilégié.",
-    uncounted: "Sans clause sur le personnel, les administrateurs de l’application peuvent lire toute donnée, depuis tout pays, sans que cela soit compté.",
+    uncounted:
+      "Sans clause sur le personnel, les administrateurs de l’application peuvent lire toute donnée, depuis tout pays, sans que cela soit compté.",
     open: "Pendant un ticket, le personnel peut lire toute donnée. Un accès qu’il laisse derrière lui, comme un jeton ou un mot de passe modifié, peut survivre au ticket.",
   },
 

@@ -231,9 +231,18 @@ export const findings = {
     ],
     "staff.delegated": ["Powers were delegated to staff", "{party} delegated to the key {key} until {until}."],
     "staff.admitted": ["Staff can administer the app", "Staff of {party} can read any data of “{workload}” until {until}, under ticket {ticket}."],
-    "staff.unticketed": ["An administrator had no ticket", "Accounts found with administrator’s rights in “{workload}” but no ticket: {count}, most recently on {last}. Anybody’s data may have been read. Ask the operator how they got the rights."],
-    "staff.unconfirmed": ["The app is closed to its users", "The ports of “{workload}” stay closed until the mirror confirms that every administrator has a ticket. The trustee must check the mirror."],
-    "staff.unwatched": ["The app’s administrators are not being checked", "The mirror has stopped reporting. Approved tickets give no rights, and rights without a ticket are not found or revoked."],
+    "staff.unticketed": [
+      "An administrator had no ticket",
+      "Accounts found with administrator’s rights in “{workload}” but no ticket: {count}, most recently on {last}. Anybody’s data may have been read. Ask the operator how they got the rights.",
+    ],
+    "staff.unconfirmed": [
+      "The app is closed to its users",
+      "The ports of “{workload}” stay closed until the mirror confirms that every administrator has a ticket. The trustee must check the mirror.",
+    ],
+    "staff.unwatched": [
+      "The app’s administrators are not being checked",
+      "The mirror has stopped reporting. Approved tickets give no rights, and rights without a ticket are not found or revoked.",
+    ],
     "rehearsal.allowed": ["A recovery rehearsal was allowed", "{party} was allowed to open a backup, with all of its data, until {until}."],
     "rehearsal.failed": ["A recovery rehearsal failed", "{party} could not recover the data from backup {backup}."],
     "handover.started": ["A handover to a new trustee was started", "{to} was given access to copy all of the data."],

@@ -257,10 +257,22 @@ export const findings: typeof english = {
       "{party} devait récupérer une nouvelle sauvegarde avant le {due}. Sans copie récente, remplacer le tiers de confiance contre son gré ferait perdre des données. L’équipe technique de cette partie peut en récupérer une.",
     ],
     "staff.delegated": ["Des pouvoirs ont été délégués", "{party} a délégué des pouvoirs à la clé {key} jusqu’au {until}."],
-    "staff.admitted": ["Du personnel peut administrer l’application", "Le personnel de {party} peut lire toute donnée de « {workload} » jusqu’au {until}, avec le ticket {ticket}."],
-    "staff.unticketed": ["Un administrateur n’avait pas de ticket", "Comptes trouvés avec les droits d’administrateur dans « {workload} », sans ticket : {count}, le dernier le {last}. Les données de quiconque ont pu être lues. Demandez à l’opérateur d’où venaient ces droits."],
-    "staff.unconfirmed": ["L’application est fermée à ses utilisateurs", "Les ports de « {workload} » restent fermés jusqu’à ce que le miroir confirme que chaque administrateur a un ticket. Le tiers de confiance doit vérifier le miroir."],
-    "staff.unwatched": ["Les administrateurs de l’application ne sont plus contrôlés", "Le miroir ne répond plus. Les tickets approuvés ne donnent aucun droit, et les droits sans ticket ne sont ni trouvés ni retirés."],
+    "staff.admitted": [
+      "Du personnel peut administrer l’application",
+      "Le personnel de {party} peut lire toute donnée de « {workload} » jusqu’au {until}, avec le ticket {ticket}.",
+    ],
+    "staff.unticketed": [
+      "Un administrateur n’avait pas de ticket",
+      "Comptes trouvés avec les droits d’administrateur dans « {workload} », sans ticket : {count}, le dernier le {last}. Les données de quiconque ont pu être lues. Demandez à l’opérateur d’où venaient ces droits.",
+    ],
+    "staff.unconfirmed": [
+      "L’application est fermée à ses utilisateurs",
+      "Les ports de « {workload} » restent fermés jusqu’à ce que le miroir confirme que chaque administrateur a un ticket. Le tiers de confiance doit vérifier le miroir.",
+    ],
+    "staff.unwatched": [
+      "Les administrateurs de l’application ne sont plus contrôlés",
+      "Le miroir ne répond plus. Les tickets approuvés ne donnent aucun droit, et les droits sans ticket ne sont ni trouvés ni retirés.",
+    ],
     "rehearsal.allowed": [
       "Un exercice de reprise a été autorisé",
       "{party} a reçu l’autorisation d’ouvrir une sauvegarde, avec toutes ses données, jusqu’au {until}.",

@@ -119,7 +119,7 @@ class QueryBuilder {
 
   std::string id_condition(const Path& path) {
     checks_people_ = true;
-    const std::string out = unprefixed_id(path, "JOIN") + " = $1";
+    std::string out = unprefixed_id(path, "JOIN") + " = $1";
     const SourceTable& table = source_.tables[last_.table];
     if (!source_.is_mysql() || id_columns_.size() > 1 || table.columns[id_columns_.front()].sql_type != "bytea")
       return out;
@@ -128,7 +128,7 @@ class QueryBuilder {
   }
 
   std::string key_value(const ProposedKey& key) {
-    const std::string value = key.columns.empty() ? whole_row() : composite(root_, key.columns);
+    std::string value = key.columns.empty() ? whole_row() : composite(root_, key.columns);
     if (!key.is_hashed) return value;
     return source_.is_mysql() ? fmt::format("left(sha2({}, 256), 32)", value)
                               : fmt::format("md5({}{})::uuid", value, key.columns.size() > 1 ? "" : "::text");

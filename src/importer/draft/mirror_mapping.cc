@@ -127,11 +127,10 @@ std::string source_terms(const Source& source, const std::string& container) {
   const std::string url = container.empty() ? source.url
                                             : fmt::format("{}://{}/{}", source.is_mysql() ? "mysql" : "postgres",
                                                           container, percent_encode(source.name));
-  const std::string out =
-      fmt::format("source: {}  # {}\n", yaml_text(url),
-                  !container.empty()  ? "as this container's superuser. This file is signed and public"
-                  : source.is_mysql() ? "the password comes from ?password-file=, ~/.my.cnf or MYSQL_PWD"
-                                      : "the password comes from PGPASSWORD or ~/.pgpass");
+  std::string out = fmt::format("source: {}  # {}\n", yaml_text(url),
+                                !container.empty()  ? "as this container's superuser. This file is signed and public"
+                                : source.is_mysql() ? "the password comes from ?password-file=, ~/.my.cnf or MYSQL_PWD"
+                                                    : "the password comes from PGPASSWORD or ~/.pgpass");
   if (source.is_mysql()) return out;
   // A slot's name must be unique among all databases of a server.
   std::string name = ("holdfast_" + Names().take(source.name, "data")).substr(0, 63);

@@ -226,17 +226,19 @@ void TableSync::note_checksum(const SourceRow& row, bool keeps_id) {
   if (!row.checksum.empty()) Checksums(state_, source_.tag()).note(row.id, checksum_of(row.checksum), keeps_id);
 }
 
+bool TableSync::reject_if_too_long(const SourceRow& row, std::int64_t attempts) {
+  if (row.subject.size() <= kIdBytesMax && row.key.size() <= kIdBytesMax) return false;
+  drop(row.id);
+  reject_row(state_, source_.tag(), row.id, attempts, {"record.large", "", "the subject id or the key is too long"});
+  return true;
+}
+
 Result<void> TableSync::take(SourceRow& row) {
   note_checksum(row, true);
   vouch_for(row.id);
   const Stored before = find(row.id);
   OutgoingRow out{row.id, {row.subject, row.key}, {}, {}, take_attempts(row.id)};
-  if (row.subject.size() > kIdBytesMax || row.key.size() > kIdBytesMax) {
-    drop(row.id);
-    reject_row(state_, source_.tag(), row.id, out.attempts,
-               {"record.large", "", "the subject id or the key is too long"});
-    return {};
-  }
+  if (reject_if_too_long(row, out.attempts)) return {};
   std::optional<Rejection> rejection;
   const bool is_people = source_.mapping().is_people;
   // A person's row has no record while it references somebody who is gone.

@@ -82,6 +82,7 @@ class TableSync {
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row);
   void note_checksum(const SourceRow& row, bool keeps_id);
+  bool reject_if_too_long(const SourceRow& row, std::int64_t attempts);
   bool is_withheld(SourceRow& row, const Stored& before);
   std::int64_t hash_of(const std::string& line) const { return (state_.hash(line) ^ format_) | 1; }
   void remember_traces(const SourceRow& row);

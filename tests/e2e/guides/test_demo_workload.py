@@ -37,7 +37,8 @@ def test_the_site_reaches_only_what_was_agreed(tmp_path_factory):
                 assert line, shown
                 shown += line
             link, authority = re.findall(r"https://desk\.localhost:\d+/\.holdfast/\S+", shown)[-1], next(temporary.glob("*/https-ca.crt"))
-            assert b"Django administration" in subprocess.check_output(["curl", "-fsSL", "--noproxy", "*", "--cacert", authority, "--cookie", "", link])
+            assert b"Django administration" in subprocess.check_output(["curl", "-fsSL", "--noproxy", "*", "--cacert", authority, "--cookie", "",
+                                                                        link])
         finally:
             demo.send_signal(signal.SIGINT)
             rest = demo.communicate(timeout=HANG_SECONDS)[0]

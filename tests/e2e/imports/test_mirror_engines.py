@@ -21,7 +21,9 @@ MISSING = postgres.MISSING or mariadb.MISSING
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
 
 
-@pytest.fixture(scope="module", params=["postgres", "mysql", "mysql-log"])
+# Other files cover PostgreSQL and the binary log in the shorter run.
+@pytest.fixture(scope="module", params=[pytest.param("postgres", marks=pytest.mark.full), "mysql",
+                                        pytest.param("mysql-log", marks=[] if mariadb.MYSQL else pytest.mark.full)])
 def engine(request):
     with open_engine(request.param) as one:
         yield one
@@ -154,8 +156,10 @@ def test_residue_and_moved_rows_lower_the_outcome(shop):
 
 
 def test_the_preview_names_rows_and_owners_and_the_guard_rolls_back(shop):
-    shop.sql("""UPDATE users SET friend = CASE id WHEN 6 THEN 5 END; ALTER TABLE users ADD FOREIGN KEY (friend) REFERENCES users (id) ON DELETE SET NULL;
-                ALTER TABLE users ADD boss int, ADD FOREIGN KEY (boss) REFERENCES users (id) ON DELETE CASCADE; UPDATE users SET boss = 1 WHERE id = 3""")
+    shop.sql("""UPDATE users SET friend = CASE id WHEN 6 THEN 5 END;
+                ALTER TABLE users ADD FOREIGN KEY (friend) REFERENCES users (id) ON DELETE SET NULL;
+                ALTER TABLE users ADD boss int, ADD FOREIGN KEY (boss) REFERENCES users (id) ON DELETE CASCADE;
+                UPDATE users SET boss = 1 WHERE id = 3""")
     shown = json.loads(run("mirror", "preview", 5, shop.mapping, "--json").stdout)
     assert sorted((row.pop("table").partition(".")[2], *row.values()) for row in shown["rows"]) == [
         ("lines", "deleted", 1, "5", "", "5:tea"), ("orders", "deleted", 1, "5", "", "5"),
@@ -209,7 +213,8 @@ def test_migrations_new_versions_restrictions_and_suspensions(shop):
     shop.start().wait()
     shop.sql("ALTER TABLE users ADD city text; UPDATE users SET city = 'Ulm'")
     shop.wait(lambda status: "the new column" in str(status["warnings"]))
-    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("      about: {", "      city: {type: text, category: user.content.public}\n      about: {")
+    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("      about: {",
+                                                                   "      city: {type: text, category: user.content.public}\n      about: {")
                       .replace("about: clear", "about: clear, city: clear"))
     shop.settle()
     assert shop.read(1)["users"]["city"] == "Ulm"
@@ -239,7 +244,8 @@ def random_statement(chance):
     """Few values, so that a row often returns to what an earlier read has seen."""
     n, other, name = chance.randint(1, 10), chance.randint(1, 10), chance.choice(["tea", "jam"])
     return chance.choice([
-        f"UPDATE users SET about = '{name}' WHERE id = {n}", f"UPDATE orders SET buyer = {other} WHERE id = {n}", f"DELETE FROM orders WHERE id = {n}",
+        f"UPDATE users SET about = '{name}' WHERE id = {n}", f"UPDATE orders SET buyer = {other} WHERE id = {n}",
+        f"DELETE FROM orders WHERE id = {n}",
         f"INSERT INTO orders VALUES ({n}, {other}, NULL)", f"INSERT INTO follows VALUES ({n}, {other})", f"DELETE FROM follows WHERE follower = {n}",
         f"INSERT INTO \"lines\" VALUES ({n}, '{name}', '{other}')", f"DELETE FROM \"lines\" WHERE order_id = {n} AND name = '{name}'"])
 
@@ -254,7 +260,8 @@ def test_random_changes_survive_kills_of_the_mirror_and_the_vault(shop):
         shop.sql(f"INSERT INTO users (id, email) VALUES ({1000 + kill}, 'leaver{kill}@example.org')")
         shop.wait()
         pause = "DO SLEEP(0.01)" if is_mysql else "SELECT pg_sleep(0.01)"
-        with subprocess.Popen([*shop.client(), *go_on], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, text=True) as app:
+        with subprocess.Popen([*shop.client(), *go_on], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                              text=True) as app:
             app.stdin.write("".join(f"{random_statement(chance)}; {pause};\n" for _ in range(150)))
             app.stdin.close()
             shop.erase(1000 + kill)

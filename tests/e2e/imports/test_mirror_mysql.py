@@ -36,13 +36,18 @@ def refusal(shop):
     return done.stderr
 
 
+def session_of(shop, condition):
+    return shop.sql(f"SELECT id FROM information_schema.processlist WHERE user = '{shop.user}' AND {condition} ORDER BY 1 DESC LIMIT 1")
+
+
 def map_staff(shop, *statements):
     """People with texts for ids, in a table of their own."""
     shop.sql("CREATE TABLE staff (id varchar(20) COLLATE utf8mb4_0900_bin PRIMARY KEY)" if MYSQL
              else "CREATE TABLE staff (id varchar(20) COLLATE utf8mb4_nopad_bin PRIMARY KEY)")
     head = shop.mapping.read_text().partition("collections:")[0]
     shop.mapping.write_text(head + "collections:\n  users: " + json.dumps(
-        {"table": "staff", "subject": "t.id", "fields": {"about": "t.id"}, "people": {"erase": {"sql": [*statements, "DELETE FROM staff WHERE id = $1"]}}}))
+        {"table": "staff", "subject": "t.id", "fields": {"about": "t.id"},
+         "people": {"erase": {"sql": [*statements, "DELETE FROM staff WHERE id = $1"]}}}))
 
 
 @pytest.mark.parametrize("condition", ["user_id = $1", "$1 IN (user_id)"])
@@ -120,7 +125,7 @@ def slow_comparison(shop):
     command = [BINARY, "mirror", "compare", shop.mapping, "--dir", shop.server.dir, "--as", "app-us"]
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as compare:
         try:
-            shop.server.wait_for(lambda: shop.sql(f"SELECT 1 FROM information_schema.processlist WHERE user = '{shop.user}' AND state = 'User sleep'"))
+            shop.server.wait_for(lambda: session_of(shop, "state = 'User sleep'"))
             yield compare
         finally:
             compare.kill()
@@ -156,19 +161,22 @@ def test_types_and_keys_arrive_as_they_are_stored(shop):
     terms = ", ".join(f"{name}: {{type: {kind}, category: user.content.public}}" for name, kind in fields.items())
     shop.server.adopt(2, edit=lambda text: with_shop(text).replace("{at: {type: time, category: user.content.public}}", f"{{{terms}}}")
                       .replace("orders: {at: clear}", "orders: {" + ", ".join(f"{name}: clear" for name in fields) + "}"))
-    shop.sql("""CREATE TABLE `odd-name` (id binary(2), day date, buyer bigint unsigned, big bigint unsigned, price decimal(9, 2), ratio double, flag bool,
+    shop.sql("""CREATE TABLE `odd-name` (id binary(2), day date, buyer bigint unsigned, big bigint unsigned, price decimal(9, 2),
+                  ratio double, flag bool,
                   bits bit(10), born date, seen datetime(3), paid_at timestamp NULL, data json, raw blob, kind enum('a', 'b'),
                   latin varchar(9) CHARACTER SET latin1, PRIMARY KEY (day, id));
                 INSERT INTO `odd-name` VALUES (x'5c00', '2026-01-01', 1, 18446744073709551615, 1.50, 1e-7, true, b'1000000001', '1990-02-03',
                   '2026-07-01 12:00:00.250', '2026-07-01 12:00:00', '{"a": [1]}', x'00ff', 'b', 'Zoë');
                 INSERT INTO `odd-name` (id, day, buyer) VALUES (x'ff09', '0000-00-00', 2)""")
-    shop.edit("orders: {table: orders, subject: t.buyer, key: t.id}", "orders: {table: odd-name, subject: t.buyer, key: t.id, fields: {paid: t.paid_at}}")
+    shop.edit("orders: {table: orders, subject: t.buyer, key: t.id}",
+              "orders: {table: odd-name, subject: t.buyer, key: t.id, fields: {paid: t.paid_at}}")
     shop.edit("erasures-per-hour", "timezone: Europe/Berlin\nerasures-per-hour")
     assert "convert it, as in HEX(t.id)" in refusal(shop)
     shop.edit("key: t.id, fields", "key: HEX(t.id), fields")
     shop.start().settle()
     assert shop.read(1)["orders"] == [{
-        "big": "18446744073709551615", "price": "1.5", "ratio": 1e-7, "flag": True, "bits": 513, "born": "1990-02-03", "seen": "2026-07-01T10:00:00.250Z",
+        "big": "18446744073709551615", "price": "1.5", "ratio": 1e-7, "flag": True, "bits": 513, "born": "1990-02-03",
+        "seen": "2026-07-01T10:00:00.250Z",
         "paid": "2026-07-01T12:00:00.000Z", "data": {"a": [1]}, "raw": "AP8=", "kind": "b", "latin": "Zoë"}]
     shop.sql("UPDATE `odd-name` SET latin = 'ZOE' WHERE buyer = 1; DELETE FROM `odd-name` WHERE buyer = 2")
     shop.settle()
@@ -251,7 +259,8 @@ def make_certificate(folder, name):
 
 def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
     def connects(url):
-        (tmp_path / "mirror.yaml").write_text(f"mirror: 1\nsource: {url}\ncollections: {{users: {{table: u, subject: t.id, people: {{erase: by hand}}}}}}")
+        (tmp_path / "mirror.yaml").write_text(f"mirror: 1\nsource: {url}\n"
+                                              "collections: {users: {table: u, subject: t.id, people: {erase: by hand}}}")
         done = run("mirror", "preview", 1, tmp_path / "mirror.yaml", check=False)
         assert PASSWORD not in done.stdout + done.stderr
         return done.returncode == 0 or re.search(r"cli\.mysql\.(\w+)", done.stderr)[1]
@@ -265,7 +274,8 @@ def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
         url = server.url(name, "secure").replace("127.0.0.1", "localhost")
         assert connects(server.url(name) + "?ssl-mode=disabled") is True
         assert [connects(url + query) for query in ("", "?ssl-mode=REQUIRED", f"?ssl-ca={own}", f"?ssl-ca={other}", "?ssl-mode=verify_identity",
-                                                    "?ssl-mode=disabled", "?sslmode=require")] == [True, True, True, "connect", "connect", "login", "url"]
+                                                    "?ssl-mode=disabled", "?sslmode=require")] == [True, True, True, "connect", "connect", "login",
+                                                                                                   "url"]
         assert connects(url.replace("localhost", "127.0.0.1") + f"?ssl-ca={own}") == "connect"
         bare = server.url(name, password=None).replace("mysql:", "mariadb:")
         assert (connects(bare), connects(f"{bare}?password-file={tmp_path}/password")) == ("login", True)
@@ -306,6 +316,6 @@ def test_the_binary_log_delivers_without_a_poll_and_its_loss_loses_nothing(tmp_p
         status = json.loads(run("mirror", "status", shop.mapping, "--json").stdout)
         assert status["current_at_ms"] < polled_at + 1500 and status["poll_ms"] >= 100_000_000
         arrives("INSERT INTO wide (buyer, id, name) VALUES (3, 1, 'é')", lambda: shop.read(3)["orders"])
-        reader = shop.sql(f"SELECT id FROM information_schema.processlist WHERE user = '{shop.user}' AND command LIKE 'Binlog%' ORDER BY 1 DESC LIMIT 1")
+        reader = session_of(shop, "command LIKE 'Binlog%'")
         arrives(f"KILL {reader}; DELETE FROM wide", lambda: not shop.read(3)["orders"])
         shop.settle()

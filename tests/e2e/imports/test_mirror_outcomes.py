@@ -56,7 +56,8 @@ def test_names_and_unmapped_ids_are_searched_for(shop):
 
 def test_a_user_name_that_the_mapping_lacks_lowers_the_outcome(postgres, tmp_path):
     with Shop(postgres, Holdfast(tmp_path)) as shop:
-        shop.sql("UPDATE users SET friend = NULL; DELETE FROM follows; DELETE FROM lines; ALTER TABLE users ADD username text; GRANT pg_read_all_data TO mirror")
+        shop.sql("UPDATE users SET friend = NULL; DELETE FROM follows; DELETE FROM lines;"
+                 "ALTER TABLE users ADD username text; GRANT pg_read_all_data TO mirror")
         assert outcome_after(shop.start(), "DELETE FROM users WHERE id = 1") == "partly-checked"
         assert set(shop.wait()["gaps"]) == {"public.users.username is not mapped as a user name"}
         shop.kill()

@@ -167,7 +167,8 @@ def test_the_app_neither_sees_nor_sets_the_cookie(desk):
 def test_a_script_works_through_the_port_and_the_border_stays(desk, tmp_path):
     def curl(*words, **options):
         return subprocess.run(["curl", "-fsS", "--noproxy", "*", "--cacert", desk.certificates.ca, "--connect-to", "::127.0.0.1:",
-                               "--cookie", tmp_path / "jar", "--cookie-jar", tmp_path / "jar", *words], capture_output=True, check=True, **options).stdout
+                               "--cookie", tmp_path / "jar", "--cookie-jar", tmp_path / "jar", *words], capture_output=True, check=True,
+                              **options).stdout
     ticket, data = desk.ticket(), os.urandom(1 << 20)
     cookie, url = desk.sign_in(ticket), f"https://{DESK}:{desk.numbers['desk']}/"
     curl("--location", desk.open(ticket).stdout.strip())

@@ -12,7 +12,8 @@ from holdfast import BINARY, ROOT, SIGNERS, run
 from leaks.routes import documented_operations
 from reconnecting import ReconnectingClient
 
-from .agreement import DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, add_staff, extend, make_versions, text_of
+from .agreement import (DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, add_staff, extend,
+                        make_versions, text_of)
 from .observations import Normaliser, count_refusals, describe, find_difference
 from .requests import JSON, Requests
 from .secrets import BYSTANDERS, ERASED, RESTRICTED, VICTIMS, WAVERER, Record, Secrets, ordinary_record

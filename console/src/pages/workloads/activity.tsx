@@ -139,7 +139,8 @@ export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
               <li key={ticket}>
                 <a href={linkTo("border")}>{tickets.name(ticket)}</a>
                 {colon}
-                {plain(engineer)} ({plain(party)}) · {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : t.logs.name} · {tickets.states[state]}
+                {plain(engineer)} ({plain(party)}) · {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : t.logs.name} ·{" "}
+                {tickets.states[state]}
               </li>
             ))}
           </ul>
