@@ -46,6 +46,10 @@ bool names_user_name(const std::string& column) {
 
 bool names_id(const std::string& column) { return importer::draft::identified_by(column).has_value(); }
 
+bool lists_personas(const std::string& table) {
+  return importer::draft::is_identity_noun(importer::draft::table_noun(table));
+}
+
 bool names_row_of(const std::string& column, const std::string& table) {
   const importer::draft::Words words = importer::draft::linked_words(column);
   return !words.empty() && importer::draft::is_same_noun(words.back(), importer::draft::table_noun(table));

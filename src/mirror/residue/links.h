@@ -32,6 +32,8 @@ bool holds_user_names(const std::string& column);
 bool names_user_name(const std::string& column);
 /// True for a name such as "entity_id". A text column with another name is not taken for a link.
 bool names_id(const std::string& column);
+/// True for a table such as "actors", whose rows stand for people even if the mapping lacks it.
+bool lists_personas(const std::string& table);
 /// True for a column such as "post_id" and a table such as "posts".
 bool names_row_of(const std::string& column, const std::string& table);
 

@@ -186,11 +186,11 @@ class ResiduePass {
     const char* const cast = link.is_integer || mapping_.engine() == Engine::mysql ? "" : "::text";
     const std::string value = "c." + quote_identifier(link.name) + cast;
     std::string is_missing, has_text;
-    bool leads_to_mapped_table = false;
+    bool leads_to_people = false;
     for (const IdColumn& key : primary_keys_) {
       if (key.is_integer != link.is_integer || !names_row_of(link.name, key.table)) continue;
       if (scope_.people_tables.contains(key.table)) return {};  // The search for the person's id has covered it.
-      leads_to_mapped_table = leads_to_mapped_table || scope_.mapped_tables.contains(key.table);
+      leads_to_people = leads_to_people || scope_.mapped_tables.contains(key.table) || lists_personas(key.table);
       is_missing += fmt::format(" AND NOT EXISTS (SELECT 1 FROM {} p WHERE p.{}{} = {})", key.from,
                                 quote_identifier(key.name), cast, value);
     }
@@ -198,7 +198,7 @@ class ResiduePass {
       if (!names_id(column.name))
         has_text += fmt::format(" OR {} <> ''", as_text(mapping_.engine(), "c." + quote_identifier(column.name)));
     }
-    if (!leads_to_mapped_table || has_text.empty()) return {};
+    if (!leads_to_people || has_text.empty()) return {};
     const Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
       HF_TRY(const auto rows,
              source.query(fmt::format("SELECT count(*) FROM {} c WHERE {} {} AND (false{}){}", link.from, value,
