@@ -13,6 +13,7 @@ import {
 import { linkedFiles } from "./files";
 import { canOpenEscrow, escrowedCategories, holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
+import { staffPartiesOf } from "./workloads";
 
 /** How much of a value a party learns, in ascending order. */
 const LEVELS = ["redacted", "aggregate", "token", "generalised", "clear"];
@@ -82,6 +83,9 @@ function outletsOf(plan: Plan): Outlet[] {
   for (const workload of plan.workloads) {
     for (const { category, form } of holdingsOf(plan, workload))
       for (const to of receiversOf(plan, workload)) out.push({ to, category, level: levelOf(form), isCounted: false });
+    // A request for rights is refused if the vault does not know its account, and auditors see the account.
+    if (workload.staff?.hasRights)
+      for (const to of [...staffPartiesOf(workload), ...plan.auditors]) out.push({ to, category: plan.idCategory, level: CLEAR, isCounted: false });
   }
   return out;
 }
