@@ -24,6 +24,8 @@ OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|hol
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|resources\.(limits|requests)|service\.(name|port\.name|port\.number)"
                             r"|(docker|podman)\.sock|loadbalancer\.server\.port|(fullchain|privkey)\.pem|state\.db|toc\.dat|workload\.yaml"
+                            r"|cgroup\.procs|trusted\.delegate|kernel\.\w+|io\.containerd\.image\.name|compose\.holdfast\.yaml|providers\.file|tls\.options"
+                            r"|traefik\.enable|staff\.(admitted|unconfirmed|unticketed|unwatched)"
                             r"|border\.failed|cgroup\.(events|freeze)|freezer\.state|changes\.trustee|escrow\.lock|next\.signed)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
@@ -43,6 +45,8 @@ SAYS = {
     "agreement.convert.timezone": "expected the time zone of old values that have none (UTC or an offset such as +02:00), on a time field",
     "agreement.findings.many": "there are more findings than are shown; fix these first and check again",
     "agreement.party.contact": "the contact is empty, too long, not a single plain line, or not an acceptable URL",
+    "agreement.workload.staff": "a term of staff access is not valid, or contradicts another; the message says which",
+    "workload.rights": "the entry does not fit a ticket, the mirror's party or the rights that the log knows; the message says why",
     "agreement.display.name": "a display name is empty, too long, or not a single plain line",
     "agreement.display.language": "a display name has no language, too many, or a key that is not a two-letter language code",
     "agreement.party.name": "the legal name is empty, too long, or not a single plain line",
