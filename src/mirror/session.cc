@@ -95,6 +95,7 @@ Result<void> Session::check_everything(bool is_asked) {
   const auto begun = Clock::now();
   HF_TRY(const Slot slot, check_source());
   if (state_.setting("repair").text == "asked") return restart("a repair was requested");
+  if (has_caught_up_ && Clock::now() >= next_listing_) return restart("trying again to list the vault's records");
   mirror_.health.poll_ms = feed_->interval().count();
   HF_TRY(mirror_.health.attention, find_new_tables(control_, state_, mirror_.mapping, catalogue_));
   if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);

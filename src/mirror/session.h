@@ -133,6 +133,7 @@ class Session {
   UnixMillis requesters_read_at_ = 0;    ///< the state has the rows that people with earlier requests had then
   UnixMillis poll_rests_until_ = 0;      ///< before this, no erasure brings a long poll forward
   std::set<std::string> copied_people_;  ///< ahead of the running copy
+  Clock::time_point next_listing_ = Clock::time_point::max();  ///< set if the vault has refused one
   bool is_settled_ = false, is_partial_ = false, is_poll_due_ = false;
   bool is_copying_ = false;
   const TableSync* polled_table_ = nullptr;  ///< whose statement is running

@@ -96,8 +96,9 @@ Result<void> Session::list_vault(bool of_people) {
     const bool needs_list = state_.setting("position").is_null || Restoration(state_).is_from_snapshot();
     if (listed.error().code != Code::refused || needs_list) return tl::unexpected<Error>(listed.error());
     // A suspended party can still deposit.
+    next_listing_ = Clock::now() + std::chrono::minutes(1);
     const std::string warning =
-        "the vault may have records that the database lacks; restart the mirror when it may list them: " +
+        "the vault may have records that the database lacks; the mirror tries to list them once a minute: " +
         listed.error().what;
     if (std::ranges::count(mirror_.health.warnings, warning) == 0) mirror_.health.warnings.push_back(warning);
     return {};

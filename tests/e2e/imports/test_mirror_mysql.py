@@ -224,6 +224,21 @@ def test_a_restart_and_a_lower_counter_make_a_missing_person_wait(tmp_path):
         assert shop.start().pauses()["missing-people"] == 1
 
 
+@pytest.mark.full
+def test_a_comparison_that_a_suspension_has_stopped_ends_after_it(tmp_path):
+    def order(verb):
+        shop.server.cli(verb, "app-us", "--key", shop.server.folder / "treasury.key", profile="treasury")
+
+    with MariaDB() as own, MysqlShop(own, Holdfast(tmp_path)) as shop:
+        shop.start().wait()
+        own.stop()
+        order("suspend")
+        own.start()
+        shop.wait(lambda status: status["restoring"] and "may have records that the database lacks" in str(status["warnings"]))
+        order("resume")
+        shop.wait(lambda status: not status["restoring"] and "may have records" not in str(status["warnings"]))
+
+
 def test_the_printed_grants_suffice_and_hidden_tables_lower_the_outcome(shop):
     shop.sql(f"DROP USER {shop.user}")
     created = re.findall(r"^(?:CREATE|GRANT) .*;", refusal(shop), re.M)
