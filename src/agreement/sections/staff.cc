@@ -12,7 +12,6 @@ namespace holdfast::agreement {
 namespace {
 
 constexpr std::size_t kStaffPathsMax = 32, kStaffPathBytesMax = 200, kExceptedAccountsMax = 16;
-constexpr std::string_view kStaffCode = "agreement.workload.staff";
 
 void read_confirm_within(const Node& node, StaffAccess& out, Findings& findings) {
   constexpr std::string_view kExpected = "a duration from 1m to 24h, such as 5m";
@@ -30,7 +29,8 @@ void read_excepted_accounts(const Node& node, StaffAccess& out, Findings& findin
   if (node.items.size() > kExceptedAccountsMax)
     return findings.add("agreement.term.many", node.at, fmt::format("at most {} accounts", kExceptedAccountsMax));
   each_text(node, kExpected, true, findings, [&](const Node& item) {
-    if (item.text.empty() || !is_plain_line(item.text)) add_expected(kStaffCode, item, kExpected, findings);
+    if (item.text.empty() || !is_plain_line(item.text))
+      add_expected("agreement.workload.staff", item, kExpected, findings);
     out.except.push_back(item.text);
   });
   std::ranges::sort(out.except);
@@ -41,12 +41,14 @@ void read_staff_rights(const Terms& terms, StaffAccess& out, Draft& draft) {
       "'mirror' if the mirror grants and revokes them, or 'none' if the public ports have no privileged accounts";
   const Node* const rights = terms.required("rights", kExpected);
   out.has_rights = rights && rights->text == "mirror";
-  if (rights && !out.has_rights && rights->text != "none") add_expected(kStaffCode, *rights, kExpected, draft.findings);
+  if (rights && !out.has_rights && rights->text != "none")
+    add_expected("agreement.workload.staff", *rights, kExpected, draft.findings);
   if (out.has_rights && !draft.plan.mirrored_by)
-    draft.findings.add(kStaffCode, rights->at, "the agreement names no mirror; add 'mirrored-by' to 'subjects'");
+    draft.findings.add("agreement.workload.staff", rights->at,
+                       "the agreement names no mirror; add 'mirrored-by' to 'subjects'");
   for (const char* const name : {"except", "confirm-within"}) {
     if (const Node* const term = terms.optional(name); term && rights && rights->text == "none")
-      draft.findings.add(kStaffCode, term->at, fmt::format("'{}' needs 'rights: mirror'", name));
+      draft.findings.add("agreement.workload.staff", term->at, fmt::format("'{}' needs 'rights: mirror'", name));
   }
   if (const Node* const term = terms.optional("except")) read_excepted_accounts(*term, out, draft.findings);
   if (const Node* const term = terms.optional("confirm-within")) read_confirm_within(*term, out, draft.findings);
@@ -81,7 +83,7 @@ void read_staff_access(const Node& node, Workload& workload, Draft& draft) {
   const Terms terms(node, "staff access",
                     {"to", "use", "approved-by", "for-at-most", "rights", "except", "confirm-within"}, draft.findings);
   StaffAccess& out = workload.staff.emplace();
-  read_workload_tickets(terms, node.at, workload.name, kStaffCode, out, draft);
+  read_workload_tickets(terms, node.at, workload.name, "agreement.workload.staff", out, draft);
   if (terms.is_map()) read_staff_rights(terms, out, draft);
   if (draft.findings.count() != findings_before) out.readers.clear();
 }
@@ -103,7 +105,7 @@ void read_staff_paths(const Node& node, HttpsTerms& out, Findings& findings) {
 
 void check_staff_access(const Workload& workload, Draft& draft) {
   const auto add = [&draft](std::uint32_t line, std::string what) {
-    draft.findings.add(kStaffCode, {line, 1}, std::move(what));
+    draft.findings.add("agreement.workload.staff", {line, 1}, std::move(what));
   };
   for (const PublishedPort& port : workload.ports) {
     if (!port.is_staff) continue;
