@@ -151,7 +151,6 @@ void add_ticket(CLI::App& program, Session& session) {
   const auto listing = std::make_shared<CounterOptions>();
   CLI::App* asks =
       add_command(*group, session, "ask", "Request a ticket for temporary access to a flow or a workload",
-                  "  holdfast ticket ask support --purpose 'a lost login' --as bytedance\n"
                   "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance\n"
                   "  holdfast ticket ask site --account 12 --engineer 'Ana Ruiz' --purpose 'spam wave' --as support-us",
                   [&session, asking] { return ask(*asking, session.json); });
