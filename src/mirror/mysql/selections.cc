@@ -140,7 +140,9 @@ Result<std::vector<Row>> MysqlEngine::group_by_id(Connection& source, const std:
 /// It has 60 bits. QUOTE keeps NULL, and the border between two values, from looking like anything else.
 std::string MysqlEngine::hash_sql(std::span<const std::string> values) const {
   std::string list;
-  for (const std::string& value : values) list += fmt::format(", QUOTE(CAST({} AS BINARY))", value);
+  // MySQL's QUOTE refuses bytes that are not UTF-8, whereas every byte is a character of latin1.
+  for (const std::string& value : values)
+    list += fmt::format(", QUOTE(CONVERT(CAST({} AS BINARY) USING latin1))", value);
   return fmt::format("CAST(CONV(LEFT(MD5(CONCAT_WS(','{})), 15), 16, 10) AS SIGNED)", list);
 }
 
