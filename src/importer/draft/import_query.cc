@@ -135,7 +135,10 @@ class QueryBuilder {
   }
 
   std::string field_value(const ProposedField& field) {
-    return field.is_reference() ? person(field.person, "LEFT JOIN") : column(root_, field.column);
+    if (field.is_reference()) return person(field.person, "LEFT JOIN");
+    // MySQL sends a BIT in bytes or in digits, depending on the query around it.
+    const bool is_bit = source_.is_mysql() && source_.tables[root_.table].columns[field.column].sql_type == "bit";
+    return column(root_, field.column) + (is_bit ? " + 0" : "");
   }
 
   void add_output(const std::string& value, const std::string& name) {
