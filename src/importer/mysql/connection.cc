@@ -119,7 +119,7 @@ class HeldRows {
   static constexpr std::size_t kNull = std::string_view::npos;
 
   void append(const MYSQL_FIELD& field, std::string_view value) {
-    // An expression of the type BIT arrives in digits, and a column in bytes.
+    // A column of the type BIT arrives in bytes. The servers differ about an expression, so add 0 to one.
     if (field.type == MYSQL_TYPE_BIT && field.org_name_length > 0) {
       std::uint64_t number = 0;
       for (const char byte : value) number = number << 8 | static_cast<unsigned char>(byte);
@@ -298,6 +298,7 @@ Result<std::vector<postgres::SourceColumn>> Connection::describe(const std::stri
   for (const MYSQL_FIELD& field : std::span(mysql_fetch_fields(response.get()), mysql_num_fields(response.get()))) {
     const TypeKind kind = kind_of(field);
     out.push_back({.name = field.name, .sql = "", .type_name = std::string(type_name_of(kind)), .kind = kind});
+    if (field.type == MYSQL_TYPE_BIT) out.back().type_name = "bit";
     out.back().has_casts = false;
   }
   return out;

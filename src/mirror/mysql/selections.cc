@@ -148,6 +148,7 @@ std::string MysqlEngine::hash_sql(std::span<const std::string> values) const {
 
 /// A zero date stands for none. A TIMESTAMP is an instant, which the session prints in UTC.
 std::string MysqlEngine::printed_sql(const importer::postgres::SourceColumn& column) const {
+  if (column.type_name == "bit") return enclosed(column.sql + " + 0");
   const bool is_instant = column.kind == TypeKind::timestamptz;
   if (!is_instant && column.kind != TypeKind::date && column.kind != TypeKind::timestamp) return column.sql;
   const std::string text = as_text(Engine::mysql, column.sql);

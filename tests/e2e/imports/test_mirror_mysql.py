@@ -169,7 +169,7 @@ def test_types_and_keys_arrive_as_they_are_stored(shop):
                   '2026-07-01 12:00:00.250', '2026-07-01 12:00:00', '{"a": [1]}', x'00ff', 'b', 'Zoë');
                 INSERT INTO `odd-name` (id, day, buyer) VALUES (x'ff09', '0000-00-00', 2)""")
     shop.edit("orders: {table: orders, subject: t.buyer, key: t.id}",
-              "orders: {table: odd-name, subject: t.buyer, key: t.id, fields: {paid: t.paid_at}}")
+              "orders: {table: odd-name, subject: t.buyer, key: t.id, fields: {paid: t.paid_at, bits: t.bits}}")
     shop.edit("erasures-per-hour", "timezone: Europe/Berlin\nerasures-per-hour")
     assert "convert it, as in HEX(t.id)" in refusal(shop)
     shop.edit("key: t.id, fields", "key: HEX(t.id), fields")
