@@ -21,7 +21,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-wordpress deps-wordpress test-wordpress demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -29,6 +29,7 @@ help:
 	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
 	@echo 'make demo-kubernetes [KEEP=1]   the same site in a Kubernetes cluster whose only exit is the gateway; as root, with micromamba'
 	@echo 'make demo-gitea [KEEP=1] [CLEAN_UP=0]   export and erasure of rows and uploads in an unmodified Gitea; as root, with micromamba'
+	@echo 'make demo-wordpress    export, erasure, tickets and a restore in an unmodified WordPress with MariaDB; as root, with micromamba'
 	@echo 'make demo-succession   a refused rollback, a handover to another trustee, and a recovery from escrow'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make test              the unit tests, and one end-to-end path through each capability that needs neither Ceph nor a cluster'
@@ -41,6 +42,7 @@ help:
 	@echo 'make test-warnings     compiles the program and its tests with g++, and fails on a warning'
 	@echo 'make test-kubernetes   the Kubernetes demo, a Helm chart, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
+	@echo 'make test-wordpress    the WordPress demo; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test-systemd      an upgrade from the last release, reboots and renewals under systemd; EARLIER_DEB= and DEB= name packages; as root'
 	@echo 'make test-stock-host   the bundle in an emulated Debian 13 with AppArmor and ufw, and a power cut; as root'
@@ -132,7 +134,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-mysql84 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-wordpress test-postgres18 test-mysql84 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -195,6 +197,9 @@ test-kubernetes: build deps-kubernetes
 
 test-gitea: deps-test deps-gitea
 	$(PYTEST) -x tests/gitea
+
+test-wordpress: deps-test deps-wordpress
+	$(PYTEST) -x tests/wordpress
 
 test-packages:
 	@$(MAKE) --no-print-directory test-image
@@ -301,6 +306,14 @@ deps-gitea: quick
 demo-gitea: deps-gitea
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' CLEAN_UP='$(CLEAN_UP)' PYTHONPATH=examples/workload \
 	  $(PYTHON) -B -u examples/gitea/gitea_demo.py build/quick/bin/holdfast
+
+deps-wordpress: quick
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver ffmpeg python3-aiosmtpd)
+	@PYTHONPATH=examples/workload $(PYTHON) -B examples/wordpress/wordpress_images.py
+
+demo-wordpress: deps-wordpress
+	@$$( (( EUID == 0 )) || echo sudo ) env PYTHONPATH=examples/workload \
+	  $(PYTHON) -B -u examples/wordpress/wordpress_demo.py build/quick/bin/holdfast
 
 deps-kubernetes:
 	@$(call INSTALL,$(WORKLOAD_PACKAGES) skopeo chromium chromium-driver)

@@ -7,16 +7,15 @@ import os
 import pathlib
 import re
 import signal
-import zipfile
 from typing import Any
 
 from deployment import OPERATOR, OVERSEER, TRUSTEE
 from gitea_images import build_images
-from gitea_people import Person
 from gitea_search import search
 from gitea_site import MIRROR_USER, WORKLOAD, Site
 from gitea_staff import Staff
-from site_demo import erase_in_my_data, expect, heading, main, webdriver
+from my_data_visit import MyDataVisit
+from site_demo import expect, heading, main, webdriver
 
 
 class Demo:
@@ -76,35 +75,19 @@ class Demo:
             self.staff.expect_access(True)
         self.staff.expect_access(False)
 
-    def sign_in(self, person: Person) -> None:
-        self.browser.open(self.site.deployment.started["console_url"] + "#/sign-in")
-        self.browser.type("Your e-mail address in the app", person.email + "\n")
-        mail = self.site.mailbox.next()
-        expect(mail.recipients == [person.email], f"a mail to {person.name} only")
-        print(f"The relay received, for {person.email}: {mail.text.splitlines()[0]}")
-        self.browser.type("Code from the e-mail", re.findall(r"code is (\S+)", mail.text)[0] + "\n")
-
     def export(self) -> None:
         heading("6. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
         expect(self.mira.email not in self.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
-        self.sign_in(self.mira)
-        self.browser.follow("Show all details")
-        self.browser.shows(self.mira.email)
-        self.browser.follow("Download")
-        self.browser.find("dialog[open]")
-        self.browser.follow("Download all (ZIP)")
-        download = self.site.wait(lambda: next(filter(zipfile.is_zipfile, self.site.folder.glob("*.zip")), None), "the download")
-        self.browser.run("document.querySelector('dialog[open]').close()")
-        with zipfile.ZipFile(download) as archive:
-            files = {name: archive.read(name) for name in archive.namelist() if name != "export.json"}
+        self.visit = MyDataVisit(self.site, self.browser, self.mira.email)
+        self.visit.sign_in()
+        files = self.visit.download()
+        del files["export.json"]
         expect(sorted(files.values()) == sorted(self.mira.files.values()), f"exactly her uploads in the archive, but it has {list(files)}")
         print(f"The archive has her avatar and her {len(files) - 1} videos, byte for byte:", *files, sep="\n  ")
 
     def erase(self) -> None:
         heading("7. mira erases herself in My data, and an administrator deletes noah under a ticket")
-        erase_in_my_data(self.browser)
-        self.browser.shows("Keep this link")
-        self.receipt = self.browser.run("return document.querySelector('a[href*=receipt]').href")
+        self.visit.erase()
         # A deletion during the mirror's call for mira would wait for confirmation, because that call might have caused it.
         self.site.wait(lambda: any(self.site.outcomes().values()), "the outcome of mira's erasure")
         with self.staff.ticket("a request to close an account"):
@@ -118,12 +101,7 @@ class Demo:
 
     def check_receipt(self, expected: str) -> None:
         heading("9. mira opens her receipt, without signing in")
-        self.browser.call("DELETE", "/cookie")
-        self.browser.open("about:blank")
-        self.browser.open(self.receipt)
-        self.browser.shows(expected)
-        self.browser.shows(f"{OPERATOR}\nNot finished yet")  # The operator has not acknowledged its notice.
-        print(self.browser.run("return document.querySelector('ul[aria-live]').innerText"))
+        self.visit.check_receipt(expected)
 
     def expect_nothing_left(self) -> None:
         heading("8. The mirror cleans up after Gitea, and checks. The search is repeated")

@@ -46,7 +46,7 @@ exec "$@"
 def write_image(layout):
     """The server's command is `mysqld`. A new volume also gets the statements in the variable INIT_SQL."""
     own = layout.with_name(layout.name + "-files")
-    own.mkdir()
+    own.mkdir(parents=True, exist_ok=True)
     (own / "my.cnf").write_text(SETTINGS)
     (own / "entry").write_text(ENTRY_POINT)
     (own / "entry").chmod(0o755)
@@ -63,5 +63,5 @@ def write_image(layout):
         files[own / "mysqld"] = "/usr/sbin/mysqld"
         packages = ["mariadb-server-core", "mariadb-client", "sed", "grep"]
     layers = [oci_image.package_layer([*packages, "dash", "coreutils", "libc-bin"]), oci_image.file_layer(files)]
-    oci_image.write_layout(layout, layers, {"Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["mysqld"], "User": "0:0",
-                                            "Env": [f"PATH={path}", "INIT_SQL=DO 0"]})
+    return oci_image.write_layout(layout, layers, {"Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["mysqld"], "User": "0:0",
+                                                   "Env": [f"PATH={path}", "INIT_SQL=DO 0"]})
