@@ -22,11 +22,9 @@ bool is_in_name(char c) {
 std::size_t end_of_quoted(std::string_view sql, std::size_t at) {
   const char quote = sql[at];
   for (++at; at < sql.size(); ++at) {
-    if (sql[at] == '\\' && quote == '\'') {
-      ++at;
-    } else if (sql[at] == quote && (++at == sql.size() || sql[at] != quote)) {
-      return at;
-    }
+    const bool is_quote = sql[at] == quote;
+    if (is_quote && !sql.substr(at + 1).starts_with(quote)) return at + 1;
+    if (is_quote || (sql[at] == '\\' && quote == '\'')) ++at;
   }
   return sql.size();
 }
@@ -101,12 +99,12 @@ std::string quote_literal(std::string_view text) {
 std::string bind_parameters(std::string_view sql, std::span<const std::string> parameters) {
   if (parameters.empty()) return std::string(sql);
   std::string out;
-  const char* copied = sql.data();
+  const char* copied = sql.begin();
   for (const std::string_view token : tokens_of(sql)) {
     std::size_t number = 0;
-    if (token.front() != '$' || std::from_chars(token.data() + 1, token.end(), number).ptr != token.end()) continue;
+    if (token.front() != '$' || std::from_chars(token.begin() + 1, token.end(), number).ptr != token.end()) continue;
     if (number == 0 || number > parameters.size()) continue;
-    out.append(copied, token.data()).append(quote_literal(parameters[number - 1]));
+    out.append(copied, token.begin()).append(quote_literal(parameters[number - 1]));
     copied = token.end();
   }
   return out.append(copied, sql.end());
@@ -130,20 +128,20 @@ Result<std::string> with_exact_id(std::string_view sql, std::string_view id) {
   if (std::ranges::count(tokens, "$1") == 0)
     return refusal("the statement would affect everybody; use $1 for the person's id, without quotes");
   std::string out;
-  const char* copied = sql.data();
+  const char* copied = sql.begin();
   for (std::size_t at = 1; at < tokens.size(); ++at) {
     if (tokens[at] != "$1") continue;
     const std::string_view next = at + 1 < tokens.size() ? tokens[at + 1] : ";";
     const auto start =
         tokens[at - 1] == "=" && is_one_of(next, kAfterCondition) ? start_of_operand(tokens, at - 1) : std::nullopt;
     // The session's collation is binary, and a cast gives it precedence over a column's.
-    if (start && tokens[*start].data() >= copied) {
-      const std::string_view operand(tokens[*start].data(), tokens[at - 2].end());
-      out.append(copied, operand.data()).append(fmt::format("({0} = $1 AND CAST({0} AS CHAR) = $1)", operand));
+    if (start && tokens[*start].begin() >= copied) {
+      const std::string_view operand(tokens[*start].begin(), tokens[at - 2].end());
+      out.append(copied, operand.begin()).append(fmt::format("({0} = $1 AND CAST({0} AS CHAR) = $1)", operand));
     } else if (id.size() > kExactDigitsMax && is_integer(id) && tokens[at - 1] != "|" && next != "|") {
       return refusal("the id has too many digits for this use of $1; compare it as in COLUMN = $1");
     } else {
-      out.append(copied, tokens[at].data()).append("CAST($1 AS CHAR)");
+      out.append(copied, tokens[at].begin()).append("CAST($1 AS CHAR)");
     }
     copied = tokens[at].end();
   }

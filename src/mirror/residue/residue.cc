@@ -199,7 +199,7 @@ class ResiduePass {
         has_text += fmt::format(" OR {} <> ''", as_text(mapping_.engine(), "c." + quote_identifier(column.name)));
     }
     if (!leads_to_people || has_text.empty()) return {};
-    const Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
+    Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
       HF_TRY(const auto rows,
              source.query(fmt::format("SELECT count(*) FROM {} c WHERE {} {} AND (false{}){}", link.from, value,
                                       link.is_integer ? "> 0" : "<> ''", has_text, is_missing)));

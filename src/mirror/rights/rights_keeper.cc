@@ -85,13 +85,14 @@ class RightsKeeper {
     status_.is_enforced = json_member(demand, "enforced") == true;
     round_ = json_string(demand, "round");
     if (!is_fresh || !database_) return false;
+    Administrators& database = *database_;
     const json::array &revoked = json_items(demand, "revoke"), &granted = json_items(demand, "grant");
     if (*is_fresh && revoked.empty() && !list_.has_more) {
       status_.settled_at = begun;
       is_restored_ = false;
     }
-    note(Step::revoke, revoke(*database_, revoked));
-    note(Step::grant, grant(*database_, granted));
+    note(Step::revoke, revoke(database, revoked));
+    note(Step::grant, grant(database, granted));
     is_due_ = !revoked.empty() || !granted.empty() || json_member(demand, "check") == true;
     return is_due_;
   }

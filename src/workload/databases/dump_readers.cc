@@ -30,7 +30,8 @@ std::optional<ByteView> text_between(ByteView line, ByteView before, ByteView af
 std::string name_in_backticks(ByteView line) {
   std::string out;
   for (std::size_t at = line.find('`') + 1; at < line.size(); ++at) {
-    if (line[at] == '`' && !line.substr(++at).starts_with('`')) break;
+    if (line[at] == '`' && !line.substr(at).starts_with("``")) break;
+    if (line[at] == '`') ++at;
     out += line[at];
   }
   return to_plain(out);

@@ -38,9 +38,10 @@ Result<void> VolumeDump::prepare() {
     return {};
   }
   if (has_mysql_commands(volume_)) {
-    HF_TRY(mysql_, copier_.await_mysql(volume_, until));
+    HF_TRY(const auto found, copier_.await_mysql(volume_, until));
+    mysql_ = found;
     HF_TRY(files_, list_mysql_files());
-    HF_TRY(ListedServer listed, copier_.list_mysql(volume_, *mysql_, false));
+    HF_TRY(ListedServer listed, copier_.list_mysql(volume_, found, false));
     server_ = std::move(listed.server);
     visible_tables_ = listed.visible_tables;
     shows_view_ = true;

@@ -1,12 +1,13 @@
 // Guesses what a draft must keep out of the public log. Unlike evident_secrets.h, it errs towards privacy.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace holdfast::cli {
 
-enum class Privacy {
+enum class Privacy : std::uint8_t {
   setting,   ///< a switch, a number, a path, a plain URL, or a word whose variable's name says what it is
   doubtful,  ///< Nothing shows whether it is a setting or a password.
   personal_or_secret

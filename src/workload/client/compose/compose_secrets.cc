@@ -75,7 +75,7 @@ void turn_markers_into_templates(const std::map<std::string, std::string>& secre
     // The gateway drops the line ends of a secret's file, but Compose keeps those of a value, such as a PEM key's.
     for (const auto& [name, value] : secrets) {
       const std::string marker = secret_marker(name);
-      text = replace_every(text, marker, marker + value.substr(value.find_last_not_of("\r\n") + 1));
+      text = replace_every(text, marker, std::string(marker).append(value, value.find_last_not_of("\r\n") + 1));
     }
     text = replace_every(replace_every(replace_every(text, "$", "$$"), kMarkerStart, "${"), kMarkerEnd, "}");
     container.templates.insert(place);
