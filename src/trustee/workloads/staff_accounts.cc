@@ -8,6 +8,7 @@
 #include "base/json_access.h"
 #include "base/secret.h"
 #include "ledger/governance/conditions.h"
+#include "ledger/modules/workloads.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/mirror_reports.h"
 #include "vault/records/records.h"
