@@ -8,6 +8,7 @@ function wayOf({ flow, by, endpoint, signIn }) {
   if (signIn) return signIn === "mail" ? "carrying sign-in mail" : "signing in as the person with a mailed code";
   if (!endpoint) return flow + ({ emergency: ", only in an emergency", request: ", only by request" }[by] ?? "");
   if (endpoint.kind === "logs") return `the output of workload '${endpoint.workload}' under a ticket`;
+  if (endpoint.kind === "staff") return `administering workload '${endpoint.workload}' under a ticket`;
   if (endpoint.kind === "origin") return `origin ${endpoint.address} of port '${endpoint.name}' of workload '${endpoint.workload}'`;
   return `${endpoint.kind} '${endpoint.name}'${endpoint.kind === "destination" ? ` (${endpoint.address})` : ""} of workload '${endpoint.workload}'`;
 }
