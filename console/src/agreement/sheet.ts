@@ -112,7 +112,7 @@ function sourcesOf(plan: Plan, at: number): Source[] {
     add(relay, undefined, address, "clear", "clear", line, { signIn: "mail", use: SIGN_IN_USE });
     for (const party of parties) for (const name of held) add(party, undefined, name, "asked", "", line, { signIn: "code", use: SIGN_IN_USE });
   }
-  return [...out, ...sourcesOfWorkloads(plan, at)];
+  return [...out, ...sourcesOfWorkloads(plan, at), ...sourcesOfRights(plan, at)];
 }
 
 /** A workload can send all that it holds to each destination and log reader, and through each port to a party. Times make no cell, as in exports. */
@@ -125,6 +125,15 @@ function sourcesOfWorkloads(plan: Plan, at: number): Source[] {
                passedOn: "", log: false, finds: false, by: endpoint.kind === "logs" || endpoint.kind === "staff" ? "request" : "", endpoint };
     }));
   });
+}
+
+/** A request for rights is refused if the vault does not know its account, so staff can test ids. */
+function sourcesOfRights(plan: Plan, at: number): Source[] {
+  return plan.workloads.filter(({ staff }) => staff?.hasRights && plan.idCategory).flatMap(({ endpoints }) =>
+    endpoints.filter(({ kind }) => kind === "staff").map((endpoint): Source => ({
+      isExpired: hasEnded(plan.until, at), to: endpoint.party, flow: "", use: endpoint.use, category: plan.idCategory, mark: "clear", form: "clear",
+      line: endpoint.line, level: levelOf("clear"), passedOn: "", log: false, finds: false, by: "request", endpoint,
+    })));
 }
 
 /** Of two forms of one sort the more precise: a longer prefix, a narrower band, a month before a year. */
