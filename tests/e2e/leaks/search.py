@@ -247,6 +247,9 @@ class Search:
             found.append((request.confirms[1], CLEAR))
         if (channel, party) == ("module-log", TRUSTEE):  # The trustee runs the modules, so their logs are in its custody.
             channel = "custody"
+        # As the mirror, the trustee lists its own records. Its status names the accounts that have rights.
+        if party == TRUSTEE and self.activity and self.operation in ("listSubjects", "status"):
+            channel = "custody"
         flow = request.parameters.get("flow", "")
         if channel == LINK_CHANNEL:
             self.files.linked.update(marker for marker, _ in found)

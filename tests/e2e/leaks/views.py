@@ -101,7 +101,7 @@ class Views:
                 yield f"ask: {question}: the command and the route disagree"
             # The workload declares what it collects, and Holdfast cannot check that.
             sentence, reliance, _ = answer["sentence"].partition(" This rests on the operator's word")
-            sentence = sentence.partition(" The absence of a second route")[0]
+            sentence = sentence.partition(" The absence of a second route")[0].partition(" This covers only the vault")[0]
             if answer["answer"] or (sentence == absolute) != is_private or bool(reliance) != ("workloads" in self.world.document):
                 yield f"ask: {question}: {answer['sentence']}"
 

@@ -24,7 +24,7 @@ FOR_WORKLOADS = {
     "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
     "writeMany",
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
-    "listSubjects", "listUnfit", "followChanges", "syncBasis", "registerSubjects", "reportMirror",
+    "listSubjects", "listUnfit", "followChanges", "syncBasis", "registerSubjects", "reportMirror", "reportRights",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
     "notices", "acknowledgeNotices", "reportOutcome", "erasureProgress", "receipt", "entry", "privatePart", "showAgreement",
     "uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", "continueUpload", "endUpload", "overrideUpload",
