@@ -30,7 +30,7 @@ std::uint64_t checked_port(const sealed::ContainerSpec& container) {
   std::string text = fmt::format("{} ", fmt::join(container.health.command, " "));
   for (const auto& [name, value] : container.environment) {
     if (name.ends_with("PORT"))
-      text = replace_every(replace_every(text, fmt::format("${{{}}}", name), value), "$" + name, value);
+      text = replace_every(replace_every(text, fmt::format("${{{}}}", name), value), fmt::format("${}", name), value);
   }
   for (const std::string& host : std::vector<std::string>{"localhost", "127.0.0.1", "0.0.0.0", "[::1]", "$(hostname)",
                                                           "$HOSTNAME", "://" + container.name}) {
