@@ -14,14 +14,12 @@ std::optional<Engine> engine_of_url(std::string_view text) {
 Result<Address> parse_address(const std::string& url) {
   if (mysql::is_url(url)) {
     HF_TRY(const mysql::Url parsed, mysql::parse_url(url));
-    return Address{Engine::mysql,   parsed.user,
-                   parsed.host,     parsed.port == 0 ? "" : std::to_string(parsed.port),
-                   parsed.database, parsed.password.has_value()};
+    return Address{Engine::mysql, parsed.user, parsed.host, parsed.port == 0 ? "" : std::to_string(parsed.port),
+                   parsed.database};
   }
   HF_TRY(const postgres::Parameters parameters, postgres::parse_url(url));
   std::map<std::string, std::string> parts(parameters.begin(), parameters.end());
-  const bool has_password = parts.contains("password");
-  return Address{Engine::postgres, parts["user"], parts["host"], parts["port"], parts["dbname"], has_password};
+  return Address{Engine::postgres, parts["user"], parts["host"], parts["port"], parts["dbname"]};
 }
 
 Result<Connection> Connection::open(const std::string& url) {

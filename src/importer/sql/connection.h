@@ -23,7 +23,6 @@ std::optional<Engine> engine_of_url(std::string_view text);
 struct Address {
   Engine engine = Engine::postgres;
   std::string user, host, port, database;
-  bool has_password = false;
 };
 /// Errors: those of the engine's parse_url.
 Result<Address> parse_address(const std::string& url);

@@ -21,6 +21,19 @@ Result<bool> keeps_history(Connection& source, const std::string& table) {
   return !rows.empty();
 }
 
+Result<std::vector<SearchedColumn>> columns_where(Connection& source, const std::string& table,
+                                                  bool (*is_wanted)(const Column&, const SearchedColumn&)) {
+  HF_TRY(const auto columns, read_columns(source, table));
+  HF_TRY(const bool has_history, keeps_history(source, table));
+  std::vector<SearchedColumn> out;
+  for (const auto& [column, searched] : columns) {
+    if (!is_wanted(column, searched)) continue;
+    out.push_back(searched);
+    if (has_history) out.back().from += " FOR SYSTEM_TIME ALL";
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<void> MysqlEngine::prepare_search(Connection& source) const { return source.set_read_only(); }
@@ -34,27 +47,15 @@ Result<std::vector<std::string>> MysqlEngine::searched_tables(Connection& source
 
 Result<std::vector<SearchedColumn>> MysqlEngine::text_columns(Connection& source, const std::string& table) const {
   if (table == kHiddenTables) return std::vector<SearchedColumn>{{"", "tables that this user cannot list", "", false}};
-  HF_TRY(const auto columns, read_columns(source, table));
-  HF_TRY(const bool has_history, keeps_history(source, table));
-  std::vector<SearchedColumn> out;
-  for (const auto& [column, searched] : columns) {
-    if (!searched.has_bytes && !has_text(column) && column.type != "json") continue;
-    out.push_back(searched);
-    if (has_history) out.back().from += " FOR SYSTEM_TIME ALL";
-  }
-  return out;
+  return columns_where(source, table, [](const Column& column, const SearchedColumn& searched) {
+    return searched.has_bytes || has_text(column) || column.type == "json";
+  });
 }
 
 Result<std::vector<SearchedColumn>> MysqlEngine::id_columns(Connection& source, const std::string& table) const {
-  HF_TRY(const auto columns, read_columns(source, table));
-  HF_TRY(const bool has_history, keeps_history(source, table));
-  std::vector<SearchedColumn> out;
-  for (const auto& [column, searched] : columns) {
-    if (!searched.is_integer && !searched.is_uuid && !has_text(column) && !column.type.starts_with("decimal")) continue;
-    out.push_back(searched);
-    if (has_history) out.back().from += " FOR SYSTEM_TIME ALL";
-  }
-  return out;
+  return columns_where(source, table, [](const Column& column, const SearchedColumn& searched) {
+    return searched.is_integer || searched.is_uuid || has_text(column) || column.type.starts_with("decimal");
+  });
 }
 
 Result<void> MysqlEngine::scan(Connection& source, const std::string& name, std::span<const SearchedColumn> columns,
