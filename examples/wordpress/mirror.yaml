@@ -45,7 +45,7 @@ collections:
     table: wp_posts
     joins:
       original: {table: wp_posts, on: original.ID = t.post_parent AND t.post_type = 'revision'}
-    subject: COALESCE(original.post_author, t.post_author)    # a revision has its post's text, whoever saved it
+    subject: COALESCE(original.post_author, t.post_author)    # a revision has its post's text, even if an editor saved it
     key: t.ID
   post_details:
     table: wp_postmeta

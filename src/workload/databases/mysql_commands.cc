@@ -132,7 +132,7 @@ echo "SET @holdfast_dump = 'complete';"
 )sh";
 
 /// It first drops what the image's init scripts have created. Grants come last, because they need their tables. A
-/// server keeps the grants on a table, column or routine that was dropped, and those three errors are passed over.
+/// server keeps the grants on a table, column or routine that was dropped, and those three errors are ignored.
 constexpr const char* kMysqlRestore = R"sh(
 read -r line && [ "${line% *}" = "$header" ] ||
   fail "this snapshot was not saved by 'mysql'. Release the 'volumes' of its version again, or choose another one"
