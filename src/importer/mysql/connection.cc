@@ -11,6 +11,7 @@
 // It needs the declarations of mysql.h.
 #include <mariadb_rpl.h>
 
+#include "base/bytes.h"
 #include "base/file.h"
 #include "importer/mysql/errors.h"
 #include "importer/mysql/plugins.h"
