@@ -10,6 +10,8 @@ ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": 
            "zstd": ("evidence/compress", "vault/files/snapshot_shelf", "workload/image/decompress", "workload/load/input_file"),
            "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/", "libpq-fe.h": "importer/postgres/",
            "p11-kit/": "keys/pkcs11/", "sqlite3.h": "mirror/state/sqlite"}
+# The last two have files that get no rename (lint-before.txt).
+CLI_NAMESPACE_IN = ("cli/", "server/lifecycle/", "sealed/provenance/source_folder.")
 
 
 def rooms():
@@ -43,6 +45,8 @@ def main():
             problems.append(f"{here}: lies in no declared room")
             continue
         for number, line in enumerate(path.read_text().splitlines(), 1):
+            if line.startswith("namespace holdfast::cli") and not str(here).startswith(CLI_NAMESPACE_IN):
+                problems.append(f"{here}:{number}: the namespace holdfast::cli is for src/cli")
             match = re.match(r'#include ["<]([^">]+)[">]', line)
             if not match:
                 continue

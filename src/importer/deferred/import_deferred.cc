@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 
-namespace holdfast::cli {
+namespace holdfast::importer {
 namespace {
 
 /// One row of a report in the spool. The lists are hashes of eight bytes.
@@ -36,7 +36,7 @@ std::uint64_t DeferredChunks::hash(std::string_view text) const {
   return ByteReader(digest.view()).u64();
 }
 
-Result<void> DeferredChunks::keep_if_deferred(importer::Chunk& chunk, const std::string& answer) {
+Result<void> DeferredChunks::keep_if_deferred(Chunk& chunk, const std::string& answer) {
   Bytes report;
   const auto put_hashes = [&](const boost::json::object& row, std::string_view name, std::size_t& count) {
     Bytes hashes;
@@ -70,7 +70,7 @@ Result<void> DeferredChunks::keep_if_deferred(importer::Chunk& chunk, const std:
   put_sized(rows, std::exchange(chunk.body, {}));
   HF_CHECK(spool_.push(std::move(report)));
   HF_CHECK(spool_.push(std::move(rows)));
-  importer::Chunk& kept = chunks_.emplace_back();
+  Chunk& kept = chunks_.emplace_back();
   kept.number = chunk.number;
   kept.format = chunk.format;
   kept.file_bytes = chunk.file_bytes;
@@ -94,12 +94,12 @@ Result<ReferenceGraph> DeferredChunks::solve() const {
   return graph;
 }
 
-Result<void> DeferredChunks::declare(const std::function<Result<void>(importer::Chunk&)>& send) const {
+Result<void> DeferredChunks::declare(const std::function<Result<void>(Chunk&)>& send) const {
   HF_TRY(ReferenceGraph graph, solve());
   for (std::size_t i = 0; i < chunks_.size(); ++i) {
     HF_TRY(const Bytes report, spool_.read(2 * i));
-    importer::Chunk subjects = chunks_[i];
-    subjects.format = importer::Chunk::Format::ndjson;
+    Chunk subjects = chunks_[i];
+    subjects.format = Chunk::Format::ndjson;
     for (ByteReader in(report); in.left() > 0;) {
       const ReportedRow row(in);
       if (!row.creates || !graph.take_needed(hash(row.subject))) continue;
@@ -111,11 +111,11 @@ Result<void> DeferredChunks::declare(const std::function<Result<void>(importer::
   return {};
 }
 
-Result<void> DeferredChunks::replay(const std::function<Result<void>(importer::Chunk&)>& send) const {
+Result<void> DeferredChunks::replay(const std::function<Result<void>(Chunk&)>& send) const {
   for (std::size_t i = 0; i < chunks_.size(); ++i) {
     HF_TRY(const Bytes rows, spool_.read(2 * i + 1));
     ByteReader in(rows);
-    importer::Chunk chunk = chunks_[i];
+    Chunk chunk = chunks_[i];
     chunk.rows = take_numbers(in);
     chunk.ctids = take_numbers(in);
     chunk.marks = in.sized();
@@ -125,4 +125,4 @@ Result<void> DeferredChunks::replay(const std::function<Result<void>(importer::C
   return {};
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

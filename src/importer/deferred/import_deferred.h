@@ -9,7 +9,7 @@
 #include "importer/deferred/import_spool.h"
 #include "importer/table/chunks.h"
 
-namespace holdfast::cli {
+namespace holdfast::importer {
 
 /// The chunks of an import from the first one that references somebody who is not stored. A later row may create that
 /// person, so they wait until the source has ended, and are then deposited in their order. trustee::ReferenceStep
@@ -20,20 +20,20 @@ class DeferredChunks {
   std::string_view step() const { return chunks_.empty() ? "defer" : "check"; }
   /// If the server has deferred the chunk, takes its rows and leaves only its rejected and skipped ones.
   /// Errors: those of Spool; corrupt "cli.import.answer".
-  Result<void> keep_if_deferred(importer::Chunk& chunk, const std::string& answer);
+  Result<void> keep_if_deferred(Chunk& chunk, const std::string& answer);
 
   /// Passes on chunks of the subjects to declare, each with the number of the chunk that creates them.
-  Result<void> declare(const std::function<Result<void>(importer::Chunk&)>& send) const;
-  Result<void> replay(const std::function<Result<void>(importer::Chunk&)>& send) const;
+  Result<void> declare(const std::function<Result<void>(Chunk&)>& send) const;
+  Result<void> replay(const std::function<Result<void>(Chunk&)>& send) const;
 
  private:
   std::uint64_t hash(std::string_view text) const;
   Result<ReferenceGraph> solve() const;
 
-  std::vector<importer::Chunk> chunks_;  ///< without their rows
-  Spool spool_;                          ///< for each chunk, the server's report and then the rows
+  std::vector<Chunk> chunks_;  ///< without their rows
+  Spool spool_;                ///< for each chunk, the server's report and then the rows
   ReferenceGraph::Size size_;
   Bytes salt_ = random_bytes(16);  ///< so that the graph's file confirms no id
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

@@ -6,7 +6,7 @@
 
 #include "importer/deferred/import_spool.h"
 
-namespace holdfast::cli {
+namespace holdfast::importer {
 namespace {
 
 /// Takes an array from the front of `memory`. Every T here is aligned to eight bytes.
@@ -103,4 +103,4 @@ bool ReferenceGraph::take_needed(std::uint64_t person) {
   return found != nullptr && std::exchange(found->is_needed, false);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace holdfast::cli {
+namespace holdfast::importer {
 
 /// Finds the people who must exist before an import's rows can be stored. A row stands if each missing person whom it
 /// references is created by a row that stands, which holds for a cycle too. People and unique values are hashes.
@@ -53,4 +53,4 @@ class ReferenceGraph {
   Size added_;
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

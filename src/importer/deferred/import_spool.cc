@@ -10,7 +10,7 @@
 
 #include "vault/keys/cipher.h"
 
-namespace holdfast::cli {
+namespace holdfast::importer {
 namespace {
 
 constexpr std::size_t kSpoolMemoryBytesMax = 16u << 20;
@@ -85,4 +85,4 @@ Result<std::shared_ptr<void>> map_scratch(std::size_t bytes) {
   return std::shared_ptr<void>(memory, [bytes](void* mapped) { ::munmap(mapped, bytes); });
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

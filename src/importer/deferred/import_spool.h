@@ -12,7 +12,7 @@
 
 // Room for what an import keeps until its source has ended. Beyond a few MiB it is in unnamed files in TMPDIR, which
 // vanish with the process. Errors: unavailable "cli.import.spool".
-namespace holdfast::cli {
+namespace holdfast::importer {
 
 /// Byte strings, numbered from 0. The file is encrypted under a key that is never saved. Not thread-safe.
 class Spool {
@@ -35,4 +35,4 @@ class Spool {
 /// Zeroed memory that the kernel can page out. It is not encrypted.
 Result<std::shared_ptr<void>> map_scratch(std::size_t bytes);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::importer

@@ -8,7 +8,7 @@
 #include "base/address.h"
 #include "base/ascii.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 std::string_view usual_protocol(std::string_view port) {
@@ -108,4 +108,4 @@ std::optional<BlockedAdvice> advise_on_blocked(std::string_view attempt, const a
   return std::nullopt;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

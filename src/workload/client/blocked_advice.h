@@ -7,7 +7,7 @@
 
 #include "agreement/plan.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// The terms that would allow an attempt "tcp HOST:PORT", with placeholders for the party and the use. Empty for
 /// other attempts.
@@ -26,4 +26,4 @@ struct BlockedAdvice {
 /// `workload` allows it by now.
 std::optional<BlockedAdvice> advise_on_blocked(std::string_view attempt, const agreement::Workload& workload);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

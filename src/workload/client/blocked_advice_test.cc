@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 BlockedAdvice advice_for(std::string_view attempt) {
@@ -43,4 +43,4 @@ TEST(BlockedAdvice, OffersNoLineThatCannotHelp) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -16,7 +16,7 @@
 #include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr const char* kMirrorName = "mirror";
@@ -175,7 +175,7 @@ class MirrorBuilder {
       refuse("source", kPublicPassword);
     const std::string host = source_["host"];
     const bool is_socket = host.empty() || host.starts_with('/');
-    if (!is_socket) database_ = container_at("source", host, workload::postgres_containers(spec_));
+    if (!is_socket) database_ = container_at("source", host, postgres_containers(spec_));
     if (is_socket || (!database_ && fetch::is_loopback_host(host)))
       refuse("source", "expected PostgreSQL's container as the host, as in postgres://db/shop");
     for (const char* keyword : {"sslrootcert", "sslcert", "sslkey"}) {
@@ -214,9 +214,7 @@ class MirrorBuilder {
     source_ = {{"user", url.user}, {"dbname", url.database}};
     if (url.password || !url.password_file.empty()) refuse("source", kPublicPassword);
     const bool is_socket = url.host.empty() || !url.socket.empty() || (url.host == "localhost" && url.port == 0);
-    if (!is_socket)
-      database_ =
-          container_at("source", url.host, workload::server_containers(spec_, workload::Database::Engine::mysql));
+    if (!is_socket) database_ = container_at("source", url.host, server_containers(spec_, Database::Engine::mysql));
     if (is_socket || (!database_ && fetch::is_loopback_host(url.host)))
       refuse("source", "expected the server's container as the host, as in mysql://db/shop");
     for (const std::string& path : {url.ca_file, url.certificate_file, url.key_file}) add_private_file("source", path);
@@ -225,7 +223,7 @@ class MirrorBuilder {
     if (database_) {
       HF_TRY(const Container server, need_server());
       copy_variable(server, "MYSQL_TCP_PORT", "MYSQL_TCP_PORT");
-      if (const std::string port = workload::port_in_mysql_command(server.command); !port.empty())
+      if (const std::string port = port_in_mysql_command(server.command); !port.empty())
         out_.environment["MYSQL_TCP_PORT"] = port;
       if (copy_mysql_password(server, url.user.empty() ? "root" : url.user)) return {};
     }
@@ -259,7 +257,7 @@ class MirrorBuilder {
     if (source_["dbname"].empty()) copy_variable(server, "POSTGRES_DB", "PGDATABASE");
     copy_variable(server, "PGPORT", "PGPORT");
     const bool takes_options = takes_postgres_options(server.command);
-    if (const std::string port = workload::port_in_postgres_command(server.command); takes_options && !port.empty())
+    if (const std::string port = port_in_postgres_command(server.command); takes_options && !port.empty())
       out_.environment["PGPORT"] = port;
     const std::string superuser = out_.environment["PGUSER"];
     out_.command.insert(out_.command.end(), {"--set-up", "--psql",
@@ -399,4 +397,4 @@ Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file) {
   return MirrorBuilder(terms, mapping, file).add();
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

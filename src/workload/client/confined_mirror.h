@@ -5,7 +5,7 @@
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// The mirror's commands find the mapping and the state here without options.
 inline constexpr const char* kConfinedMappingPath = "/holdfast/mirror.yaml";
@@ -14,7 +14,7 @@ struct MirrorTerms {
   std::string path, text;  ///< of the mapping
   std::string user{};
   std::uint64_t memory_bytes = 0;  ///< 0: the default
-  std::function<Result<workload::ImageConfig>(std::size_t container)> image_of{};
+  std::function<Result<ImageConfig>(std::size_t container)> image_of{};
   std::function<void(std::string_view)> warn{};
 };
 
@@ -25,4 +25,4 @@ bool answers_to(const sealed::ContainerSpec& container, const std::string& host)
 /// Errors: invalid "mirror.mapping", with everything that cannot work inside; those of `image_of`.
 Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -5,7 +5,7 @@
 #include "workload/client/evident_secrets.h"
 #include "workload/databases/postgres.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 class ConfinedMirror : public ::testing::Test {
@@ -21,7 +21,7 @@ class ConfinedMirror : public ::testing::Test {
     given.spec.containers[2].environment = {{"MINIO_ROOT_USER", "s3"}, {"MINIO_ROOT_PASSWORD", "${S3}"}};
     given.spec.containers[2].templates.insert("environment.MINIO_ROOT_PASSWORD");
     given.spec.volumes.push_back({"app", sealed::VolumeSpec::Method::files});
-    given.spec.volumes.push_back(workload::with_postgres_commands({"db", {}, "db"}));
+    given.spec.volumes.push_back(with_postgres_commands({"db", {}, "db"}));
   }
 
   /// Returns the error's text.
@@ -33,7 +33,7 @@ class ConfinedMirror : public ::testing::Test {
                           erase + "}}\n"};
     terms.warn = [](std::string_view) {};
     terms.image_of = [](std::size_t) {
-      workload::ImageConfig image;
+      ImageConfig image;
       image.command = {"docker-entrypoint.sh", "postgres"};
       return image;
     };
@@ -120,4 +120,4 @@ TEST_F(ConfinedMirror, ListsAllThatCannotWorkInside) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

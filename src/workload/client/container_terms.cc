@@ -11,7 +11,7 @@
 #include "sealed/provenance/container_options.h"
 #include "workload/image/stop_signal.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::size_t kSignedFilesMax = 512, kSignedBytesMax = 512U << 10;
@@ -44,7 +44,7 @@ class ContainerTermsReader {
     if (const Node* node = terms.optional("hostname")) out_.hostname = text(*node, "a host name");
     if (const Node* node = terms.optional("stop-signal")) {
       out_.stop_signal = text(*node, "a signal");
-      if (!workload::parse_stop_signal(out_.stop_signal, out_.name)) expected(*node, "a signal such as SIGINT");
+      if (!parse_stop_signal(out_.stop_signal, out_.name)) expected(*node, "a signal such as SIGINT");
     }
     if (const Node* node = terms.optional("stop-grace-period"))
       out_.stop_grace_s = std::max<std::uint64_t>(seconds(*node), 1);
@@ -228,4 +228,4 @@ std::optional<std::uint64_t> parse_compose_seconds(std::string_view text) {
   return static_cast<std::uint64_t>(std::ceil(std::min(total, 1e9)));
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

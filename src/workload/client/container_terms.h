@@ -6,7 +6,7 @@
 #include "agreement/syntax/terms.h"
 #include "sealed/provenance/workload_spec.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Sets the command, the environment, the files, the health check, and how the container starts and stops. Its
 /// volumes must have been read. Paths are relative to `folder`.
@@ -21,4 +21,4 @@ Result<void> add_signed_files(const std::filesystem::path& source, const std::st
 /// A time as Compose writes it, such as "1m30s" or "500ms", rounded up to seconds.
 std::optional<std::uint64_t> parse_compose_seconds(std::string_view text);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

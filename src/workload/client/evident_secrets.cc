@@ -7,7 +7,7 @@
 #include "workload/client/compose/compose_model.h"
 #include "workload/client/confined_mirror.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using FoundValues = std::set<std::string>;
@@ -201,4 +201,4 @@ std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -3,7 +3,7 @@
 
 #include "sealed/provenance/workload_spec.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct EvidentSecret {
   std::string owner;    ///< a container or volume
@@ -14,4 +14,4 @@ struct EvidentSecret {
 
 std::vector<EvidentSecret> find_evident_secrets(const sealed::WorkloadSpec& spec);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

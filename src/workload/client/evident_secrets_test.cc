@@ -4,7 +4,7 @@
 
 #include "workload/databases/postgres.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 bool is_found_in_variable(const std::string& line) {
@@ -48,9 +48,9 @@ TEST(EvidentSecrets, InCommandsAndConfiguration) {
         "psql postgres://app:${db-password:url}@db", "<password></password>", "'password' => getenv('A')"})
     EXPECT_FALSE(is_found_in_script(text)) << text;
   sealed::WorkloadSpec spec;
-  spec.volumes.push_back(workload::with_postgres_commands({"database"}));
+  spec.volumes.push_back(with_postgres_commands({"database"}));
   EXPECT_TRUE(find_evident_secrets(spec).empty());
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

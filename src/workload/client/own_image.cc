@@ -21,7 +21,7 @@
 #include "workload/client/compose/compose_images.h"
 #include "workload/image/store.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::size_t kOwnFileBytesMax = std::size_t{4} << 30;
@@ -67,10 +67,10 @@ Result<void> add_to_own_layer(::archive* tar, const std::filesystem::path& path,
   if (archive_write_header(tar, entry.get()) == ARCHIVE_OK &&
       (content.empty() || archive_write_data(tar, content.data(), content.size()) == std::ssize(content)))
     return {};
-  return workload::system_failure("write the mirror's image");
+  return system_failure("write the mirror's image");
 }
 
-Result<void> write_own_layer(workload::ByteSink sink) {
+Result<void> write_own_layer(ByteSink sink) {
   // After a failed write, archive_write_free() alone keeps the output buffer.
   const std::unique_ptr<::archive, int (*)(::archive*)> tar(archive_write_new(), [](::archive* writer) {
     archive_write_close(writer);
@@ -78,7 +78,7 @@ Result<void> write_own_layer(workload::ByteSink sink) {
   });
   const auto pass = [](::archive*, void* to, const void* data, std::size_t size) -> la_ssize_t {
     const ByteView bytes(static_cast<const char*>(data), size);
-    return (*static_cast<workload::ByteSink*>(to))(bytes) ? std::ssize(bytes) : -1;
+    return (*static_cast<ByteSink*>(to))(bytes) ? std::ssize(bytes) : -1;
   };
   archive_write_set_format_gnutar(tar.get());
   archive_write_set_bytes_per_block(tar.get(), 0);
@@ -100,7 +100,7 @@ Result<void> write_own_layer(workload::ByteSink sink) {
   }
   HF_CHECK(add_to_own_layer(tar.get(), "/etc/passwd", S_IFREG, "root:x:0:0::/:/usr/sbin/nologin\n"));
   if (archive_write_close(tar.get()) == ARCHIVE_OK) return {};
-  return workload::system_failure("write the mirror's image");
+  return system_failure("write the mirror's image");
 }
 
 std::string own_image_config(const Hash& layer) {
@@ -109,39 +109,37 @@ std::string own_image_config(const Hash& layer) {
   run["Labels"].emplace_object()[kOwnVersionLabel] = HOLDFAST_VERSION;
   rootfs["type"] = "layers";
   rootfs["diff_ids"].emplace_array().emplace_back(sealed::image_digest_text(layer));
-  return boost::json::serialize(boost::json::object{{"os", "linux"},
-                                                    {"architecture", std::string(workload::host_architecture())},
-                                                    {"config", run},
-                                                    {"rootfs", rootfs}});
+  return boost::json::serialize(boost::json::object{
+      {"os", "linux"}, {"architecture", std::string(host_architecture())}, {"config", run}, {"rootfs", rootfs}});
 }
 
 Result<void> write_own_layout(const std::string& layout) {
   const std::string blobs = layout + "/blobs/sha256/", unnamed = blobs + "layer";
-  HF_CHECK(workload::make_folder(blobs, 0755));
+  HF_CHECK(make_folder(blobs, 0755));
   const Descriptor file(open(unnamed.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  if (!file) return workload::system_failure("create " + unnamed);
+  if (!file) return system_failure("create " + unnamed);
   Sha256 digest;
   std::uint64_t size = 0;
   HF_CHECK(write_own_layer([&](ByteView bytes) {
     digest.add(bytes);
     size += bytes.size();
-    return workload::write_all(file.get(), bytes);
+    return write_all(file.get(), bytes);
   }));
   const Hash layer = digest.finish();
   if (fsync(file.get()) != 0 || std::rename(unnamed.c_str(), (blobs + to_hex(layer.view())).c_str()) != 0)
-    return workload::system_failure("write " + unnamed);
+    return system_failure("write " + unnamed);
   HF_CHECK(sync_folder_of(blobs + to_hex(layer.view())));
-  workload::Image image;
+  Image image;
   image.config_json = own_image_config(layer);
   image.id = sha256(image.config_json);
   image.config.layer_digests.push_back(layer);
-  HF_CHECK(workload::complete_layout(image, {size}, layout));
+  HF_CHECK(complete_layout(image, {size}, layout));
   return {};
 }
 
 Result<void> warn_about_other_version(const std::string& layout, const std::function<void(std::string_view)>& warn) {
-  HF_TRY(const auto pinned, workload::ImageArchive::open(layout, "", 0));
-  HF_TRY(const workload::Image* const image, pinned.choose(std::nullopt));
+  HF_TRY(const auto pinned, ImageArchive::open(layout, "", 0));
+  HF_TRY(const Image* const image, pinned.choose(std::nullopt));
   if (image->config_json.find(fmt::format(R"("{}":"{}")", kOwnVersionLabel, HOLDFAST_VERSION)) == std::string::npos)
     warn(fmt::format("the mirror is pinned to another version of Holdfast than {}; to update it, delete {}",
                      HOLDFAST_VERSION, layout));
@@ -157,4 +155,4 @@ Result<void> export_own_image(const std::string& layout, bool replaces,
   return pin_image(layout, write_own_layout);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

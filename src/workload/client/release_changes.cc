@@ -10,7 +10,7 @@
 #include "base/plain.h"
 #include "workload/manifests/release.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using FileLines = std::span<const std::string_view>;
@@ -90,7 +90,7 @@ boost::json::array compare_specs(const sealed::WorkloadSpec& before, const seale
   const boost::json::object was = objects_of_spec(before), now = objects_of_spec(after);
   for (const auto& each : now) {
     if (const boost::json::value* const earlier = was.if_contains(each.key())) {
-      workload::compare_fields(each.key(), "", *earlier, each.value(), out);
+      compare_fields(each.key(), "", *earlier, each.value(), out);
     } else {
       out.push_back(boost::json::object{{"object", each.key()}, {"change", "added"}});
     }
@@ -98,7 +98,7 @@ boost::json::array compare_specs(const sealed::WorkloadSpec& before, const seale
   for (const auto& each : was) {
     if (!now.contains(each.key())) out.push_back(boost::json::object{{"object", each.key()}, {"change", "removed"}});
   }
-  workload::compare_fields("release", "order", names_in_both(was, now), names_in_both(now, was), out);
+  compare_fields("release", "order", names_in_both(was, now), names_in_both(now, was), out);
   for (const sealed::ContainerSpec& container : after.containers) {
     const auto earlier = std::ranges::find(before.containers, container.name, &sealed::ContainerSpec::name);
     if (earlier == before.containers.end()) continue;
@@ -110,4 +110,4 @@ boost::json::array compare_specs(const sealed::WorkloadSpec& before, const seale
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

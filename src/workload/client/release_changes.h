@@ -5,10 +5,10 @@
 
 #include "sealed/provenance/workload_spec.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
-/// Lists changes as workload::compare_releases does, for the objects "container/NAME" and "volume/NAME". A signed
+/// Lists changes as compare_releases does, for the objects "container/NAME" and "volume/NAME". A signed
 /// file has one change for each run of lines that differ. A cluster's manifests and images are not compared.
 boost::json::array compare_specs(const sealed::WorkloadSpec& before, const sealed::WorkloadSpec& after);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -6,7 +6,7 @@
 
 #include "base/json_access.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -64,4 +64,4 @@ TEST(ReleaseChanges, ListsOnlyTheLinesOfAFileThatDiffer) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

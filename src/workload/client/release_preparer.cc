@@ -10,7 +10,7 @@
 #include "workload/cluster/deployer.h"
 #include "workload/snapshots/format.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::chrono::seconds kPrepareEvery{1}, kClusterCheckEvery{10};
@@ -29,8 +29,7 @@ boost::json::array release_and_proposals(const boost::json::value& workload) {
 
 }  // namespace
 
-ReleasePreparer::ReleasePreparer(const workload::Launch& launch, ServerControl& control,
-                                 workload::WorkloadImages& images)
+ReleasePreparer::ReleasePreparer(const Launch& launch, ServerControl& control, WorkloadImages& images)
     : launch_(launch), control_(control), images_(images) {
   if (launch.cluster && !launch.cluster->deploys) return;
   thread_ = std::jthread([this](const std::stop_token& stop) {
@@ -101,13 +100,13 @@ Result<void> ReleasePreparer::prepare_locally(const std::string& hash, const sea
 /// The deployer imports every archive as it arrives, so this only looks.
 Result<void> ReleasePreparer::check_cluster(const std::string& hash, const sealed::ClusterSpec& spec) {
   Preparation& out = prepared_[hash];
-  if (workload::steady_now() < out.check_at) return {};
+  if (steady_now() < out.check_at) return {};
   HF_TRY(const std::string document, control_.fetch_manifests(hash + "?proposed=true"));
-  HF_TRY(const auto release, workload::ClusterRelease::parse(document, spec));
-  out.secrets = presence_word(workload::read_trustee_secrets(release, launch_.cluster->secrets_folder).has_value());
+  HF_TRY(const auto release, ClusterRelease::parse(document, spec));
+  out.secrets = presence_word(read_trustee_secrets(release, launch_.cluster->secrets_folder).has_value());
   if (out.images != "present")
-    out.images = presence_word(workload::Registry(launch_.cluster->registry).require(release.images).has_value());
-  out.check_at = workload::steady_now() + kClusterCheckEvery;
+    out.images = presence_word(Registry(launch_.cluster->registry).require(release.images).has_value());
+  out.check_at = steady_now() + kClusterCheckEvery;
   return {};
 }
 
@@ -121,20 +120,20 @@ Result<void> ReleasePreparer::delete_unused(const boost::json::value& all) {
       for (const sealed::ContainerSpec& each : spec.containers) needed.insert(each.image);
     }
   }
-  if (std::exchange(needed_, needed) == needed && workload::steady_now() < delete_at_) return {};
-  delete_at_ = workload::steady_now() + kDeleteImagesEvery;
+  if (std::exchange(needed_, needed) == needed && steady_now() < delete_at_) return {};
+  delete_at_ = steady_now() + kDeleteImagesEvery;
   const std::set<Hash> stored = images_.store().list();
   if (std::ranges::includes(needed, stored)) return {};
   const auto snapshots = control_.snapshots().list();
   if (!snapshots && snapshots.error().slug != "workload.snapshot.expired") HF_CHECK(snapshots);
-  for (const workload::SnapshotInfo& snapshot : snapshots.value_or(std::vector<workload::SnapshotInfo>())) {
+  for (const SnapshotInfo& snapshot : snapshots.value_or(std::vector<SnapshotInfo>())) {
     for (const Hash& id : stored) {
       // A snapshot does not list an image whose layers were not kept.
-      if (std::ranges::count(snapshot.parts, workload::image_part(id)) > 0 || images_.store().find_layout(id).empty())
+      if (std::ranges::count(snapshot.parts, image_part(id)) > 0 || images_.store().find_layout(id).empty())
         needed.insert(id);
     }
   }
   return images_.keep_only(std::move(needed));
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -6,14 +6,14 @@
 #include "workload/image/workload_images.h"
 #include "workload/runner.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Imports the images of proposed releases, reports what this machine lacks for them, and deletes unused images. It
 /// works on a thread of its own, and its destructor waits for an import.
 class ReleasePreparer {
  public:
   /// It borrows its arguments.
-  ReleasePreparer(const workload::Launch& launch, ServerControl& control, workload::WorkloadImages& images);
+  ReleasePreparer(const Launch& launch, ServerControl& control, WorkloadImages& images);
 
  private:
   Result<void> step();
@@ -26,17 +26,17 @@ class ReleasePreparer {
 
   struct Preparation {
     std::string_view images = "unknown", secrets = "unknown";
-    workload::Moment check_at{};  ///< for a cluster
+    Moment check_at{};  ///< for a cluster
   };
-  const workload::Launch& launch_;
+  const Launch& launch_;
   ServerControl& control_;
-  workload::WorkloadImages& images_;
+  WorkloadImages& images_;
   // Only `thread_` uses the members from here on.
   std::map<std::string, sealed::WorkloadSpec> specs_;  ///< by the release's hash, like the next
   std::map<std::string, Preparation> prepared_;
   std::set<Hash> needed_;
-  workload::Moment delete_at_;
+  Moment delete_at_;
   std::jthread thread_;
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -11,14 +11,14 @@
 #include "workload/client/confined_mirror.h"
 #include "workload/databases/databases.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 std::string source_container(const sealed::WorkloadSpec& spec, const importer::sql::Address& source) {
-  using Engine = workload::Database::Engine;
+  using Engine = Database::Engine;
   const std::string& host = source.host;
-  const std::vector<std::string> servers = workload::server_containers(
-      spec, source.engine == importer::sql::Engine::mysql ? Engine::mysql : Engine::postgres);
+  const std::vector<std::string> servers =
+      server_containers(spec, source.engine == importer::sql::Engine::mysql ? Engine::mysql : Engine::postgres);
   if (fetch::is_loopback_host(host)) return servers.size() == 1 ? servers.front() : "";
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (answers_to(each, host)) return each.name;
@@ -61,10 +61,10 @@ std::optional<ReleasedMapping> find_released_mapping(const sealed::WorkloadSpec&
   return std::nullopt;
 }
 
-workload::SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec) {
+SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec) {
   const std::optional<ReleasedMapping> released = find_released_mapping(spec);
   if (!released) return {};
-  workload::SchemaCheck out{released->container, released->database, {}};
+  SchemaCheck out{released->container, released->database, {}};
   for (const mirror::CollectionMapping& mapped : released->mapping.collections) {
     out.statements.emplace_back("the collection " + mapped.name, reading_statement(mapped));
     std::size_t number = 0;
@@ -82,4 +82,4 @@ workload::SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec) {
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

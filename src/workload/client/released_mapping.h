@@ -5,7 +5,7 @@
 #include "sealed/provenance/workload_spec.h"
 #include "workload/databases/server_inventory.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct ReleasedMapping {
   mirror::Mapping mapping;
@@ -16,6 +16,6 @@ struct ReleasedMapping {
 std::optional<ReleasedMapping> find_released_mapping(const sealed::WorkloadSpec& spec);
 
 /// The statements that must fit the schema if the release's mirror is to read and erase. It may have none.
-workload::SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec);
+SchemaCheck schema_check_of(const sealed::WorkloadSpec& spec);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -6,7 +6,7 @@
 #include "base/near.h"
 #include "base/plain.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 Result<boost::json::value> parse_response(const Result<fetch::Response>& response) {
   HF_CHECK(response);
@@ -27,4 +27,4 @@ Result<boost::json::value> find_listed_workload(const boost::json::value& listed
               "the agreement in force declares no such workload" + did_you_mean(name, known));
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

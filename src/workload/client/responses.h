@@ -6,7 +6,7 @@
 
 #include "workdir/client.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
 
@@ -15,4 +15,4 @@ Result<boost::json::value> parse_response(const Result<fetch::Response>& respons
 /// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
 Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

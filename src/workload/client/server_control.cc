@@ -8,7 +8,7 @@
 #include "base/plain.h"
 #include "workload/gateway/server_link.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 /// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
@@ -33,10 +33,10 @@ const boost::json::value& innermost_state(const boost::json::value& endpoint) {
   return *out;
 }
 
-workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
+Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   using Protocol = agreement::Destination::Protocol;
-  workload::Policy::Entry out;
-  workload::EndpointRule& rule = out.rule;
+  Policy::Entry out;
+  EndpointRule& rule = out.rule;
   rule.name = json_text(endpoint, "name");
   rule.host = json_text(endpoint, "host");
   rule.port = static_cast<std::uint16_t>(json_number(endpoint, "port"));
@@ -61,9 +61,9 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   return out;
 }
 
-workload::OutputRequest parse_read(const boost::json::value& read) {
-  workload::OutputRequest out{json_text(read, "id"), json_text(read, "pod"), json_text(read, "container"),
-                              json_number(read, "lines"), json_member(read, "previous") == true};
+OutputRequest parse_read(const boost::json::value& read) {
+  OutputRequest out{json_text(read, "id"), json_text(read, "pod"), json_text(read, "container"),
+                    json_number(read, "lines"), json_member(read, "previous") == true};
   if (const boost::json::value& canary = json_member(read, "canary"); canary.is_object()) {
     out.canary = {json_text(canary, "address"), json_text(canary, "token"),
                   static_cast<std::uint16_t>(json_number(canary, "port"))};
@@ -71,8 +71,8 @@ workload::OutputRequest parse_read(const boost::json::value& read) {
   return out;
 }
 
-workload::SnapshotDemand parse_snapshot_demand(std::string_view word) {
-  using enum workload::SnapshotDemand;
+SnapshotDemand parse_snapshot_demand(std::string_view word) {
+  using enum SnapshotDemand;
   if (word == "final" || word == "frozen") return word == "final" ? final : frozen;
   if (word == "due" || word == "none") return word == "due" ? due : none;
   return word == "test" ? test : off;
@@ -147,8 +147,7 @@ Result<std::string> ServerControl::fetch_manifests(const std::string& hash) {
 
 Result<void> ServerControl::deliver(const std::string& read, const Result<std::string>& output) {
   std::string text = output ? *output : output.error().what;
-  if (text.size() > workload::kOutputBytesMax)
-    text.replace(0, text.size() - workload::kOutputBytesMax, "[only the last 1 MiB follows]\n");
+  if (text.size() > kOutputBytesMax) text.replace(0, text.size() - kOutputBytesMax, "[only the last 1 MiB follows]\n");
   HF_CHECK(send("PUT", fmt::format("/v1/workloads/{}/output/{}", settings_.workload, read),
                 {{"output", to_plain(text, "\n\t")}, {"failed", !output}}));
   return {};
@@ -227,7 +226,7 @@ bool ServerControl::is_serving(const std::string& hash) {
   return !serving_.empty() && serving_ == hash;
 }
 
-std::string ServerControl::release_parameters(const workload::InstanceState& state) {
+std::string ServerControl::release_parameters(const InstanceState& state) {
   const std::string serving = to_hex(state.serving.view());
   std::string out = "&serving=" + serving;
   if (!state.outcome.empty()) out.append("&outcome=").append(state.outcome);
@@ -237,7 +236,7 @@ std::string ServerControl::release_parameters(const workload::InstanceState& sta
   return prepared_.empty() ? out : out + "&prepared=" + prepared_;
 }
 
-Result<workload::Policy> ServerControl::policy(const std::string& seen, const workload::InstanceState& state) {
+Result<Policy> ServerControl::policy(const std::string& seen, const InstanceState& state) {
   const std::string path = instance_path() + "?machine=" + settings_.machine + (seen.empty() ? "" : "&seen=" + seen);
   std::vector<std::string> states;
   states.reserve(state.containers.size());
@@ -257,7 +256,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   }
   HF_TRY(const auto response, std::move(sent));
   HF_CHECK(check_runs_on(response));
-  workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
+  Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
   out.answers_all_names = json_text(response, "dns") == "answer-all";
   out.is_superseded = json_member(response, "superseded") == true;
   out.snapshot = parse_snapshot_demand(json_text(response, "snapshot"));
@@ -268,8 +267,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   return out;
 }
 
-workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::ServerLink& server,
-                                                                const workload::ReserveCall& call) {
+Async<Result<Grant>> ServerControl::reserve(ServerLink& server, const ReserveCall& call) {
   const auto asked = std::chrono::steady_clock::now();
   const std::uint64_t instance = instance_;
   const std::string path = instance_path() + (call.connects ? "/connections" : "/reservations");
@@ -281,12 +279,11 @@ workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::Server
   if (!parsed && parsed.error().slug == "workload.release") refused_instance_ = instance;
   if (!parsed) co_return tl::unexpected<Error>(parsed.error());
   const boost::json::value& response = *parsed;
-  co_return workload::Grant{json_number(response, "bytes"),
-                            static_cast<UnixMillis>(json_number(response, "window_end")),
-                            asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
+  co_return Grant{json_number(response, "bytes"), static_cast<UnixMillis>(json_number(response, "window_end")),
+                  asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
 }
 
-workload::Async<Result<void>> ServerControl::sign_in(workload::ServerLink& server, const workload::SignInCall& call) {
+Async<Result<void>> ServerControl::sign_in(ServerLink& server, const SignInCall& call) {
   const std::string path = "/v1/workloads/" + settings_.workload + "/sign-ins";
   const std::string body = boost::json::serialize(boost::json::object{{"link", call.link}, {"session", call.session}});
   auto posted = co_await server.post(path, body);
@@ -296,7 +293,7 @@ workload::Async<Result<void>> ServerControl::sign_in(workload::ServerLink& serve
   co_return Result<void>();
 }
 
-Result<void> ServerControl::report(const workload::Report& report) {
+Result<void> ServerControl::report(const Report& report) {
   boost::json::array traffic, blocked;
   for (const auto& [name, totals] : report.traffic) {
     traffic.push_back(boost::json::object{{"name", name},
@@ -318,4 +315,4 @@ Result<void> ServerControl::stop() {
   return {};
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -10,13 +10,13 @@
 #include "workload/client/server_snapshots.h"
 #include "workload/gateway/control.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Reads a port's member `https`, and leaves out the origins that are closed.
 agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https);
 
 /// A gateway's calls to the server, over a pool of kept-alive connections.
-class ServerControl final : public workload::Control {
+class ServerControl final : public Control {
  public:
   struct Settings {
     fetch::HttpOptions http;  ///< Its credentials add the gateway's proof.
@@ -43,15 +43,14 @@ class ServerControl final : public workload::Control {
   Result<void> start() override { return log_start(release_); }
   bool is_start_awaited() const override { return knows_serving_ && refused_instance_ == instance_; }
   Result<void> start_early() override;
-  Result<workload::Policy> policy(const std::string& seen, const workload::InstanceState& state) override;
+  Result<Policy> policy(const std::string& seen, const InstanceState& state) override;
   Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
-  workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
-                                                   const workload::ReserveCall& call) override;
-  workload::Async<Result<void>> sign_in(workload::ServerLink& server, const workload::SignInCall& call) override;
+  Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) override;
+  Async<Result<void>> sign_in(ServerLink& server, const SignInCall& call) override;
   Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) override;
-  Result<void> report(const workload::Report& report) override;
+  Result<void> report(const Report& report) override;
   Result<void> stop() override;
-  workload::SnapshotStore& snapshots() override { return snapshots_; }
+  SnapshotStore& snapshots() override { return snapshots_; }
 
  private:
   Result<fetch::Response> exchange(const char* method, const std::string& path, const boost::json::object& body);
@@ -61,7 +60,7 @@ class ServerControl final : public workload::Control {
   Result<sealed::ModuleStatement> fetch_statement(boost::json::value& listed);
   Result<void> log_start(const sealed::ModuleStatement& release);
   std::string instance_path() const;
-  std::string release_parameters(const workload::InstanceState& state);
+  std::string release_parameters(const InstanceState& state);
 
   Settings settings_;
   boost::json::value listed_;
@@ -74,4 +73,4 @@ class ServerControl final : public workload::Control {
   std::string prepared_, serving_;       ///< under mutex_
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -11,7 +11,7 @@
 #include "base/json_access.h"
 #include "workload/client/responses.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::size_t kSnapshotBatchBytes = 4U << 20, kSnapshotBatchPieces = 256,
@@ -24,15 +24,15 @@ fetch::HttpOptions with_long_timeout(fetch::HttpOptions http) {
   return http;
 }
 
-const char* word_for(workload::SnapshotResult result) {
+const char* word_for(SnapshotResult result) {
   switch (result) {
-    case workload::SnapshotResult::saved:
+    case SnapshotResult::saved:
       return "saved";
-    case workload::SnapshotResult::final:
+    case SnapshotResult::final:
       return "final";
-    case workload::SnapshotResult::marked:
+    case SnapshotResult::marked:
       return "marked";
-    case workload::SnapshotResult::failed:
+    case SnapshotResult::failed:
       break;
   }
   return "failed";
@@ -57,14 +57,14 @@ Result<boost::json::value> ServerSnapshots::post(const std::string& path, const 
   return parse_response(call("POST", path, boost::json::serialize(body), "application/json"));
 }
 
-Result<std::vector<workload::SnapshotInfo>> ServerSnapshots::list() {
-  std::vector<workload::SnapshotInfo> out;
+Result<std::vector<SnapshotInfo>> ServerSnapshots::list() {
+  std::vector<SnapshotInfo> out;
   const auto listed = parse_response(call("GET", "/snapshots"));
   // A server of an earlier release lacks the route.
   if (!listed && listed.error().slug == "request.path") return out;
   HF_CHECK(listed);
   for (const boost::json::value& each : json_items(*listed, "snapshots")) {
-    workload::SnapshotInfo& info = out.emplace_back();
+    SnapshotInfo& info = out.emplace_back();
     info.id = json_number(each, "snapshot");
     info.at = from_rfc3339(json_string(each, "at")).value_or(0);
     info.machine = json_text(each, "machine");
@@ -86,8 +86,8 @@ Result<std::vector<workload::SnapshotInfo>> ServerSnapshots::list() {
               "To start without them, pass --restore none");
 }
 
-Result<void> ServerSnapshots::read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
-                                   workload::PieceRange range) {
+Result<void> ServerSnapshots::read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink,
+                                   PieceRange range) {
   const std::string to = range.to == 0 ? "" : fmt::format("&to={}", range.to);
   std::string from = std::to_string(range.from);
   do {
@@ -115,9 +115,9 @@ Result<std::uint64_t> ServerSnapshots::report(const boost::json::object& body) {
   return json_number(response, "receipt");
 }
 
-class ServerSnapshots::Upload final : public workload::SnapshotWriter {
+class ServerSnapshots::Upload final : public SnapshotWriter {
  public:
-  Upload(ServerSnapshots& store, workload::ByteSink on_piece) : store_(store), on_piece_(std::move(on_piece)) {}
+  Upload(ServerSnapshots& store, ByteSink on_piece) : store_(store), on_piece_(std::move(on_piece)) {}
 
   /// Sends the digests, and the bytes of the `pieces` at the positions `filled`. Returns the positions that the server
   /// needs.
@@ -184,10 +184,10 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
     return needed.empty();
   }
 
-  Result<std::uint64_t> end(workload::SnapshotResult outcome, const Hash& release) override {
+  Result<std::uint64_t> end(SnapshotResult outcome, const Hash& release) override {
     const char* const result = word_for(outcome);
     // A server of 0.5.0 refuses `serving`, and must still log a failure.
-    if (outcome == workload::SnapshotResult::failed) return store_.report({{"result", result}, {"batches", batches_}});
+    if (outcome == SnapshotResult::failed) return store_.report({{"result", result}, {"batches", batches_}});
     for (const auto& [part, digests] : parts_) {
       for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
         HF_CHECK(
@@ -224,12 +224,12 @@ class ServerSnapshots::Upload final : public workload::SnapshotWriter {
   std::mutex sending_;  ///< guards batches_, because the server takes them in order
   std::uint64_t batches_ = 0;
   std::mutex mutex_;  ///< guards the rest, but not the values of waiting_, each of which one thread uses
-  workload::ByteSink on_piece_;
+  ByteSink on_piece_;
   std::map<std::string, Bytes> parts_;
   std::map<std::string, Waiting> waiting_;  ///< by part
 };
 
-Result<std::unique_ptr<workload::SnapshotWriter>> ServerSnapshots::begin(workload::ByteSink on_piece, bool is_urgent) {
+Result<std::unique_ptr<SnapshotWriter>> ServerSnapshots::begin(ByteSink on_piece, bool is_urgent) {
   auto out = std::make_unique<Upload>(*this, std::move(on_piece));
   HF_CHECK(out->send(is_urgent ? "&reuse=true" : "", {}));
   return out;
@@ -245,7 +245,7 @@ Result<std::uint64_t> ServerSnapshots::log_load(const std::string& machine, cons
   return json_number(response, "receipt");
 }
 
-Result<void> ServerSnapshots::log_tested(const workload::SnapshotTest& test) {
+Result<void> ServerSnapshots::log_tested(const SnapshotTest& test) {
   boost::json::object body{{"result", "tested"},
                            {"snapshot", test.snapshot},
                            {"test", test.result},
@@ -275,4 +275,4 @@ Result<void> ServerSnapshots::report_deleted(std::uint64_t snapshot) {
   return {};
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

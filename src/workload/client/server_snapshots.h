@@ -7,21 +7,20 @@
 #include "fetch/http_client.h"
 #include "workload/host/snapshot_store.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// A gateway's snapshots at the server. It sends only the pieces that the server lacks.
-class ServerSnapshots final : public workload::SnapshotStore {
+class ServerSnapshots final : public SnapshotStore {
  public:
   /// `url` is the workload's. It borrows `instance`.
   ServerSnapshots(fetch::HttpOptions http, std::string url, const std::atomic<std::uint64_t>& instance);
 
-  Result<std::vector<workload::SnapshotInfo>> list() override;
-  Result<void> read(std::uint64_t snapshot, const std::string& part, const workload::ByteSink& sink,
-                    workload::PieceRange range) override;
-  Result<std::unique_ptr<workload::SnapshotWriter>> begin(workload::ByteSink on_piece, bool is_urgent) override;
+  Result<std::vector<SnapshotInfo>> list() override;
+  Result<void> read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink, PieceRange range) override;
+  Result<std::unique_ptr<SnapshotWriter>> begin(ByteSink on_piece, bool is_urgent) override;
   Result<std::uint64_t> log_restored(std::uint64_t snapshot) override;
   Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) override;
-  Result<void> log_tested(const workload::SnapshotTest& test) override;
+  Result<void> log_tested(const SnapshotTest& test) override;
   Result<std::uint64_t> replaced_at(const std::string& machine) override;
   Result<bool> is_deletion_asked(std::uint64_t snapshot) override;
   Result<void> report_deleted(std::uint64_t snapshot) override;
@@ -41,4 +40,4 @@ class ServerSnapshots final : public workload::SnapshotStore {
   fetch::HttpClient client_;  ///< under mutex_
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

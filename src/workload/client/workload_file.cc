@@ -17,7 +17,7 @@
 #include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using agreement::Node;
@@ -229,12 +229,12 @@ class WorkloadFileReader {
     HF_TRY(given.text, std::move(content));
     agreement::normalise_saved_text(given.text);
     given.warn = warn_;
-    given.image_of = [&](std::size_t container) -> Result<workload::ImageConfig> {
+    given.image_of = [&](std::size_t container) -> Result<ImageConfig> {
       const WorkloadFile::ImageSource& source = out_.images.at(container);
       std::error_code ignored;
       HF_TRY(const auto opened,
-             workload::ImageArchive::open(source.path, std::filesystem::temp_directory_path(ignored), pull.bytes_max));
-      HF_TRY(const workload::Image* const image, opened.choose(source.digest));
+             ImageArchive::open(source.path, std::filesystem::temp_directory_path(ignored), pull.bytes_max));
+      HF_TRY(const Image* const image, opened.choose(source.digest));
       return image->config;
     };
     HF_CHECK(add_confined_mirror(given, out_));
@@ -289,8 +289,8 @@ class WorkloadFileReader {
 
   /// Nothing if `word` is not one that stands for commands.
   static std::optional<sealed::VolumeSpec> with_commands_of(const std::string& word, const sealed::VolumeSpec& volume) {
-    if (word == workload::kPostgresWord) return workload::with_postgres_commands(volume);
-    if (word == workload::kMysqlWord) return workload::with_mysql_commands(volume);
+    if (word == kPostgresWord) return with_postgres_commands(volume);
+    if (word == kMysqlWord) return with_mysql_commands(volume);
     return std::nullopt;
   }
 
@@ -442,4 +442,4 @@ Result<WorkloadFile> parse_workload_file(const std::string& path, const std::fun
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

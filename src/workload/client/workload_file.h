@@ -11,7 +11,7 @@
 #include "sealed/provenance/workload_spec.h"
 #include "workload/client/compose/compose_images.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// A volume's `container` until the manifests show which one mounts its claim.
 inline constexpr std::string_view kMountingContainer = "-";
@@ -48,4 +48,4 @@ struct WorkloadFile {
 Result<WorkloadFile> parse_workload_file(const std::string& path, const std::function<void(std::string_view)>& warn,
                                          const PullOptions& pull = {});
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

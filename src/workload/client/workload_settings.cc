@@ -3,7 +3,7 @@
 #include "base/plain.h"
 #include "workdir/config/config.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 tl::unexpected<Error> bad_gateway_flag(const char* option, const std::string& value, const char* expected) {
@@ -29,8 +29,8 @@ std::pair<std::string, std::string> split_assignment(const std::string& text) {
 
 }  // namespace
 
-Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags) {
-  workload::GatewayOptions out;
+Result<GatewayOptions> gateway_options(const GatewayFlags& flags) {
+  GatewayOptions out;
   HF_TRY(out.guard.allowed, parse_range_flags("--allow-address", flags.allowed));
   HF_TRY(out.guard.own, parse_range_flags("--own-address", flags.own));
   for (const std::string& each : flags.resolve) {
@@ -54,4 +54,4 @@ Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags) {
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

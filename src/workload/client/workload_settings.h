@@ -7,13 +7,13 @@
 #include "base/result.h"
 #include "workload/gateway/options.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct GatewayFlags {
   std::vector<std::string> publish, allowed, own, resolve, https_certificates, https_keys;
 };
 
 /// Errors: invalid "cli.usage", which names the option.
-Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags);
+Result<GatewayOptions> gateway_options(const GatewayFlags& flags);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

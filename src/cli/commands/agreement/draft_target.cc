@@ -64,7 +64,8 @@ Result<std::string> choose_database_container(const DraftTarget& target) {
   };
   if (!given.empty() || std::ranges::none_of(target.plan->workloads, is_under_runc)) return given;
   const std::string path = std::filesystem::path(target.options.path).replace_filename("workload.yaml");
-  const Result<WorkloadFile> file = parse_workload_file(path, [](std::string_view) {}, {.omits_mirror = true});
+  const Result<workload::WorkloadFile> file =
+      workload::parse_workload_file(path, [](std::string_view) {}, {.omits_mirror = true});
   if (!file)
     return cannot_extend(target,
                          "name the database's container with --container NAME, or correct " + file.error().text());

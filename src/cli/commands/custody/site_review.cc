@@ -22,7 +22,7 @@ namespace {
 std::string path_from_root(const std::string& path) { return std::filesystem::absolute(path).string(); }
 
 Result<void> read_site_flags(const SiteFlags& flags, succession::Site& site) {
-  HF_TRY(const workload::GatewayOptions gateway, gateway_options(flags.gateway));
+  HF_TRY(const workload::GatewayOptions gateway, workload::gateway_options(flags.gateway));
   for (const auto& each : gateway.listen) {
     const auto has_port = [&](const agreement::Workload& declared) {
       return declared.find_port(each.first) != nullptr;

@@ -10,7 +10,7 @@ namespace holdfast::cli {
 
 struct SiteFlags {
   std::string state;
-  GatewayFlags gateway;
+  workload::GatewayFlags gateway;
 };
 void add_site_flags(CLI::App& command, SiteFlags& flags);
 

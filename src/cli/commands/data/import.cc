@@ -236,7 +236,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
     return database ? database->add_answer(chunk, answer, sum) : Result<void>();
   };
   const bool may_defer = !options.dry_run && std::ranges::any_of(collection.fields, &agreement::Field::is_reference);
-  DeferredChunks deferred;
+  importer::DeferredChunks deferred;
   const auto deposit = [&](Client& client, importer::Chunk& chunk, bool defers) -> Result<void> {
     if (chunk.rows.empty()) return count(chunk, {});
     if (defers) HF_CHECK(turns.wait(chunk.number));

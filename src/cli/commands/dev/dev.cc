@@ -51,7 +51,7 @@ constexpr int kLookMs = 100;  ///< between two looks at the files
 
 struct DevOptions {
   std::string file;
-  ComposeSources given;  ///< all files of the command line, and Compose's profiles
+  workload::ComposeSources given;  ///< all files of the command line, and Compose's profiles
   std::vector<std::string> data, modules;
   std::string subject = "subject", encoding, listen, keep, rules;
   DevAppOptions app;

@@ -110,9 +110,9 @@ bool is_port_free(const IpAddress& address, std::uint16_t port) {
 
 Result<DevAddresses> DevAddresses::create(const std::vector<std::string>& publish,
                                           const agreement::Workload& declared) {
-  GatewayFlags flags;
+  workload::GatewayFlags flags;
   flags.publish = publish;
-  HF_TRY(const workload::GatewayOptions options, gateway_options(flags));
+  HF_TRY(const workload::GatewayOptions options, workload::gateway_options(flags));
   DevAddresses out;
   for (const auto& [name, where] : options.listen) {
     if (std::ranges::count(declared.ports, name, &agreement::PublishedPort::name) == 0)
@@ -137,7 +137,7 @@ workload::ListenAddress DevAddresses::choose(const std::string& name, std::uint1
   return chosen_[name] = out;
 }
 
-Result<void> DevAddresses::assign_databases(const WorkDir& dir, const WorkloadFile& file, Layout& out) {
+Result<void> DevAddresses::assign_databases(const WorkDir& dir, const workload::WorkloadFile& file, Layout& out) {
   const std::string password_file = dir.path() + "/pgpass";
   std::string passwords;
   std::vector<workload::DevAccess::Forward> forwards;
@@ -165,7 +165,7 @@ Result<void> DevAddresses::assign_databases(const WorkDir& dir, const WorkloadFi
 }
 
 Result<DevAddresses::Layout> DevAddresses::assign(const WorkDir& dir, const agreement::Workload& declared,
-                                                  const WorkloadFile& file) {
+                                                  const workload::WorkloadFile& file) {
   const std::string stem = dir.path() + "/tls/app";
   Layout out;
   out.run_options = {"--https-cert=" + stem + ".crt", "--https-key=" + stem + ".key"};

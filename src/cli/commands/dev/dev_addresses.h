@@ -26,11 +26,11 @@ class DevAddresses {
   static Result<DevAddresses> create(const std::vector<std::string>& publish, const agreement::Workload& declared);
 
   /// Also writes the HTTPS certificate and the databases' password file into `dir`.
-  Result<Layout> assign(const WorkDir& dir, const agreement::Workload& declared, const WorkloadFile& file);
+  Result<Layout> assign(const WorkDir& dir, const agreement::Workload& declared, const workload::WorkloadFile& file);
 
  private:
   workload::ListenAddress choose(const std::string& name, std::uint16_t preferred, std::uint16_t others_from);
-  Result<void> assign_databases(const WorkDir& dir, const WorkloadFile& file, Layout& out);
+  Result<void> assign_databases(const WorkDir& dir, const workload::WorkloadFile& file, Layout& out);
 
   std::map<std::string, workload::ListenAddress> chosen_;
 };

@@ -60,7 +60,7 @@ void DevApp::expect_ready() {
 
 void DevApp::begin_reading() {
   output_.say("reading " + project_.workload);
-  std::packaged_task<Result<WorkloadFile>()> task(
+  std::packaged_task<Result<workload::WorkloadFile>()> task(
       [project = project_, scratch = folder_.dir().path(), output = reader_output_] {
         return read_dev_project(project, scratch, [&](std::string_view text) { output->say_once(std::string(text)); });
       });
@@ -68,8 +68,8 @@ void DevApp::begin_reading() {
   std::thread(std::move(task)).detach();
 }
 
-Result<void> DevApp::release(Result<WorkloadFile> read) {
-  HF_TRY(WorkloadFile file, std::move(read));
+Result<void> DevApp::release(Result<workload::WorkloadFile> read) {
+  HF_TRY(workload::WorkloadFile file, std::move(read));
   watcher_.add(file);
   HF_TRY(const agreement::Workload* const declared, find_dev_workload(*plan_, file.name));
   if (released_.name.empty()) {

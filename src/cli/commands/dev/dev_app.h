@@ -42,7 +42,7 @@ class DevApp {
 
   // ---- dev_app.cc
   void begin_reading();
-  Result<void> release(Result<WorkloadFile> read);
+  Result<void> release(Result<workload::WorkloadFile> read);
   Result<void> arrange_gateway();
   std::optional<int> follow_gateway();
   void take_event(const boost::json::value& event);
@@ -65,10 +65,10 @@ class DevApp {
   DevOutput output_;
   std::shared_ptr<DevOutput> reader_output_;  ///< Only the reading thread uses it.
   ProjectWatcher watcher_;
-  std::future<Result<WorkloadFile>> reading_;
+  std::future<Result<workload::WorkloadFile>> reading_;
   agreement::PlanPtr plan_;
   std::uint32_t agreement_version_ = 0, release_version_ = 0;
-  WorkloadFile released_, started_;  ///< Their names are empty until there is one.
+  workload::WorkloadFile released_, started_;  ///< Their names are empty until there is one.
   std::string released_hash_;
   DevAddresses addresses_;
   DevCoverage coverage_;

@@ -92,7 +92,7 @@ std::string with_database(std::string url, const std::string& database) {
 
 /// A database that is starting or has no people yet gives no line.
 std::vector<std::string> look_at_databases(const std::map<std::string, std::string>& databases,
-                                           const std::optional<ReleasedMapping>& released,
+                                           const std::optional<workload::ReleasedMapping>& released,
                                            const agreement::Plan& plan) {
   std::vector<std::string> out;
   for (const auto& [container, url] : databases) {
@@ -121,9 +121,8 @@ std::vector<std::string> DevCoverage::step(const std::map<std::string, std::stri
   }
   if (databases.empty() || Clock::now() < due_) return {};
   begun_ = Clock::now();
-  std::packaged_task<std::vector<std::string>()> task([databases, released = find_released_mapping(spec), plan] {
-    return look_at_databases(databases, released, *plan);
-  });
+  std::packaged_task<std::vector<std::string>()> task([databases, released = workload::find_released_mapping(spec),
+                                                       plan] { return look_at_databases(databases, released, *plan); });
   looking_ = task.get_future();
   std::thread(std::move(task)).detach();
   return {};

@@ -37,7 +37,7 @@ void DevOutput::problem(const std::string& message) const {
 }
 
 void DevOutput::blocked(const std::string& attempt, const agreement::Workload& workload) {
-  const std::optional<BlockedAdvice> advice = advise_on_blocked(attempt, workload);
+  const std::optional<workload::BlockedAdvice> advice = workload::advise_on_blocked(attempt, workload);
   if (!advice) return;
   const auto& [term, line, note] = *advice;
   std::string text = "blocked: " + attempt + (note.empty() ? "" : " (" + note + ")");

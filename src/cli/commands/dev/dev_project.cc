@@ -43,7 +43,7 @@ bool has_workload_key(const std::string& path) {
 }
 
 /// A Compose file that the workload file does not list has no effect, which would surprise its author.
-void warn_of_unused_files(const DevProject& project, const WorkloadFile& file,
+void warn_of_unused_files(const DevProject& project, const workload::WorkloadFile& file,
                           const std::function<void(std::string_view)>& notify) {
   if (project.compose.files.empty()) return;
   for (const std::string& profile : project.compose.profiles) {
@@ -61,7 +61,7 @@ void warn_of_unused_files(const DevProject& project, const WorkloadFile& file,
   }
 }
 
-Result<void> add_secret_files(const DevProject& project, WorkloadFile& file) {
+Result<void> add_secret_files(const DevProject& project, workload::WorkloadFile& file) {
   std::set<std::string> missing;
   for (const sealed::ContainerSpec& container : file.spec.containers) {
     for (const std::string& name : container.all_secrets()) {
@@ -82,12 +82,12 @@ Result<void> add_secret_files(const DevProject& project, WorkloadFile& file) {
 
 }  // namespace
 
-Result<std::optional<DevProject>> find_dev_project(const ComposeSources& given, const std::string& secrets) {
+Result<std::optional<DevProject>> find_dev_project(const workload::ComposeSources& given, const std::string& secrets) {
   const std::string file = given.files.empty() ? "" : given.files.front();
   std::error_code absent;
   const bool is_file = std::filesystem::is_regular_file(file, absent);
   const bool is_workload = is_file && has_workload_key(file);
-  const bool is_compose = is_file && !is_workload && is_compose_file(file);
+  const bool is_compose = is_file && !is_workload && workload::is_compose_file(file);
   if (given.files.size() > 1 || !given.profiles.empty()) {
     for (const std::string& each : given.files) HF_CHECK(require_input(each));
     if (!is_compose)
@@ -97,8 +97,9 @@ Result<std::optional<DevProject>> find_dev_project(const ComposeSources& given, 
   }
   if (!is_workload && !is_compose) return std::nullopt;
   const std::string folder = file.substr(0, file.rfind('/') + 1);
-  return DevProject{folder, is_workload ? ComposeSources() : given, is_workload ? file : folder + "workload.yaml",
-                    folder + "agreement.yaml", secrets.empty() ? folder + "secrets" : secrets};
+  return DevProject{folder, is_workload ? workload::ComposeSources() : given,
+                    is_workload ? file : folder + "workload.yaml", folder + "agreement.yaml",
+                    secrets.empty() ? folder + "secrets" : secrets};
 }
 
 Result<void> draft_dev_project(const DevProject& project, bool as_json) {
@@ -108,7 +109,7 @@ Result<void> draft_dev_project(const DevProject& project, bool as_json) {
                 "the agreement must be beside the workload file; 'holdfast dev compose.yaml' drafts one");
   }
   const DevOutput output(as_json);
-  const DraftWriter write = [&](const std::string& name, const std::string& text) -> Result<void> {
+  const workload::DraftWriter write = [&](const std::string& name, const std::string& text) -> Result<void> {
     const std::string path = project.folder + name;
     if (is_path_taken(path)) return {};
     HF_CHECK(write_file(path, text));
@@ -116,18 +117,18 @@ Result<void> draft_dev_project(const DevProject& project, bool as_json) {
     output.say("wrote " + path);
     return {};
   };
-  HF_TRY(const ComposeDraft draft, draft_from_compose(project.compose, write, [&output](std::string_view text) {
-           output.say(std::string(text));
-         }));
+  HF_TRY(const workload::ComposeDraft draft,
+         workload::draft_from_compose(project.compose, write,
+                                      [&output](std::string_view text) { output.say(std::string(text)); }));
   HF_CHECK(write("workload.yaml", draft.workload));
   HF_CHECK(write("agreement.yaml", draft.agreement));
   for (const std::string& note : draft.notes) output.say("note: " + note);
   return {};
 }
 
-Result<WorkloadFile> read_dev_project(const DevProject& project, const std::string& scratch,
-                                      const std::function<void(std::string_view)>& notify) {
-  HF_TRY(WorkloadFile file, parse_workload_file(project.workload, notify));
+Result<workload::WorkloadFile> read_dev_project(const DevProject& project, const std::string& scratch,
+                                                const std::function<void(std::string_view)>& notify) {
+  HF_TRY(workload::WorkloadFile file, workload::parse_workload_file(project.workload, notify));
   if (file.spec.cluster) {
     return fail(Code::invalid, "cli.dev.workload", project.workload,
                 "manifests need a cluster; run 'holdfast dev agreement.yaml', and submit them to that server");
@@ -143,9 +144,9 @@ Result<WorkloadFile> read_dev_project(const DevProject& project, const std::stri
   return file;
 }
 
-void ProjectWatcher::add(const WorkloadFile& file) {
+void ProjectWatcher::add(const workload::WorkloadFile& file) {
   std::vector<std::string> paths = file.inputs;
-  for (const WorkloadFile::ImageSource& each : file.images) paths.push_back(each.path);
+  for (const workload::WorkloadFile::ImageSource& each : file.images) paths.push_back(each.path);
   for (const std::string& path : paths) {
     if (inputs_.insert(path).second) known_.emplace(path, workload::size_and_time(path));
   }

@@ -11,29 +11,29 @@
 namespace holdfast::cli {
 
 struct DevProject {
-  std::string folder;      ///< empty, or with a slash at its end
-  ComposeSources compose;  ///< without files if the command line names the workload file
+  std::string folder;                ///< empty, or with a slash at its end
+  workload::ComposeSources compose;  ///< without files if the command line names the workload file
   std::string workload, agreement, secrets;
 };
 
 /// Nothing unless the first file is a Compose file or a workload file. `secrets` is the option's value. Errors: invalid
 /// "cli.usage" for several files or a profile without Compose.
-Result<std::optional<DevProject>> find_dev_project(const ComposeSources& given, const std::string& secrets);
+Result<std::optional<DevProject>> find_dev_project(const workload::ComposeSources& given, const std::string& secrets);
 
 /// Writes the workload file and the agreement, where they are absent. Errors: those of draft_from_compose.
 Result<void> draft_dev_project(const DevProject& project, bool as_json);
 
 /// Reads the workload file, with the IDs of its images and the values of all its secrets. It can take as long as a
 /// pull. Errors: those of parse_workload_file and ImageArchive; invalid "cli.dev.secret", "cli.dev.workload".
-Result<WorkloadFile> read_dev_project(const DevProject& project, const std::string& scratch,
-                                      const std::function<void(std::string_view)>& notify);
+Result<workload::WorkloadFile> read_dev_project(const DevProject& project, const std::string& scratch,
+                                                const std::function<void(std::string_view)>& notify);
 
 /// Notices changes to the files that a release is made from.
 class ProjectWatcher {
  public:
   explicit ProjectWatcher(DevProject project) : project_(std::move(project)), known_(look()), last_(known_) {}
   /// Also watches the inputs and image files of `file`, from their present state.
-  void add(const WorkloadFile& file);
+  void add(const workload::WorkloadFile& file);
   /// True once a change has been the same in two calls in a row.
   bool has_changed();
 

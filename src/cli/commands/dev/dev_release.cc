@@ -11,7 +11,7 @@
 namespace holdfast::cli {
 namespace {
 
-Result<void> provide_to_gateway(const WorkloadFile& file, const std::string& state) {
+Result<void> provide_to_gateway(const workload::WorkloadFile& file, const std::string& state) {
   const std::string folder = state + "/workloads/" + file.name;
   std::error_code failed;
   std::filesystem::remove_all(folder + "/inbox", failed);
@@ -36,8 +36,9 @@ Result<const agreement::Workload*> find_dev_workload(const agreement::Plan& plan
               "workload, change both files and start 'holdfast dev' again");
 }
 
-Result<std::uint32_t> release_for_dev(const WorkloadFile& file, const agreement::Plan& plan, const DevFolder& folder,
-                                      const ClientOptions& as_trustee, const std::vector<std::string>& public_values) {
+Result<std::uint32_t> release_for_dev(const workload::WorkloadFile& file, const agreement::Plan& plan,
+                                      const DevFolder& folder, const ClientOptions& as_trustee,
+                                      const std::vector<std::string>& public_values) {
   HF_TRY(Client client, Client::create(as_trustee));
   HF_TRY(const KnownReleases known, known_releases(client, file.name));
   const sealed::ModuleStatement statement = sealed::workload_statement(file.name, known.version + 1, file.spec);
@@ -47,7 +48,7 @@ Result<std::uint32_t> release_for_dev(const WorkloadFile& file, const agreement:
     HF_CHECK(check_public_values(client, file, public_values));
     HF_TRY(envelope.payload, sealed::to_json(statement));
     folder.sign(envelope, plan);
-    HF_CHECK(client.call("POST", "/v1/workloads", envelope.encode(), json_body_headers()));
+    HF_CHECK(client.call("POST", "/v1/workloads", envelope.encode(), workload::json_body_headers()));
   }
   HF_CHECK(provide_to_gateway(file, dev_state_folder(folder.dir())));
   if (is_in_force) return known.version;

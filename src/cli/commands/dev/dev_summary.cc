@@ -15,7 +15,7 @@ namespace {
 
 Result<std::string> fetch_console_link(const ClientOptions& options) {
   HF_TRY(Client client, Client::create(options));
-  HF_TRY(const auto link, parse_response(client.call("POST", "/v1/console/links")));
+  HF_TRY(const auto link, workload::parse_response(client.call("POST", "/v1/console/links")));
   return json_string(link, "url") + " (signs in once)";
 }
 
@@ -40,7 +40,7 @@ std::vector<std::string> terms_that_block_links(const agreement::Workload* workl
 void DevApp::explain_missing_staff_mapping() const {
   const agreement::Workload* const declared = plan_->workload_with_rights();
   if (!declared || declared->name != released_.name) return;
-  const std::optional<ReleasedMapping> released = find_released_mapping(released_.spec);
+  const std::optional<workload::ReleasedMapping> released = workload::find_released_mapping(released_.spec);
   if (released && released->mapping.has_staff()) return;
   output_.say(fmt::format(
       "With 'rights: mirror' in {}, the ports stay closed until a mirror confirms that nobody is an administrator. {}",

@@ -31,7 +31,7 @@ struct ListedVersion {
 
 /// The versions of the workload or hash, the newest first. A corrected submission can repeat a number.
 Result<std::vector<ListedVersion>> list_versions(Client& client, const WithdrawalOptions& options, bool is_by_name) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/modules")));
   std::vector<ListedVersion> out;
   for (const boost::json::value& each : json_items(listed, "modules")) {
     ListedVersion one{json_number(each, "version"), json_text(each, "module"), json_text(each, "hash"),
@@ -72,7 +72,7 @@ Result<void> confirm_withdrawal(const ListedVersion& chosen) {
 
 /// With `keeps_in_force`, the server also refuses if the version has been released since it was listed.
 Result<int> send_withdrawal(Client& client, const ListedVersion& chosen, bool keeps_in_force, bool as_json) {
-  HF_TRY(const auto response, parse_response(client.call(
+  HF_TRY(const auto response, workload::parse_response(client.call(
                                   "DELETE", "/v1/modules/" + chosen.hash + (keeps_in_force ? "?keep=in-force" : ""))));
   if (as_json) {
     print_json(response);

@@ -76,7 +76,7 @@ bool drop_omitted_keys(boost::json::value& secret, const std::function<bool(cons
   return has_keys;
 }
 
-Result<workload::ClusterRelease> read_checked_manifests(const WorkloadFile& file) {
+Result<workload::ClusterRelease> read_checked_manifests(const workload::WorkloadFile& file) {
   workload::ClusterRelease out;
   out.services = file.services;
   std::vector<std::string> origins;
@@ -254,7 +254,7 @@ void print_release_changes(const boost::json::value& shown) {
   for (const auto& [field, objects] : relabelled) print("changed", objects, field);
 }
 
-Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
+Result<workload::ClusterRelease> build_cluster_release(const workload::WorkloadFile& file, const std::string& scratch,
                                                        std::uint64_t image_bytes_max) {
   HF_TRY(workload::ClusterRelease out, read_checked_manifests(file));
   for (const auto& [name, source] : file.named_images) {

@@ -7,7 +7,7 @@
 namespace holdfast::cli {
 
 /// Reads and checks the manifests, and then the images. Errors: invalid "workload.manifest"; those of ImageArchive.
-Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
+Result<workload::ClusterRelease> build_cluster_release(const workload::WorkloadFile& file, const std::string& scratch,
                                                        std::uint64_t image_bytes_max);
 
 /// Prints `changes` and `compared_with`. `shown` is the response of GET /v1/modules/HASH.

@@ -84,14 +84,15 @@ Result<boost::json::array> examine_https_ports(const ClientOptions& options, con
                                                const HttpsCheckFlags& flags) {
   HF_TRY(const https_check::Access access, https_access(flags));
   HF_TRY(Client client, Client::create(options));
-  HF_TRY(const auto all, parse_response(client.call("GET", "/v1/workloads")));
-  HF_TRY(const auto listed, find_listed_workload(all, name));
+  HF_TRY(const auto all, workload::parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto listed, workload::find_listed_workload(all, name));
   std::vector<https_check::Port> ports;
   std::set<std::string> names{""};
   for (const boost::json::value& each : json_items(listed, "ports")) {
     const boost::json::value& https = json_member(each, "https");
     if (!https.is_object()) continue;
-    ports.push_back({name, json_text(each, "name"), parse_browser_policy(https), json_member(each, "open") == true});
+    ports.push_back(
+        {name, json_text(each, "name"), workload::parse_browser_policy(https), json_member(each, "open") == true});
     names.insert(ports.back().name);
     names.insert(ports.back().policy.hosts.begin(), ports.back().policy.hosts.end());
   }

@@ -16,7 +16,7 @@ constexpr std::size_t kStatementsSearchedMax = 50;
 
 /// The comparison happens here, so that no new value reaches the server.
 Result<std::set<std::string>> fetch_published_secrets(Client& client, const std::string& name) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/modules")));
   std::multimap<std::uint64_t, std::string> statements;
   for (const boost::json::value& each : json_items(listed, "modules")) {
     if (json_text(each, "module") == name)
@@ -28,7 +28,8 @@ Result<std::set<std::string>> fetch_published_secrets(Client& client, const std:
     HF_TRY(const auto response, client.call("GET", "/log/statement/" + hash));
     HF_TRY(const auto envelope, sealed::Envelope::parse(response.body));
     HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
-    for (const EvidentSecret& each : find_evident_secrets(statement.workload.value_or(sealed::WorkloadSpec())))
+    for (const workload::EvidentSecret& each :
+         workload::find_evident_secrets(statement.workload.value_or(sealed::WorkloadSpec())))
       out.insert(each.values.begin(), each.values.end());
   }
   return out;
@@ -36,15 +37,16 @@ Result<std::set<std::string>> fetch_published_secrets(Client& client, const std:
 
 }  // namespace
 
-Result<void> check_public_values(Client& client, const WorkloadFile& file, const std::vector<std::string>& allowed) {
-  std::vector<EvidentSecret> found = find_evident_secrets(file.spec);
-  std::erase_if(found, [&allowed](const EvidentSecret& each) {
+Result<void> check_public_values(Client& client, const workload::WorkloadFile& file,
+                                 const std::vector<std::string>& allowed) {
+  std::vector<workload::EvidentSecret> found = workload::find_evident_secrets(file.spec);
+  std::erase_if(found, [&allowed](const workload::EvidentSecret& each) {
     return std::ranges::count(allowed, each.place()) + std::ranges::count(allowed, each.setting) > 0;
   });
   if (found.empty()) return {};
   HF_TRY(const std::set<std::string> published, fetch_published_secrets(client, file.name));
   std::vector<std::string> places;
-  for (const EvidentSecret& each : found) {
+  for (const workload::EvidentSecret& each : found) {
     if (std::ranges::includes(published, each.values)) {
       print_warning(each.place() +
                     " is already in the public log; if it holds a password, change that and make it a secret");

@@ -22,7 +22,7 @@ struct ImageVersions {
 /// It reads the public statements, because viewing a release would be logged.
 Result<std::map<Hash, ImageVersions>> fetch_image_versions(Client& client, const std::string& name,
                                                            std::uint64_t newest) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/modules")));
   std::multimap<std::uint64_t, std::string> statements;
   for (const boost::json::value& each : json_items(listed, "modules")) {
     if (json_text(each, "module") == name && json_number(each, "version") <= newest)

@@ -48,9 +48,9 @@ Result<void> check_workload_name(const std::string& name) {
               "expected a workload's name, as listed in the agreement under 'workloads'");
 }
 
-Result<WorkloadFile> read_workload_file(const std::string& path, const PullOptions& pull) {
+Result<workload::WorkloadFile> read_workload_file(const std::string& path, const workload::PullOptions& pull) {
   HF_CHECK(require_input(path));
-  return parse_workload_file(path, print_warning, pull);
+  return workload::parse_workload_file(path, print_warning, pull);
 }
 
 Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {

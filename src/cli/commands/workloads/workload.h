@@ -43,7 +43,7 @@ Result<std::uint64_t> parse_image_limit(const std::string& limit);
 Result<void> check_workload_name(const std::string& name);
 
 /// Prints the warnings of parse_workload_file.
-Result<WorkloadFile> read_workload_file(const std::string& path, const PullOptions& pull = {});
+Result<workload::WorkloadFile> read_workload_file(const std::string& path, const workload::PullOptions& pull = {});
 /// Warns about each path at which the image expects a volume and the container has nothing writable. Errors: invalid
 /// "workload.image.signal".
 Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image);

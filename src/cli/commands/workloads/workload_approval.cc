@@ -90,7 +90,7 @@ void note_unlisted_volume(sealed::WorkloadSpec& spec, const std::string& name) {
 
 Result<void> complete_claims(sealed::WorkloadSpec& spec, const boost::json::array& objects) {
   for (sealed::VolumeSpec& volume : spec.volumes) {
-    if (volume.container != kMountingContainer) continue;
+    if (volume.container != workload::kMountingContainer) continue;
     HF_TRY(volume.container, workload::container_of_claim(objects, volume.name));
   }
   HF_CHECK(workload::check_saved_claims(objects, spec.volumes));
@@ -194,8 +194,8 @@ Result<void> print_release(const sealed::ModuleStatement& statement, const std::
 
 /// Null if the agreement lacks the workload. The request that follows then gets the server's own error.
 Result<boost::json::value> fetch_listed_workload(Client& client, const std::string& name) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
-  return find_listed_workload(listed, name).value_or(boost::json::value());
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/workloads")));
+  return workload::find_listed_workload(listed, name).value_or(boost::json::value());
 }
 
 /// A damaged release must not prevent the one that replaces it.
@@ -203,14 +203,15 @@ Result<boost::json::array> fetch_objects_in_force(Client& client, const std::str
   HF_TRY(const auto listed, fetch_listed_workload(client, name));
   const std::string hash = json_text(json_member(listed, "release"), "hash");
   if (hash.empty()) return boost::json::array();
-  const auto shown = parse_response(client.call("GET", "/v1/modules/" + hash));
+  const auto shown = workload::parse_response(client.call("GET", "/v1/modules/" + hash));
   if (!shown) print_warning("the release in force cannot be read, so pods that have not changed may be replaced");
   boost::system::error_code absent;
   const boost::json::value manifests = boost::json::parse(shown ? json_string(*shown, "manifests") : "", absent);
   return json_items(manifests, "objects");
 }
 
-Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options, WorkloadFile file) {
+Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options,
+                                           workload::WorkloadFile file) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_CHECK(check_public_values(client, file, options.public_values));
   std::error_code ignored;
@@ -253,7 +254,8 @@ Result<boost::json::array> fetch_release_jobs(Client& client, const WorkloadSubm
   if (!statement.cluster()) return boost::json::array();
   HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
   if (std::ranges::none_of(release.objects, workload::is_job)) return boost::json::array();
-  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + to_hex(statement.module.view()))));
+  HF_TRY(const auto shown,
+         workload::parse_response(client.call("GET", "/v1/modules/" + to_hex(statement.module.view()))));
   const std::string warning = rollback_warning(client, release, shown)
                                   .value_or("the earlier releases could not be read to compare their images");
   if (!warning.empty()) warnings.emplace_back(warning);
@@ -267,7 +269,7 @@ std::set<std::string> secrets_of_release(const sealed::WorkloadSpec& spec) {
 }
 
 /// A file in the folder may hold production's value, so it is never replaced.
-Result<void> export_secrets(const WorkloadFile& file, const std::string& folder) {
+Result<void> export_secrets(const workload::WorkloadFile& file, const std::string& folder) {
   if (folder.empty()) return {};
   if (access(folder.c_str(), F_OK) != 0) {
     HF_CHECK(workload::make_folder(folder));
@@ -296,8 +298,10 @@ bool signer_agrees(std::string_view question) {
 }
 
 /// A Compose project takes values from files that its author may never have read, and a mapping was private before.
-bool needs_preview(const WorkloadFile& file) {
-  const auto is_mirror = [](const sealed::ContainerSpec& each) { return each.files.contains(kConfinedMappingPath); };
+bool needs_preview(const workload::WorkloadFile& file) {
+  const auto is_mirror = [](const sealed::ContainerSpec& each) {
+    return each.files.contains(workload::kConfinedMappingPath);
+  };
   return file.is_from_compose || std::ranges::any_of(file.spec.containers, is_mirror);
 }
 
@@ -328,7 +332,7 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
-  HF_TRY(const WorkloadFile file, read_workload_file(options.file, {options.pulls, bytes_max}));
+  HF_TRY(const workload::WorkloadFile file, read_workload_file(options.file, {options.pulls, bytes_max}));
   HF_TRY(const WorkloadSubmission submission, make_submission(client, options, file));
   const auto& [statement, manifests] = submission;
   const std::string out =
@@ -350,7 +354,8 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   if (!manifests.empty())
     body =
         boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
-  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", body, json_body_headers())));
+  HF_TRY(const auto response,
+         workload::parse_response(client.call("POST", "/v1/workloads", body, workload::json_body_headers())));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
   boost::json::array warnings = json_items(response, "warnings");
   const auto forecast = fetch_release_jobs(client, submission, warnings);
@@ -369,19 +374,19 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
                          json_number(response, "receipt"),
                          manifests.empty() ? "These settings are public; keep passwords in secrets"
                                            : "All signers can read the manifests and the signed keys"));
-  print_line(
-      fmt::format("Next: give {} to the trustee, and have the other parties review and sign:\n"
-                  "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key\n"
-                  "Or, to review, sign and release in one step:\n  holdfast workload release {} --sign",
-                  file.is_from_compose ? fmt::format("the folder {} and the secrets (--export-secrets)", kImagesFolder)
-                                       : "the image files",
-                  statement.name, shell_word(out), statement.name));
+  print_line(fmt::format(
+      "Next: give {} to the trustee, and have the other parties review and sign:\n"
+      "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key\n"
+      "Or, to review, sign and release in one step:\n  holdfast workload release {} --sign",
+      file.is_from_compose ? fmt::format("the folder {} and the secrets (--export-secrets)", workload::kImagesFolder)
+                           : "the image files",
+      statement.name, shell_word(out), statement.name));
   return exit_ok;
 }
 
 /// The hash of the submission with the given version; without one, of the newest.
 Result<std::string> find_submission(Client& client, const ApprovalOptions& options) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/modules")));
   std::string hash;
   std::tuple<std::uint64_t, bool, std::string> best;
   for (const boost::json::value& each : json_items(listed, "modules")) {
@@ -430,7 +435,8 @@ boost::json::value with_changes(Client& client, const sealed::ModuleStatement& s
     return shown;
   }
   boost::json::array changes = json_items(shown, "changes");
-  for (const boost::json::value& each : compare_specs(*before, statement.workload.value_or(sealed::WorkloadSpec{})))
+  for (const boost::json::value& each :
+       workload::compare_specs(*before, statement.workload.value_or(sealed::WorkloadSpec{})))
     changes.push_back(each);
   shown.as_object()["changes"] = std::move(changes);
   shown.as_object()["compared_with"] = json_number(in_force, "version");
@@ -465,7 +471,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const std::string hash, find_submission(client, options));
-  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
+  HF_TRY(const auto shown, workload::parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
   if (!options.out.empty()) HF_CHECK(save_shown_statement(options.out, envelope));
@@ -520,7 +526,7 @@ Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_jso
   }
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const std::string hash, find_submission(client, options));
-  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
+  HF_TRY(const auto shown, workload::parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
   if (json_text(shown, "state") != "submitted" || statement.name != options.name || !statement.workload) {
@@ -556,7 +562,7 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
                 "a status to wait for");
   }
   const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
-  Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
+  Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), workload::json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
     released.error().what += ". Add signatures with 'holdfast workload sign'";
     if (options.signs) released.error().what += ". Yours is in " + source + ", so give that file to the next signer";
@@ -565,7 +571,7 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
     released.error().what =
         "this release was never submitted, or it was withdrawn; 'holdfast workload submit' submits one";
   }
-  HF_TRY(const auto response, parse_response(released));
+  HF_TRY(const auto response, workload::parse_response(released));
   for (const boost::json::value& each : machines_prepared(listed, to_hex(file.statement.module.view()))) {
     if (json_text(each, "images") != "missing" && json_text(each, "secrets") != "missing") continue;
     print_warning(fmt::format("machine {}. The trustee must provide them{}", preparation_text(each),

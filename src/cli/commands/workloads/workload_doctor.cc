@@ -26,8 +26,8 @@ Result<std::vector<std::string>> collect_cluster_findings(Client& client, const 
     fmt::print(stderr, "Running a canary on each node. This can take two minutes.\n");
     boost::json::object request;
     request["canary"] = {{"address", canary.address}, {"port", canary.port}, {"token", canary.token}};
-    response =
-        parse_response(client.call("POST", path + "/output", boost::json::serialize(request), json_body_headers()));
+    response = workload::parse_response(
+        client.call("POST", path + "/output", boost::json::serialize(request), workload::json_body_headers()));
   };
   HF_TRY(std::vector<std::string> out, workload::listen_for_canaries(*address, endpoint->port, run_canaries));
   if (!response && out.empty()) return tl::unexpected<Error>(response.error());
@@ -76,8 +76,8 @@ Result<boost::json::array> examine_workload(const ClientOptions& options, const 
   HF_CHECK(check_workload_name(name));
   HF_TRY(Client client, Client::create(options));
   const std::string path = "/v1/workloads/" + name;
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
-  HF_TRY(const auto declared, find_listed_workload(listed, name));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto declared, workload::find_listed_workload(listed, name));
   if (json_text(declared, "runs_on") != "kubernetes") {
     return fail(Code::not_found, "workload.undeclared", name,
                 "the agreement in force declares no such workload on Kubernetes");
@@ -89,8 +89,8 @@ Result<boost::json::array> examine_workload(const ClientOptions& options, const 
       logged.emplace_back(to_plain(each.substr(0, ledger::kAttemptBytesMax)));
   }
   const boost::json::object check{{"listener", listener}, {"findings", std::move(logged)}};
-  const auto response =
-      parse_response(client.call("POST", path + "/checks", boost::json::serialize(check), json_body_headers()));
+  const auto response = workload::parse_response(
+      client.call("POST", path + "/checks", boost::json::serialize(check), workload::json_body_headers()));
   out.push_back(boost::json::object{
       {"check", "evidence"},
       {"grade", response ? "ok" : "BAD"},

@@ -62,8 +62,8 @@ Result<std::uint64_t> log_workload_command(Client& client, const std::string& na
   const boost::json::value given = boost::json::parse(commitment);
   const boost::json::object access{
       {"operation", "exec"}, {"machine", json_text(given, "machine")}, {"digest", json_text(given, "digest")}};
-  auto response = parse_response(
-      client.call("POST", "/v1/workloads/" + name + "/accesses", boost::json::serialize(access), json_body_headers()));
+  auto response = workload::parse_response(client.call("POST", "/v1/workloads/" + name + "/accesses",
+                                                       boost::json::serialize(access), workload::json_body_headers()));
   if (!response) response.error().what += ". The command was not run";
   HF_CHECK(response);
   const std::uint64_t receipt = json_number(*response, "receipt");

@@ -30,8 +30,9 @@ Result<boost::json::object> read_local_output(Client& client, const WorkloadLogs
   HF_TRY(const std::string output, workload::OutputLog(folder).read(options.lines, options.container));
   const Bytes salt = random_bytes(16);
   const boost::json::object read{{"digest", to_hex(sha256({salt, output}).view())}, {"size_bytes", output.size()}};
-  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads/" + options.name + "/log-reads",
-                                                         boost::json::serialize(read), json_body_headers())));
+  HF_TRY(const auto response,
+         workload::parse_response(client.call("POST", "/v1/workloads/" + options.name + "/log-reads",
+                                              boost::json::serialize(read), workload::json_body_headers())));
   return boost::json::object{{"receipt", json_number(response, "receipt")}, {"salt", to_hex(salt)}, {"output", output}};
 }
 
@@ -41,13 +42,13 @@ Result<boost::json::object> read_through_gateway(Client& client, const WorkloadL
   if (!options.pod.empty()) wanted["pod"] = options.pod.substr(options.pod.starts_with("pod/") ? 4 : 0);
   if (!options.container.empty()) wanted["container"] = options.container;
   const auto response = client.call("POST", "/v1/workloads/" + options.name + "/output", boost::json::serialize(wanted),
-                                    with_ticket(json_body_headers(), options.ticket));
+                                    with_ticket(workload::json_body_headers(), options.ticket));
   if (!response && response.error().slug == "workload.instance.unknown" && !options.ticket) {
     return fail(
         Code::not_found, "workload.logs.none", options.name,
         response.error().what + ". Under runc, its machine keeps the output: run this there, with the same --state");
   }
-  HF_TRY(const auto read, parse_response(response));
+  HF_TRY(const auto read, workload::parse_response(response));
   if (json_member(read, "failed") == true)
     return fail(Code::not_found, "workload.logs.none", json_text(read, "machine"), json_text(read, "output"));
   return boost::json::object{
@@ -61,8 +62,8 @@ Result<boost::json::object> read_through_gateway(Client& client, const WorkloadL
 Result<int> print_workload_logs(const WorkloadLogsOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
-  HF_TRY(const auto declared, find_listed_workload(listed, options.name));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto declared, workload::find_listed_workload(listed, options.name));
   const bool is_cluster = json_text(declared, "runs_on") == "kubernetes";
   const std::string folder = choose_state_folder(options.state, options.client) + "/workloads/" + options.name;
   const bool is_local = !is_cluster && !options.ticket && options.machine.empty() && options.pod.empty() &&

@@ -49,13 +49,13 @@ struct WorkloadRunOptions {
   std::string kubeconfig, network, registry, kubectl, restore, metrics, dev;
   bool is_gateway_only = false;
   std::vector<std::string> loads, images;
-  GatewayFlags gateway;
+  workload::GatewayFlags gateway;
   unsigned stop_timeout_s = 10;
   ClientOptions client;
 };
 
 /// Gives the workload credentials that only this gateway accepts.
-Result<void> add_vault_access(const ServerControl::Settings& settings, workload::Launch& launch) {
+Result<void> add_vault_access(const workload::ServerControl::Settings& settings, workload::Launch& launch) {
   const auto url = boost::urls::parse_uri(settings.server);
   if (!url) return fail(Code::invalid, "cli.client.server", settings.server, "this is not a valid URL");
   constexpr const char* kDomain = "sandbox.internal";
@@ -86,8 +86,9 @@ Result<void> add_vault_access(const ServerControl::Settings& settings, workload:
   return workload::publish_vault_access(cluster->kubectl, launch.pod.credentials, launch.pod.environment);
 }
 
-Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& options, const CertificateKeeper& keeper) {
-  ServerControl::Settings out;
+Result<workload::ServerControl::Settings> control_settings(const WorkloadRunOptions& options,
+                                                           const CertificateKeeper& keeper) {
+  workload::ServerControl::Settings out;
   out.workload = options.name;
   out.is_cluster = !options.kubeconfig.empty();
   out.machine = options.machine.empty() ? boost::asio::ip::host_name() : options.machine;
@@ -169,7 +170,7 @@ std::vector<std::string> image_candidates(const WorkloadRunOptions& options, con
 
 Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const std::string& state, bool as_json) {
   workload::Launch out;
-  HF_TRY(out.gateway, gateway_options(options.gateway));
+  HF_TRY(out.gateway, workload::gateway_options(options.gateway));
   out.gateway.notify = [as_json](const std::string& message) {
     // Several threads notify, so the line is written with one call.
     print_text((as_json ? boost::json::serialize(boost::json::object{{"message", message}}) : message) + "\n");
@@ -221,7 +222,7 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
 }
 
 Result<workload::ClusterSetup> open_cluster(const WorkloadRunOptions& options, const workload::Launch& launch,
-                                            const workload::SandboxNetwork& network, ServerControl& control) {
+                                            const workload::SandboxNetwork& network, workload::ServerControl& control) {
   HF_CHECK(require_input(options.kubeconfig));
   for (const std::string& path : options.images) {
     if (access(path.c_str(), F_OK) != 0) HF_CHECK(require_input(path));
@@ -274,7 +275,7 @@ Result<std::vector<workload::LoadOption>> load_options(const WorkloadRunOptions&
 }
 
 /// A gateway that restarts after a handover starts nothing, but the successor may still ask it to delete the volumes.
-Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, ServerControl& control, Error moved) {
+Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, workload::ServerControl& control, Error moved) {
   HF_TRY(const workload::VolumeState state, setup.data.read_state());
   if (!workload::awaits_deletion(state)) return tl::unexpected<Error>(std::move(moved));
   setup.notify("the workload has been handed over; its volumes stay until the successor asks for their deletion");
@@ -287,7 +288,8 @@ Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, ServerCo
 }
 
 /// Returns once the successor's server runs. The copy is null if its snapshot has expired by then.
-Result<std::unique_ptr<workload::AheadCopy>> restore_ahead(const workload::Launch& launch, ServerControl& control) {
+Result<std::unique_ptr<workload::AheadCopy>> restore_ahead(const workload::Launch& launch,
+                                                           workload::ServerControl& control) {
   const auto data = workload::open_local_data(launch);
   HF_TRY(auto copy, workload::AheadCopy::receive(launch, *data, STDIN_FILENO));
   launch.gateway.notify("restored ahead; waiting for the server. The copy ends with this process, or at " +
@@ -315,7 +317,7 @@ auto wait_as_service(const workload::Launch& launch, const Attempt& attempt,
 
 /// A deployer does not wait for a release, because it must remove the pods of a withdrawn one.
 Result<sealed::ModuleStatement> await_release(const WorkloadRunOptions& options, const workload::Launch& launch,
-                                              ServerControl& control) {
+                                              workload::ServerControl& control) {
   const auto may_pass = [&options](const Error& error) {
     if (error.slug == "workload.release") return options.kubeconfig.empty() || options.is_gateway_only;
     return error.slug == "workload.undeclared" || error.code == Code::unauthenticated ||
@@ -327,7 +329,7 @@ Result<sealed::ModuleStatement> await_release(const WorkloadRunOptions& options,
 
 /// Runs `first` and each later release.
 Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch& launch,
-                             const workload::SandboxNetwork& network, ServerControl& control,
+                             const workload::SandboxNetwork& network, workload::ServerControl& control,
                              workload::WorkloadImages& images, const Result<sealed::ModuleStatement>& first) {
   std::uint32_t announced = 0;
   const auto unpack = [&](const Result<sealed::ModuleStatement>& fetched,
@@ -358,7 +360,7 @@ Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch
   if (has_waited)
     return fail(Code::unavailable, "workload.interrupted", "",
                 "the images are imported; the unit restarts to use them");
-  const ReleasePreparer preparer(launch, control, images);
+  const workload::ReleasePreparer preparer(launch, control, images);
   // The files of --image may have been deleted since the start.
   return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release(), {}); });
 }
@@ -374,9 +376,9 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const auto keeper, CertificateKeeper::start(options.client, state, launch.gateway.notify));
-  HF_TRY(const ServerControl::Settings settings, control_settings(options, *keeper));
+  HF_TRY(const workload::ServerControl::Settings settings, control_settings(options, *keeper));
   HF_TRY(launch.gateway.dev, open_dev_access(options.dev, options.client));
-  ServerControl control(settings);
+  workload::ServerControl control(settings);
   launch.machine = settings.machine;
   const std::string folder = state + "/workloads/" + options.name;
   // A cluster's pods outlive this process, so it must remove those of a withdrawn release before it exits.
@@ -417,7 +419,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
     HF_TRY(snapshots.state, workload::prepare_load(snapshots, spec, restore, loads));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
-    snapshots.schema_check = schema_check_of;
+    snapshots.schema_check = workload::schema_check_of;
     launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));

@@ -23,7 +23,7 @@ struct WorkloadSnapshotOptions {
 Result<boost::json::value> await_machines(Client& client, const std::string& path, bool is_test) {
   Progress progress(is_test ? "testing" : "stored", is_test ? "" : std::string(kBytesUnit), std::nullopt);
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
-    HF_TRY(boost::json::value listed, parse_response(client.call("GET", path)));
+    HF_TRY(boost::json::value listed, workload::parse_response(client.call("GET", path)));
     if (json_items(listed, "machines").empty()) {
       return fail(Code::conflict, "workload.snapshot.unreachable", "",
                   "a gateway of this workload is not running; 'holdfast workload list' shows the instances");
@@ -107,11 +107,11 @@ Result<int> test_newest_snapshot(Client& client, const std::string& path, bool a
 Result<int> take_workload_snapshot(const WorkloadSnapshotOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto workloads, parse_response(client.call("GET", "/v1/workloads")));
-  HF_CHECK(find_listed_workload(workloads, options.name));
+  HF_TRY(const auto workloads, workload::parse_response(client.call("GET", "/v1/workloads")));
+  HF_CHECK(workload::find_listed_workload(workloads, options.name));
   const std::string path = "/v1/workloads/" + options.name + "/snapshots";
   if (options.tests) return test_newest_snapshot(client, path, as_json);
-  HF_TRY(const auto listed, parse_response(client.call("GET", path)));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", path)));
   boost::json::array snapshots = json_items(listed, "snapshots");
   if (!options.only_lists) {
     HF_CHECK(client.call("POST", path + (options.checks_pieces ? "?check=pieces" : "")));

@@ -172,7 +172,7 @@ void print_workload(const boost::json::value& workload, const boost::json::value
   }
   for (const boost::json::value& each : json_items(activity, "blocked")) {
     const std::string attempt = json_text(each, "attempt");
-    const std::string_view meaning = explain_attempt(attempt);
+    const std::string_view meaning = workload::explain_attempt(attempt);
     const std::uint64_t count = json_number(each, "count");
     print_line(
         fmt::format("  blocked      {}: {}, last at {}{}", attempt,
@@ -188,18 +188,18 @@ void print_workload(const boost::json::value& workload, const boost::json::value
 
 Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/workloads")));
   boost::json::array workloads = json_items(listed, "workloads");
   for (boost::json::value& each : workloads) {
     const bool has_status = json_text(each, "runs_on") == "kubernetes" || json_member(each, "release_status") == true;
     if (has_status && json_member(listed, "sees_rollout") == true) {
       HF_TRY(const auto rollout,
-             parse_response(client.call("GET", "/v1/workloads/" + json_text(each, "workload") + "/rollout")));
+             workload::parse_response(client.call("GET", "/v1/workloads/" + json_text(each, "workload") + "/rollout")));
       each.get_object()["rollout"] = json_text(rollout, "status");
     }
     if (!each.is_object() || json_member(listed, "sees_activity") != true) continue;
     const std::string path = "/v1/workloads/" + json_text(each, "workload") + "/activity";
-    HF_TRY(each.get_object()["activity"], parse_response(client.call("GET", path)));
+    HF_TRY(each.get_object()["activity"], workload::parse_response(client.call("GET", path)));
     add_container_states(each.get_object());
   }
   if (as_json) {
@@ -208,7 +208,7 @@ Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
     print_json(out);
     return exit_ok;
   }
-  HF_TRY(const auto modules, parse_response(client.call("GET", "/v1/modules")));
+  HF_TRY(const auto modules, workload::parse_response(client.call("GET", "/v1/modules")));
   if (workloads.empty()) print_line("The agreement in force declares no workloads.");
   for (const boost::json::value& each : workloads) print_workload(each, modules);
   return exit_ok;
@@ -221,14 +221,14 @@ Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
     reached.error().what +=
         ". Without the server, stop it on its machine: systemctl stop holdfast-workload@NAME, or SIGTERM";
   }
-  HF_TRY(const auto listed, parse_response(reached));
-  HF_TRY(const auto workload, find_listed_workload(listed, options.name));
+  HF_TRY(const auto listed, workload::parse_response(reached));
+  HF_TRY(const auto workload, workload::find_listed_workload(listed, options.name));
   boost::json::array stopped;
   for (const boost::json::value& each : json_items(workload, "instances")) {
     const std::string machine = json_text(each, "machine");
     if (json_text(each, "state") == "stopped" || (!options.machine.empty() && machine != options.machine)) continue;
     const std::string path = fmt::format("/v1/workloads/{}/instances/{}", options.name, json_number(each, "instance"));
-    HF_TRY(const auto response, parse_response(client.call("DELETE", path)));
+    HF_TRY(const auto response, workload::parse_response(client.call("DELETE", path)));
     stopped.push_back(boost::json::object{{"machine", machine}, {"receipt", json_number(response, "receipt")}});
     if (!as_json) print_line(fmt::format("stopped on {}: log entry {}", machine, json_number(response, "receipt")));
   }
@@ -266,7 +266,7 @@ Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t
   const auto until = std::chrono::steady_clock::now() + time;
   for (std::string last; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
-    const auto rollout = parse_response(client.call("GET", "/v1/workloads/" + name + "/rollout"));
+    const auto rollout = workload::parse_response(client.call("GET", "/v1/workloads/" + name + "/rollout"));
     if (!rollout && rollout.error().code == Code::unavailable) continue;
     HF_CHECK(rollout);
     const bool is_in_force = json_number(*rollout, "version") == version;

@@ -41,7 +41,7 @@ void add_declared_volumes(sealed::WorkloadSpec& spec, const workload::ImageConfi
   }
 }
 
-Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
+Result<workload::WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
   if (is_workload_file(options.image)) {
     HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
     // A trial has no vault for a mirror.
@@ -50,14 +50,15 @@ Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
     return fail(Code::invalid, "cli.usage", "COMMAND",
                 "a workload file has its own commands; give one only with an image");
   }
-  WorkloadFile out{"trial", 1, {}, {{options.image, std::nullopt}}};
+  workload::WorkloadFile out{"trial", 1, {}, {{options.image, std::nullopt}}};
   out.spec.containers.push_back({"app", Hash{}, options.command});
   out.spec.containers.back().restart = sealed::Restart::no;
   HF_CHECK(sealed::check_spec(out.spec));
   return out;
 }
 
-Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::string& scratch, WorkloadFile& file) {
+Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::string& scratch,
+                                 workload::WorkloadFile& file) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   const InterruptNotice notice("delete the unpacked files in " + scratch);
   const workload::ImageStore store(scratch + "/images");
@@ -74,7 +75,7 @@ Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::s
 }
 
 /// The folder with the trial's secrets. A file in `given` takes precedence over the project's value.
-Result<std::string> gather_trial_secrets(const WorkloadFile& file, const std::string& given,
+Result<std::string> gather_trial_secrets(const workload::WorkloadFile& file, const std::string& given,
                                          const std::string& scratch) {
   if (file.secret_values.empty()) return given;
   const std::filesystem::path out = scratch + "/secrets";
@@ -94,7 +95,8 @@ Result<std::string> gather_trial_secrets(const WorkloadFile& file, const std::st
 }
 
 /// "8000" or "8000=127.0.0.1:18000".
-Result<std::vector<workload::EndpointRule>> trial_ports(const WorkloadTryOptions& options, GatewayFlags& flags) {
+Result<std::vector<workload::EndpointRule>> trial_ports(const WorkloadTryOptions& options,
+                                                        workload::GatewayFlags& flags) {
   std::vector<workload::EndpointRule> out;
   for (const std::string& each : options.publish) {
     workload::EndpointRule& rule = out.emplace_back();
@@ -117,7 +119,7 @@ void print_attempts(const workload::Report& report) {
   int number = 0;
   for (const auto& [attempt, count] : report.blocked) {
     print_line(fmt::format("  {:>6} x {}", count, attempt));
-    if (const std::string terms = destination_terms(attempt); !terms.empty())
+    if (const std::string terms = workload::destination_terms(attempt); !terms.empty())
       suggested += fmt::format("  destination-{}: {}\n", ++number, terms);
   }
   const auto is_lookup = [](const auto& each) { return each.first.starts_with("dns "); };
@@ -143,18 +145,18 @@ void print_trial_json(const workload::Report& report, const sealed::WorkloadSpec
 }
 
 Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
-  HF_TRY(WorkloadFile file, describe_trial(options));
+  HF_TRY(workload::WorkloadFile file, describe_trial(options));
   if (file.spec.cluster) {
     return fail(Code::invalid, "workload.runtime", options.image,
                 "manifests need a cluster; try each image by itself, or check them with 'holdfast workload submit' "
                 "against 'holdfast dev'");
   }
-  for (const EvidentSecret& each : find_evident_secrets(file.spec))
+  for (const workload::EvidentSecret& each : workload::find_evident_secrets(file.spec))
     print_warning(each.place() + " seems to hold a password or key, which 'submit' would refuse to publish");
-  GatewayFlags flags;
+  workload::GatewayFlags flags;
   HF_TRY(const auto ports, trial_ports(options, flags));
   workload::Launch launch;
-  HF_TRY(launch.gateway, gateway_options(flags));
+  HF_TRY(launch.gateway, workload::gateway_options(flags));
   HF_CHECK(workload::prepare_host());
   const char* temporary = std::getenv("TMPDIR");
   std::error_code ignored;

@@ -21,7 +21,7 @@
 #include "workload/client/evident_secrets.h"
 #include "workload/client/workload_file.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr const char* kDraftedAgreement =
@@ -393,4 +393,4 @@ Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWrite
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -7,7 +7,7 @@
 
 #include "workload/client/compose/compose_tool.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// True if the file has `services` or `include` at its top, and is not a workload file or an agreement.
 bool is_compose_file(const std::string& path);
@@ -26,4 +26,4 @@ using DraftWriter = std::function<Result<void>(const std::string& name, const st
 Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWriter& write,
                                         const std::function<void(std::string_view)>& notify);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -16,7 +16,7 @@
 #include "base/plain.h"
 #include "base/process.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 bool needs_registry_login(const Error& error) {
@@ -26,13 +26,13 @@ bool needs_registry_login(const Error& error) {
 /// On a terminal, skopeo shows its own progress.
 Result<void> run_skopeo(const std::vector<std::string>& words) {
   const Descriptor nothing(open("/dev/null", O_RDWR | O_CLOEXEC)), errors(memfd_create("errors", MFD_CLOEXEC));
-  if (!nothing || !errors) return workload::system_failure("open a file in memory");
-  workload::Command command{words};
+  if (!nothing || !errors) return system_failure("open a file in memory");
+  Command command{words};
   command.inherits_environment = true;
-  HF_TRY(const pid_t child, workload::spawn(command, nothing.get(),
-                                            isatty(STDERR_FILENO) == 1 ? STDERR_FILENO : nothing.get(), errors.get()));
-  if (workload::wait_for_exit(child) == 0) return {};
-  std::string reason = workload::end_of_output(errors.get());
+  HF_TRY(const pid_t child,
+         spawn(command, nothing.get(), isatty(STDERR_FILENO) == 1 ? STDERR_FILENO : nothing.get(), errors.get()));
+  if (wait_for_exit(child) == 0) return {};
+  std::string reason = end_of_output(errors.get());
   if (const std::size_t at = reason.rfind("msg="); at != std::string::npos) reason.erase(0, at + 4);
   return fail(Code::unavailable, "workload.image.pull", "", reason);
 }
@@ -80,9 +80,9 @@ Result<void> sync_layout(const std::string& layout) {
   for (std::filesystem::recursive_directory_iterator it(layout, failed), end; !failed && it != end;
        it.increment(failed)) {
     const Descriptor file(open(it->path().c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file || fsync(file.get()) != 0) return workload::system_failure("sync " + it->path().string());
+    if (!file || fsync(file.get()) != 0) return system_failure("sync " + it->path().string());
   }
-  if (failed) return workload::system_failure("list " + layout);
+  if (failed) return system_failure("list " + layout);
   return sync_folder_of(layout + "/index.json");
 }
 
@@ -90,7 +90,7 @@ Result<void> sync_layout(const std::string& layout) {
 Result<void> move_into_place(const std::string& layout, const std::string& path, const std::string& replaced) {
   HF_CHECK(sync_layout(layout));
   if ((rename(path.c_str(), replaced.c_str()) != 0 && errno != ENOENT) || rename(layout.c_str(), path.c_str()) != 0)
-    return workload::system_failure("create " + path);
+    return system_failure("create " + path);
   return sync_folder_of(path);
 }
 
@@ -101,9 +101,8 @@ Result<void> pull_image(const std::string& skopeo, const boost::json::value& ser
 
 Result<ServiceImage> open_service_image(const std::string& path, std::uint64_t bytes_max) {
   std::error_code ignored;
-  HF_TRY(const auto archive,
-         workload::ImageArchive::open(path, std::filesystem::temp_directory_path(ignored), bytes_max));
-  HF_TRY(const workload::Image* const image, archive.choose(std::nullopt));
+  HF_TRY(const auto archive, ImageArchive::open(path, std::filesystem::temp_directory_path(ignored), bytes_max));
+  HF_TRY(const Image* const image, archive.choose(std::nullopt));
   const boost::json::value document = boost::json::parse(image->config_json);
   return ServiceImage{path, image->id, json_member(document, "config"), image->names};
 }
@@ -114,13 +113,12 @@ Result<void> pin_image(const std::filesystem::path& path,
                        const std::function<Result<void>(const std::string&)>& write) {
   const std::filesystem::path folder = path.parent_path();
   if (access(folder.c_str(), F_OK) != 0) {
-    HF_CHECK(workload::make_folder(folder, 0755));
+    HF_CHECK(make_folder(folder, 0755));
     HF_CHECK(write_file(folder / ".gitignore", "*\n"));
     give_to_owner_of(folder.parent_path(), folder);
   }
   const Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock || !lock_exclusively(lock.get(), IfLocked::wait))
-    return workload::system_failure("lock " + folder.string());
+  if (!lock || !lock_exclusively(lock.get(), IfLocked::wait)) return system_failure("lock " + folder.string());
   const std::string partial = folder / ".partial", replaced = folder / ".replaced";
   const auto remove_leftovers = [&] {
     std::error_code ignored;
@@ -202,7 +200,7 @@ Result<ServiceImages> pull_service_images(const ComposeProject& project, const s
                                      digest.substr(0, 12));
     const auto [image, is_new] = by_path.try_emplace(path);
     if (is_new && saved.empty() && (options.refreshes || access(path.c_str(), F_OK) != 0)) {
-      HF_TRY(const std::string skopeo, workload::find_program("skopeo", "skopeo"));
+      HF_TRY(const std::string skopeo, find_program("skopeo", "skopeo"));
       fmt::print(stderr, "pulling {}\n", reference);
       if (const Result<void> pulled = pull_image(skopeo, service, path); !pulled) {
         failures += fmt::format("\n  {}: {}. {}. If the image is only on this machine, run 'docker save -o {} {}'",
@@ -223,4 +221,4 @@ Result<ServiceImages> pull_service_images(const ComposeProject& project, const s
   return fail(Code::unavailable, "workload.image.pull", "", "these images could not be pulled:" + failures);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

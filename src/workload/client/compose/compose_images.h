@@ -6,13 +6,13 @@
 #include "workload/client/compose/compose_tool.h"
 #include "workload/image/archive.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct ServiceImage {
   std::string path;
   Hash id{};
   boost::json::value config{};       ///< the member `config` of the image's configuration
-  std::vector<std::string> names{};  ///< as in workload::Image
+  std::vector<std::string> names{};  ///< as in Image
 };
 using ServiceImages = std::map<std::string, ServiceImage>;
 
@@ -43,4 +43,4 @@ bool is_loopback_registry(const std::string& reference);
 /// Letters, digits and '_', with one '-' for each run of other characters. A long text ends in a digest.
 std::string name_from_text(std::string_view text);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -8,7 +8,7 @@
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 struct ComposeKeyRule {
@@ -89,11 +89,11 @@ class ServiceKeyChecker {
 
   void check_key(const std::string& key, const boost::json::value& value) {
     const std::string text = boost::json::serialize(value);
-    if (is_among(text, {"null", "false", "[]", "{}"}) || key.starts_with("x-") ||
-        workload::is_among(key, kHarmlessKeys) || workload::is_among(key, kKeysWithSecrets))
+    if (is_among(text, {"null", "false", "[]", "{}"}) || key.starts_with("x-") || is_among(key, kHarmlessKeys) ||
+        is_among(key, kKeysWithSecrets))
       return;
-    if (workload::is_among(key + "=" + json_string(value), kDefaultSettings)) return;
-    if (workload::is_among(key, kHandledKeys)) {
+    if (is_among(key + "=" + json_string(value), kDefaultSettings)) return;
+    if (is_among(key, kHandledKeys)) {
       if (key != "logging" && mentions(text, {kMarkerStart}))
         out_.problems.add(
             name_,
@@ -103,10 +103,10 @@ class ServiceKeyChecker {
       return;
     }
     for (const ComposeKeyRule& rule : kIgnoredKeys) {
-      if (workload::is_among(key, rule.keys)) return ignore(key, rule.text);
+      if (is_among(key, rule.keys)) return ignore(key, rule.text);
     }
     for (const ComposeKeyRule& rule : kRefusedKeys) {
-      if (workload::is_among(key, rule.keys)) return refuse(key, rule.text);
+      if (is_among(key, rule.keys)) return refuse(key, rule.text);
     }
     refuse(key, "this version of Holdfast does not know the key");
   }
@@ -114,9 +114,8 @@ class ServiceKeyChecker {
   void check_privileges() {
     for (const auto& each : json_items(service_, "cap_add")) {
       const std::string capability = replace_every(ascii_lower(json_string(each)), "cap_", "");
-      if (workload::is_among(capability, "chown dac_override fowner kill net_bind_service setgid setpcap setuid"))
-        continue;
-      if (workload::is_among(capability, "audit_write dac_read_search ipc_lock sys_nice")) {
+      if (is_among(capability, "chown dac_override fowner kill net_bind_service setgid setpcap setuid")) continue;
+      if (is_among(capability, "audit_write dac_read_search ipc_lock sys_nice")) {
         ignore("cap_add", "a container cannot get " + json_string(each));
       } else {
         refuse("cap_add", "a container cannot get " + json_string(each));
@@ -153,7 +152,7 @@ class ServiceKeyChecker {
       }
     }
     for (const auto& each : deploy) {
-      if (workload::is_among(each.key(), "replicas resources restart_policy labels") ||
+      if (is_among(each.key(), "replicas resources restart_policy labels") ||
           is_among(boost::json::serialize(each.value()), {"{}", "\"replicated\""}))
         continue;
       ignore("deploy." + std::string(each.key()), "it is for Docker Swarm");
@@ -178,7 +177,7 @@ void check_compose_networks(const ComposeProject& project, ComposeRelease& relea
       const std::string key(each.key());
       joined.insert(key);
       for (const auto& setting : json_object(json_member(service, "networks"), key)) {
-        if (workload::is_among(setting.key(), "aliases priority gw_priority")) continue;
+        if (is_among(setting.key(), "aliases priority gw_priority")) continue;
         release.problems.add(name, fmt::format("'networks' has '{}', but Holdfast sets up addresses and interfaces. "
                                                "Use the service's name, and write 'networks: !override [{}]'",
                                                std::string(setting.key()), key));
@@ -201,4 +200,4 @@ void check_compose_networks(const ComposeProject& project, ComposeRelease& relea
                                       fmt::join(joined, ", ")));
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -7,7 +7,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 std::vector<std::string> ComposeMessages::lines() const {
   std::vector<std::string> out;
@@ -28,4 +28,4 @@ std::map<std::string, boost::json::value> running_services(const ComposeProject&
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

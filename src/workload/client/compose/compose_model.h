@@ -6,7 +6,7 @@
 #include "sealed/provenance/workload_spec.h"
 #include "workload/client/compose/compose_images.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// What the workload file says about the project. Paths are as compose_path() gives them.
 struct ComposeChoices {
@@ -55,4 +55,4 @@ inline bool is_at_or_below(const std::string& path, const std::string& folder) {
   return (path + "/").starts_with(folder + "/");
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

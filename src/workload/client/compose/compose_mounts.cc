@@ -8,7 +8,7 @@
 #include "workload/client/compose/compose_secrets.h"
 #include "workload/client/container_terms.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::size_t kSecretFileBytesMax = 1U << 20;
@@ -377,4 +377,4 @@ void translate_mounts(const ComposeProject& project, const ComposeChoices& choic
   translator.check_nested_folders();
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

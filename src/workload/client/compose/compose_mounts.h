@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct HostMount {
   std::set<std::string> services, targets;
@@ -24,4 +24,4 @@ std::string shown_host_path(const std::string& path, const ComposeProject& proje
 /// Adds the mounts to the containers of `release`.
 void translate_mounts(const ComposeProject& project, const ComposeChoices& choices, ComposeRelease& release);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -10,7 +10,7 @@
 #include "workload/client/compose/compose_mounts.h"
 #include "workload/client/compose/compose_port.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 bool is_socket_mount(const boost::json::value& mount) { return is_engine_socket(json_string(mount, "source")); }
@@ -204,4 +204,4 @@ ComposeOverride draft_override(const ComposeProject& project, const ComposeRelea
   return OverrideDrafter(project, release).draft();
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Compose does not read a file of this name by itself, so the project stays the same under Docker.
 inline constexpr const char* kDraftedOverride = "compose.holdfast.yaml";
@@ -17,4 +17,4 @@ struct ComposeOverride {
 /// `release` is the project's translation, which has the mounted files. The text has none of the project's variables.
 ComposeOverride draft_override(const ComposeProject& project, const ComposeRelease& release);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -4,7 +4,7 @@
 
 #include "base/json_access.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 /// How much each way to name a port says about it.
@@ -124,4 +124,4 @@ WebPortGuess guess_web_port(const ComposeProject& project, const ComposeRelease&
   return best;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

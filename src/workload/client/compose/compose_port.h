@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 struct WebPortGuess {
   int score = 0;  ///< 0 if no service names a port
@@ -18,4 +18,4 @@ bool is_routed_service(const boost::json::value& service);
 /// health check decides between the ports of one service. `release` has the images.
 WebPortGuess guess_web_port(const ComposeProject& project, const ComposeRelease& release);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

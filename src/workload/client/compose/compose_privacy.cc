@@ -4,7 +4,7 @@
 #include "sealed/provenance/container_options.h"
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::string_view kDigitSet = "0123456789", kLowerSet = "abcdefghijklmnopqrstuvwxyz",
@@ -200,4 +200,4 @@ bool seems_private_file(std::string_view path, std::string_view content) {
          has_mail_address(content) || seems_private_text(content);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 enum class Privacy : std::uint8_t {
   setting,   ///< a switch, a number, a path, a plain URL, or a word whose variable's name says what it is
@@ -19,4 +19,4 @@ bool seems_private_text(std::string_view text);
 /// Also true for a file that signers cannot read, or that may have rows about people.
 bool seems_private_file(std::string_view path, std::string_view content);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 Privacy privacy_of(std::string_view line) {
@@ -66,4 +66,4 @@ TEST(ComposePrivacy, Files) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -14,7 +14,7 @@
 #include "workload/client/container_terms.h"
 #include "workload/image/stop_signal.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 /// Docker sets no limits, so these are higher than those of a container in a workload file.
@@ -52,7 +52,7 @@ class ServiceTranslator {
     out_.has_writable_root = json_member(service_, "read_only") != true;
     out_.has_init = json_member(service_, "init") == true;
     out_.stop_signal = json_string(service_, "stop_signal");
-    if (!workload::parse_stop_signal(out_.stop_signal, out_.name))
+    if (!parse_stop_signal(out_.stop_signal, out_.name))
       release_.problems.add(out_.name, "'stop_signal' must be a signal such as SIGINT");
     if (const auto grace = parse_compose_seconds(json_string(service_, "stop_grace_period")))
       out_.stop_grace_s = std::max<std::uint64_t>(*grace, 1);
@@ -369,4 +369,4 @@ Result<ComposeRelease> resolve_compose(const ComposeProject& project, const Comp
   return out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Reads mounted files, but runs no program. Without `images`, it finds the problems that do not depend on them.
 ComposeRelease translate_compose(const ComposeProject& project, const ComposeChoices& choices,
@@ -14,4 +14,4 @@ ComposeRelease translate_compose(const ComposeProject& project, const ComposeCho
 Result<ComposeRelease> resolve_compose(const ComposeProject& project, const ComposeChoices& choices,
                                        const PullOptions& pull);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

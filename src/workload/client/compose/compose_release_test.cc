@@ -8,7 +8,7 @@
 #include "workload/client/compose/compose_port.h"
 #include "workload/client/compose/compose_volumes.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -207,4 +207,4 @@ TEST(Compose, ImageReferences) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -8,7 +8,7 @@
 #include "workload/client/compose/compose_secrets.h"
 #include "workload/sandbox/substitution.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 using ComparedWords = std::vector<std::string>;
@@ -46,7 +46,7 @@ void compare_container(const sealed::ContainerSpec& container, const sealed::Con
   std::map<std::string, std::string> secrets = release.secret_values;
   for (const std::string& name : container.all_secrets()) secrets.emplace(name, secret_marker(name));
   // The gateway reports a value that it cannot insert, and the trustee may have another.
-  const Result<workload::Substituted> got = workload::substitute_secrets(container, secrets);
+  const Result<Substituted> got = substitute_secrets(container, secrets);
   if (!got) return;
   compare_words(container.name, "the command", container.command, got->command, wanted.command, release);
   compare_words(container.name, "the health check", container.health.command, got->health_command,
@@ -132,4 +132,4 @@ void compare_with_rendering(const ComposeProject& project, const RenderedContain
   compare_other_settings(project, release);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

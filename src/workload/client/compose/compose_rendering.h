@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// By name: the containers that Compose's own rendering of the project gives.
 using RenderedContainers = std::map<std::string, sealed::ContainerSpec>;
@@ -16,4 +16,4 @@ void separate_differing_variables(const ComposeProject& project, const RenderedC
 /// Substitutes the secrets as the gateway does, and reports each difference without quoting a value.
 void compare_with_rendering(const ComposeProject& project, const RenderedContainers& rendered, ComposeRelease& release);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -7,7 +7,7 @@
 #include "base/ascii.h"
 #include "base/json_access.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 /// Markers do not reach a value that is written in `environment` or an `env_file`. Services with different values get a
@@ -129,4 +129,4 @@ void refer_to_secrets(const ComposeProject& project, const ComposeChoices& choic
   std::erase_if(release.secret_values, [&needed](const auto& each) { return !needed.contains(each.first); });
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_model.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Turns the markers, and the variables that have a secret's name, into references. Then it reports each public value
 /// that still contains a secret.
@@ -15,4 +15,4 @@ std::optional<std::string> with_secret_values(std::string text, const ComposePro
 /// True for a password such as "postgres", which also occurs in public values by chance.
 bool is_guessable_secret(const std::string& value, const ComposeProject& project);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

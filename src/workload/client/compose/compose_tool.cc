@@ -13,7 +13,7 @@
 #include "base/plain.h"
 #include "base/process.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::size_t kComposeBytesMax = 16U << 20;
@@ -99,7 +99,7 @@ class ComposeProgram {
   Result<std::string> run(const std::vector<std::string>& arguments, const std::set<std::string>& secrets,
                           const std::string& input) {
     const char* const path = std::getenv("PATH");
-    HF_TRY(const std::string timeout, workload::find_program("timeout", "coreutils"));
+    HF_TRY(const std::string timeout, find_program("timeout", "coreutils"));
     std::vector<std::string> words{timeout,
                                    "60",
                                    "env",
@@ -115,9 +115,9 @@ class ComposeProgram {
     const Descriptor in(memfd_create("input", MFD_CLOEXEC)), out(memfd_create("output", MFD_CLOEXEC)),
         log(memfd_create("errors", MFD_CLOEXEC));
     if (!in || !out || !log || pwrite(in.get(), input.data(), input.size(), 0) != std::ssize(input))
-      return workload::system_failure("open a file in memory");
-    HF_TRY(const pid_t child, workload::spawn({words}, in.get(), out.get(), log.get()));
-    const int code = workload::wait_for_exit(child);
+      return system_failure("open a file in memory");
+    HF_TRY(const pid_t child, spawn({words}, in.get(), out.get(), log.get()));
+    const int code = wait_for_exit(child);
     HF_TRY(errors_, read_file(fmt::format("/proc/self/fd/{}", log.get()), kComposeBytesMax));
     if (code == 0) return read_file(fmt::format("/proc/self/fd/{}", out.get()), kComposeBytesMax);
     return fail(Code::invalid, "workload.compose.invalid", file_,
@@ -300,4 +300,4 @@ Result<void> mark_compose_secrets(const std::set<std::string>& secrets, ComposeP
   return {};
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

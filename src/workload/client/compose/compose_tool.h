@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// Compose gets each secret's name between these two, in place of its value.
 inline constexpr std::string_view kMarkerStart = "hf0secret0", kMarkerEnd = "0terces0fh";
@@ -45,4 +45,4 @@ std::string replace_every(std::string text, std::string_view from, std::string_v
 /// The home folder of the person who ran the command, also under sudo.
 std::string invoking_home();
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

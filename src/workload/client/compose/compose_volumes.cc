@@ -8,7 +8,7 @@
 #include "base/json_access.h"
 #include "workload/databases/databases.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 namespace {
 
 constexpr std::string_view kNeedsBtrfs =
@@ -25,8 +25,8 @@ std::string short_image_name(const ComposeProject& project, const std::string& s
   return out.substr(out.rfind('/') + 1);
 }
 
-workload::ImageHints image_hints(const std::string& name, const boost::json::value& config) {
-  workload::ImageHints out{name.substr(0, name.find(':')), {}};
+ImageHints image_hints(const std::string& name, const boost::json::value& config) {
+  ImageHints out{name.substr(0, name.find(':')), {}};
   for (const auto& each : json_items(config, "Env")) {
     const std::string line = json_string(each);
     out.environment.emplace(line.substr(0, line.find('=')), line.substr(line.find('=') + 1));
@@ -38,8 +38,8 @@ workload::ImageHints image_hints(const std::string& name, const boost::json::val
   return out;
 }
 
-VolumeAdvice advise_postgres(const workload::Database& database, const sealed::ContainerSpec& container,
-                             const workload::ImageHints& image) {
+VolumeAdvice advise_postgres(const Database& database, const sealed::ContainerSpec& container,
+                             const ImageHints& image) {
   constexpr unsigned long kOldestSaved = 13;
   std::map<std::string, std::string> variables = container.environment;
   variables.insert(image.environment.begin(), image.environment.end());
@@ -52,7 +52,7 @@ VolumeAdvice advise_postgres(const workload::Database& database, const sealed::C
           "erasure does not reach this PostgreSQL until the workload file has a 'mirror'"};
 }
 
-VolumeAdvice advise_mysql(const workload::Database& database) {
+VolumeAdvice advise_mysql(const Database& database) {
   const std::string note = "erasure does not reach this database until the workload file has a 'mirror'";
   if (database.user.empty()) return {database.volume, " files", fmt::format("{}. {}", note, kNeedsBtrfs)};
   return {database.volume, fmt::format(" {{save: mysql, container: {}}}", drafted_scalar(database.container)),
@@ -62,9 +62,9 @@ VolumeAdvice advise_mysql(const workload::Database& database) {
 }
 
 /// Without a note if the container runs no known database.
-VolumeAdvice advise(const std::vector<workload::Database>& databases, const sealed::ContainerSpec& container,
-                    const workload::ImageHints& image) {
-  using Database = workload::Database;
+VolumeAdvice advise(const std::vector<Database>& databases, const sealed::ContainerSpec& container,
+                    const ImageHints& image) {
+  using Database = Database;
   for (const Database& each : databases) {
     if (each.container != container.name || each.evidence == Database::Evidence::mount) continue;
     switch (each.engine) {
@@ -113,10 +113,10 @@ std::string draft_saved_volumes(const ComposeProject& project, const ComposeRele
                                 std::vector<std::string>& notes) {
   std::string out;
   std::vector<std::string> others = release.spec.unsaved_volumes();
-  std::map<std::string, workload::ImageHints> images;
+  std::map<std::string, ImageHints> images;
   for (const sealed::ContainerSpec& each : release.spec.containers)
     images[each.name] = image_hints(short_image_name(project, each.name), release.images.at(each.name).config);
-  const std::vector<workload::Database> databases = workload::find_databases(release.spec, images);
+  const std::vector<Database> databases = find_databases(release.spec, images);
   for (const sealed::ContainerSpec& each : release.spec.containers) {
     VolumeAdvice found = advise(databases, each, images.at(each.name));
     if (found.note.empty()) continue;
@@ -142,4 +142,4 @@ std::string draft_saved_volumes(const ComposeProject& project, const ComposeRele
   return "volumes:\n" + out;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload

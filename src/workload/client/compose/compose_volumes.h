@@ -3,7 +3,7 @@
 
 #include "workload/client/compose/compose_release.h"
 
-namespace holdfast::cli {
+namespace holdfast::workload {
 
 /// The workload file's section `volumes`, with the databases first. It adds a note for each database.
 std::string draft_saved_volumes(const ComposeProject& project, const ComposeRelease& release,
@@ -12,4 +12,4 @@ std::string draft_saved_volumes(const ComposeProject& project, const ComposeRele
 /// In quotes, unless YAML reads it as this text without them.
 std::string drafted_scalar(const std::string& text);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::workload
