@@ -115,11 +115,11 @@ holdfast_room(importer_postgres DIR importer/postgres
 holdfast_room(importer_mysql DIR importer/mysql
   USES importer_postgres base
   LIBS PkgConfig::mariadb Boost::url fmt::fmt)
-holdfast_room(importer_sql DIR importer/sql USES importer_mysql importer_postgres base LIBS fmt::fmt)
+holdfast_room(importer_sql DIR importer/sql USES importer_mysql importer_postgres base LIBS Boost::json fmt::fmt)
 # Proposes an agreement for existing tables.
 holdfast_room(importer_draft DIR importer/draft
   USES importer_sql importer_mysql importer_postgres importer_table written disclosure agreement base
-  LIBS PkgConfig::utf8proc fmt::fmt)
+  LIBS PkgConfig::utf8proc Boost::json fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)

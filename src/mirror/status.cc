@@ -214,6 +214,32 @@ void add_rights_status(const std::string& folder, json::object& status) {
   status["staff"] = json_object(rights, "staff");
 }
 
+/// A collection that joins its own table, such as that of revisions, finds no owner for most rows. It does not count
+/// if another collection has the whole table.
+std::int64_t count_rows_without_person(State& state, const Mapping& mapping, json::array& tables) {
+  constexpr std::int64_t kRowsMax = 100'000;
+  const auto joins_itself = [](const CollectionMapping& each) {
+    return std::ranges::count(each.joins, each.table, &Join::table) > 0;
+  };
+  std::int64_t total = 0;
+  for (const CollectionMapping& each : mapping.collections) {
+    const auto has_whole_table = [&](const CollectionMapping& other) {
+      return other.table == each.table && other.where == "true" && !joins_itself(other);
+    };
+    if (joins_itself(each) && std::ranges::any_of(mapping.collections, has_whole_table)) continue;
+    const std::int64_t count =
+        state
+            .value(
+                "SELECT count(*) FROM (SELECT 1 FROM rows INDEXED BY records WHERE subject IS NULL AND collection = ? "
+                "LIMIT ?)",
+                {std::int64_t{agreement::tag_of(each.name)}, std::max<std::int64_t>(1, kRowsMax - total)})
+            .number;
+    if (count > 0) tables.emplace_back(each.table);
+    total = std::min(kRowsMax, total + count);
+  }
+  return total;
+}
+
 }  // namespace
 
 std::string_view describe_pause(std::string_view name) {
@@ -273,11 +299,11 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                           {"text", std::string(pause.text) + clean_up_note(state, mapping, pause.name)}};
     paused.push_back(pause_line(folder, pause.name, count));
   }
-  json::object status{
-      {"retained_wal_bytes", health.retained_bytes},
-      {"rejected_rows", state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number},
-      {"rows_without_person",
-       state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number}};
+  json::array without_person;
+  const std::int64_t ownerless = count_rows_without_person(state, mapping, without_person);
+  json::object status{{"retained_wal_bytes", health.retained_bytes},
+                      {"rejected_rows", state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number},
+                      {"rows_without_person", ownerless}};
   for (const auto& count : erasure_counts(state)) status[count.key()] = count.value();
   Exposition metrics{"holdfast_mirror", metric_label("mirror", mapping.name)};
   const auto gauge = [&](std::string_view name, auto value) { metrics.single(name, "", value); };
@@ -285,14 +311,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
   gauge("current_timestamp_seconds", health.current_at / 1000);
   gauge("attention", health.attention.size());
   gauge("pauses", pauses.size());
-  json::array rejected, without_person;
-  for (const CollectionMapping& each : mapping.collections) {
-    if (!state
-             .value("SELECT 1 FROM rows INDEXED BY records WHERE subject IS NULL AND collection = ? LIMIT 1",
-                    {std::int64_t{agreement::tag_of(each.name)}})
-             .is_null)
-      without_person.emplace_back(each.table);
-  }
+  json::array rejected;
   for (const auto& row :
        state.rows("SELECT collection, row, code, detail FROM retries WHERE code IS NOT NULL LIMIT 1000")) {
     rejected.push_back(json::object{{"table", table_of(mapping, row[0].number)},

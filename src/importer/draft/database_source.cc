@@ -20,6 +20,7 @@
 #include "importer/draft/nouns.h"
 #include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
+#include "importer/draft/uploads.h"
 #include "importer/postgres/source.h"
 
 namespace holdfast::importer::draft {
@@ -225,6 +226,21 @@ Result<void> read_role_values(sql::Connection& connection, SourceTable& table) {
   return {};
 }
 
+/// The start of a list shows only its first file.
+Result<void> sample_lists(sql::Connection& connection, SourceTable& table, const KeyValueColumns& columns) {
+  constexpr std::size_t kKeysMax = 10, kCharactersMax = 65536;
+  std::size_t keys = 0;
+  for (SampledKey& key : table.sampled_keys) {
+    if (!is_identifier(key.name) || !seems_to_list_files(key) || ++keys > kKeysMax) continue;
+    HF_TRY(const std::vector<Row> rows,
+           select(connection,
+                  fmt::format("SELECT left({}, {}) FROM {} t WHERE {} LIMIT {}", sql_exact_text(table, columns.value),
+                              kCharactersMax, sql_name(table), has_key_among(table, {key.name}), kTableRowsSampled)));
+    for (const Row& row : rows) key.lists.push_back(text_at(row, 0));
+  }
+  return {};
+}
+
 /// The first rows have only the keys of the first few people.
 Result<void> sample_keys(sql::Connection& connection, SourceTable& table) {
   constexpr std::size_t kRowsMax = 1'000'000, kKeysMax = 1000;
@@ -251,7 +267,7 @@ Result<void> sample_keys(sql::Connection& connection, SourceTable& table) {
     SampledKey& key = known != table.sampled_keys.end() ? *known : table.sampled_keys.emplace_back(SampledKey{name, 1});
     if (!values[row].empty()) key.values.push_back(values[row]);
   }
-  return {};
+  return sample_lists(connection, table, *columns);
 }
 
 /// At least three in four revisions must have their parent in the same table.

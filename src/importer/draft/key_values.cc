@@ -24,15 +24,6 @@ bool has_secret_part(const std::string& key) {
   return std::ranges::any_of(kSecretParts, [&](std::string_view part) { return name.find(part) != std::string::npos; });
 }
 
-/// Such a name also needs no escaping in SQL. Several digits are probably an id or a hash.
-bool is_identifier(const std::string& key) {
-  constexpr std::size_t kBytesMax = 64;
-  constexpr std::ptrdiff_t kDigitsMax = 2;
-  return !key.empty() && key.size() <= kBytesMax &&
-         ascii_lower(key).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-.") == std::string::npos &&
-         std::ranges::count_if(key, [](char c) { return c >= '0' && c <= '9'; }) <= kDigitsMax;
-}
-
 std::unordered_set<std::string> words_of_names(const Source& source, const std::vector<PersonTable>& people) {
   std::unordered_set<std::string> out;
   for (const PersonTable& each : people) {
@@ -65,6 +56,14 @@ Category category_of_key(const SourceTable& table, const SampledKey& key, bool o
 }
 
 }  // namespace
+
+bool is_identifier(const std::string& key) {
+  constexpr std::size_t kBytesMax = 64;
+  constexpr std::ptrdiff_t kDigitsMax = 2;
+  return !key.empty() && key.size() <= kBytesMax &&
+         ascii_lower(key).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-.") == std::string::npos &&
+         std::ranges::count_if(key, [](char c) { return c >= '0' && c <= '9'; }) <= kDigitsMax;
+}
 
 std::optional<KeyValueColumns> key_value_columns(const SourceTable& table) {
   constexpr std::size_t kColumnsMax = 8;

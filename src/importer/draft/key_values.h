@@ -16,6 +16,9 @@ struct KeyValueColumns {
 /// Nothing for an ordinary table.
 std::optional<KeyValueColumns> key_value_columns(const SourceTable& table);
 
+/// True for a programmer's name, which needs no escaping in SQL. Several digits are probably an id or a hash.
+bool is_identifier(const std::string& key);
+
 /// Sets SampledKey::may_be_shown. An app can build a key from a person's name or from a hash.
 void mark_keys_to_show(Source& source, const std::vector<PersonTable>& people);
 

@@ -108,12 +108,21 @@ std::string files_hint(const SourceTable& table, const ProposedCollection& colle
     out += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
                        names.take(key.empty() ? table.columns[column].name : key, "file"), yaml_text(path), note);
   }
+  const Path& owner = collection.rows.path;
+  for (const auto& [key, list, steps, relative_to] :
+       upload_lists(table, owner.empty() ? Columns() : owner.front().columns)) {
+    if (!collection.where.empty() && std::ranges::count(collection.file_keys, key) == 0) continue;
+    out += fmt::format("    #   {}: {{store: uploads, list: {}, names: {}{}}}  # {}\n", names.take(key, "files"),
+                       yaml_text(list), yaml_text(steps),
+                       relative_to.empty() ? "" : ", relative-to: " + yaml_text(relative_to),
+                       relative_to.empty() ? "check the folder" : "beside the original file");
+  }
   return out.empty() ? out : "    # files:\n" + out;
 }
 
 std::string_view stores_hint(const Source& source, const Proposal& proposal) {
   const auto has_files = [&](const ProposedCollection& each) {
-    return !upload_columns(source.tables[each.rows.table]).empty();
+    return !files_hint(source.tables[each.rows.table], each).empty();
   };
   if (std::ranges::none_of(proposal.collections, has_files)) return "";
   return "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"

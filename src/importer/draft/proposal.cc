@@ -85,10 +85,10 @@ class CollectionBuilder {
                                   "'stores' and 'files' in the mapping, and outside exports until you add 'copy-to'",
                                   Harm::wrong_erasure});
     }
-    if (has_lists_of_files(table_)) {
+    if (std::ranges::any_of(table_.sampled_keys, seems_to_list_files)) {
       proposal_.doubts.push_back({table_.label,
                                   "some values seem to list further files, such as thumbnails. They are outside "
-                                  "erasures until you add them to 'files' in the mapping",
+                                  "erasures until 'files' in the mapping has a 'list' for each kind",
                                   Harm::wrong_erasure});
     }
     note_rows_that_stay();
@@ -434,6 +434,9 @@ std::vector<ProposedCollection> divide_by_keys(const Source& source, ProposedCol
     std::erase_if(proposal.unsure, [&](const Remark& each) { return each.where == table.label_of(columns->key); });
   }
   for (const UploadColumn& each : upload_columns(table)) whole.file_keys.push_back(each.key);
+  for (const SampledKey& key : table.sampled_keys) {
+    if (!key.lists.empty()) whole.file_keys.push_back(key.name);
+  }
   std::vector<ProposedCollection> out;
   for (const KeyKind& kind :
        kinds_of_keys(table, value->category, whole.rows.path.size() == 1, whole.file_keys, room - 2)) {

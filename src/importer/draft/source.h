@@ -94,6 +94,7 @@ struct SampledKey {
   std::size_t rows = 0;
   std::vector<std::string> values{};  ///< a few, which must reach no output
   bool may_be_shown = false;          ///< it is a programmer's name, and tells nothing about a person
+  std::vector<std::string> lists{};   ///< whole values, if `values` seem to list files. These too must reach no output
 };
 
 /// Some rows of a table are earlier versions of others.

@@ -3,12 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <iterator>
+#include <map>
 #include <set>
 
 #include "importer/draft/key_values.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/sql_text.h"
+#include "importer/sql/serialised.h"
 
 namespace holdfast::importer::draft {
 namespace {
@@ -88,19 +91,85 @@ std::vector<UploadColumn> uploads_by_key(const SourceTable& table, std::size_t v
   return out;
 }
 
+using TextsByPath = std::map<std::string, std::vector<std::string>>;
+
+/// A member's name can be personal, so only the usual words for files reach the draft.
+bool is_file_member(std::string_view name) {
+  const auto is_usual = [](const std::string& word) {
+    return is_file_noun(word) || is_listed(word, "filename filepath name original path src");
+  };
+  return is_identifier(std::string(name)) && name.find('.') == std::string_view::npos && !split_words(name).empty() &&
+         std::ranges::all_of(split_words(name), is_usual);
+}
+
+/// `folder` has a "*." for each level above. A value that is no text counts as an empty one.
+void collect_texts(const boost::json::value& value, const std::string& folder, TextsByPath& out) {
+  const auto visit = [&](std::string_view name, const boost::json::value& member) {
+    if (member.is_null() || member == false || member == "") return;
+    const std::string text(member.is_string() ? std::string_view(member.get_string()) : "");
+    out[folder + "*"].push_back(text);
+    if (is_file_member(name)) out[folder + std::string(name)].push_back(text);
+    collect_texts(member, folder + "*.", out);
+  };
+  if (const boost::json::object* const object = value.if_object()) {
+    for (const auto& member : *object) visit(member.key(), member.value());
+  } else if (const boost::json::array* const array = value.if_array()) {
+    for (const boost::json::value& member : *array) visit("", member);
+  }
+}
+
+/// The value of `key` in the row that has the same owner as `t`.
+std::string original_sql(const SourceTable& table, const KeyValueColumns& pair, const Columns& owner,
+                         const std::string& key) {
+  std::string condition = fmt::format("{} = '{}'", sql_column(table, pair.key, "o"), key);
+  for (const std::size_t at : owner)
+    condition += fmt::format(" AND {} = {}", sql_column(table, at, "o"), sql_column(table, at));
+  return fmt::format("(SELECT min({}) FROM {} o WHERE {})", sql_column(table, pair.value, "o"), sql_name(table),
+                     condition);
+}
+
 }  // namespace
 
-bool has_lists_of_files(const SourceTable& table) {
-  const auto lists_file = [](std::string_view value) {
+bool seems_to_list_files(const SampledKey& key) {
+  return std::ranges::any_of(key.values, [](std::string_view value) {
     if (!is_structured(value)) return false;
     for (std::size_t end = value.find('"'); end != std::string_view::npos; end = value.find('"')) {
       if (has_file_extension(value.substr(0, end))) return true;
       value.remove_prefix(end + 1);
     }
     return false;
-  };
-  return std::ranges::any_of(table.sampled_keys,
-                             [&](const SampledKey& key) { return std::ranges::any_of(key.values, lists_file); });
+  });
+}
+
+std::vector<UploadList> upload_lists(const SourceTable& table, const Columns& owner) {
+  std::vector<UploadList> out;
+  const std::optional<KeyValueColumns> pair = key_value_columns(table);
+  if (!pair) return out;
+  const std::vector<UploadColumn> originals = uploads_by_key(table, pair->value);
+  for (const SampledKey& key : table.sampled_keys) {
+    if (!key.may_be_shown) continue;
+    TextsByPath texts;
+    for (const std::string& value : key.lists) {
+      const auto document = sql::read_serialised(value);
+      if (document && document->is_structured()) collect_texts(*document, "", texts);
+    }
+    for (const auto& [names, found] : texts) {
+      // A URL needs a decision about its host, and any other value would pause an erasure.
+      if (!std::ranges::all_of(found, has_file_extension) || std::ranges::any_of(found, is_url)) continue;
+      const bool has_folder =
+          std::ranges::any_of(found, [](std::string_view name) { return name.find('/') != std::string_view::npos; });
+      // Such a member repeats the original's path.
+      if (names == "file" && !originals.empty()) continue;
+      const std::string siblings = names.substr(0, names.rfind('.') + 1) + "*";
+      if (names != siblings && !out.empty() && out.back().key == key.name && out.back().names == siblings) continue;
+      out.push_back(
+          {key.name,
+           fmt::format("CASE WHEN {} THEN {} END", has_key_among(table, {key.name}),
+                       sql_column_text(table, pair->value)),
+           names, has_folder || originals.size() != 1 ? "" : original_sql(table, *pair, owner, originals.front().key)});
+    }
+  }
+  return out;
 }
 
 std::vector<UploadColumn> upload_columns(const SourceTable& table) {

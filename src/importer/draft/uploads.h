@@ -18,7 +18,18 @@ struct UploadColumn {
 /// Empty for a table that is not from a database.
 std::vector<UploadColumn> upload_columns(const SourceTable& table);
 
-/// True if a key's values are JSON or serialised PHP that names a file.
-bool has_lists_of_files(const SourceTable& table);
+/// True if its values are JSON or serialised PHP that names a file.
+bool seems_to_list_files(const SampledKey& key);
+
+/// The terms of a file in the mapping, for the values of one key.
+struct UploadList {
+  std::string key;
+  std::string list;         ///< SQL
+  std::string names;        ///< as in "*.*.file". Only a last step that is a usual word for a file is spelled out
+  std::string relative_to;  ///< SQL, or empty
+};
+
+/// `owner` are the columns that a list's row shares with the row that names the original file.
+std::vector<UploadList> upload_lists(const SourceTable& table, const Columns& owner);
 
 }  // namespace holdfast::importer::draft

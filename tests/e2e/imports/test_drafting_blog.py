@@ -21,8 +21,24 @@ INSERT INTO usermeta VALUES (1, 1, 'first_name', 'Ida'), (2, 1, 'session_tokens'
 INSERT INTO posts VALUES (1, 1, 0, 'post', 'her post'), (2, 1, 1, 'revision', 'her revision'), (3, 0, 1, 'revision', 'an ownerless copy'),
     (4, 2, 1, 'revision', 'an edited copy'), (5, 2, 1, 'attachment', 'his upload'), (6, 1, 1, 'attachment', 'her upload'),
     (7, 2, 0, 'post', 'his post'), (8, 0, 7, 'revision', 'his copy');
-INSERT INTO postmeta VALUES (1, 6, '_attached_file', 'ida.png'), (2, 5, '_attached_file', 'cem.png'), (3, 1, 'mood', 'glad'), (4, 7, 'mood', 'calm'),
-    (5, 5, '_sizes', 'a:1:{s:4:"file";s:13:"cem-small.png";}');
+"""
+
+
+def php(value):
+    if isinstance(value, dict):
+        return f"a:{len(value)}:{{" + "".join(php(key) + php(member) for key, member in value.items()) + "}"
+    return f"i:{value};" if isinstance(value, int) else f's:{len(value)}:"{value}";'
+
+
+def metadata(name):
+    """The thumbnails come after the part that a sample of the column shows, and one size has a personal name."""
+    sizes = {size: {"file": f"{name}-{width}.png", "width": width} for size, width in (("small", 150), ("helga", 300))}
+    return php({"width": 9, "file": f"2026/{name}.png", "caption": "long " * 60, "sizes": sizes, "original_image": f"{name}-whole.png"})
+
+
+BLOG += f"""
+INSERT INTO postmeta VALUES (1, 6, '_attached_file', '2026/ida.png'), (2, 5, '_attached_file', '2026/cem.png'), (3, 1, 'mood', 'glad'),
+    (4, 7, 'mood', 'calm'), (5, 5, '_sizes', '{metadata("cem")}'), (6, 6, '_sizes', '{metadata("ida")}');
 """
 pytestmark = pytest.mark.parametrize("engine", [pytest.param(name, marks=engines.needs(name)) for name in ("postgres", "mysql")], indirect=True)
 
@@ -43,28 +59,32 @@ def test_secrets_stay_out_of_the_export_and_the_erasure_takes_revisions_and_uplo
     categories = draft(engine, database, tmp_path)
     assert {name: categories[name] for name in categories if name.startswith("usermeta")} == {
         "usermeta": "user", "usermeta_secrets": "user.authorization.credentials", "usermeta_name_first": "user.name.first"}
-    assert "vossberg" not in mapping.read_text() and "first_name" not in agreement.read_text()
+    assert not re.search("vossberg|helga", mapping.read_text()) and "first_name" not in agreement.read_text()
     assert "CHECK: some values seem to list further files" in agreement.read_text()
     assert len(engines.drafted_statements(tmp_path)) == 1
-    uploads.mkdir()
-    for name in ("ida.png", "cem.png"):
-        (uploads / name).write_text("a picture")
-    confirmed = re.sub(r"(?m)^( *)# (- |stores:|files:|  uploads:|  attached_file:|address_verified:)", r"\1\2", mapping.read_text())
+    (uploads / "2026").mkdir(parents=True)
+    pictures = {name: {f"{name}{suffix}.png" for suffix in ("", "-150", "-300", "-whole")} for name in ("ida", "cem")}
+    for name in pictures["ida"] | pictures["cem"]:
+        (uploads / "2026" / name).write_text("a picture")
+    confirmed = re.sub(r"(?m)^( *)# (- |stores:|files:|  uploads:|  attached_file:|  sizes|address_verified:)", r"\1\2", mapping.read_text())
     mapping.write_text(confirmed.replace("/path/to/uploads", str(uploads)))
     agreement.write_text(agreement.read_text().replace("# address_verified", "address_verified"))
     with engines.running_mirror(engine, database, tmp_path) as mirror:
         mirror.settle()
         engine.sql("INSERT INTO usermeta VALUES (9, 1, '_Two_Factor_TOTP_key', 'hidden'), (10, 1, 'later', 'unsampled')", database)
+        # Only the two revisions without an author count, and not the posts that are no revisions.
+        assert mirror.wait()["rows_without_person"] == 2
         mirror.settle()
         client = mirror.server.client("app-us")
         export = client.call("GET", "/v1/subjects/1/export").body.decode()
-        for value in ("Ida", "Idchen", "teal", "keyless", "landline", "unsampled", "her revision", "an ownerless copy", "an edited copy", "ida.png"):
+        for value in ("Ida", "Idchen", "teal", "keyless", "landline", "unsampled", "her revision", "an ownerless copy", "an edited copy",
+                      "2026/ida.png"):
             assert export.count(f'"{value}"') == 1, value
         assert "hidden" not in export and "his " not in export.replace("This ", "") and re.search(r'"address_verified": ?true', export)
         assert client.call("DELETE", "/v1/subjects/1").status == 200
         assert mirror.wait(lambda status: status["outcomes"])["outcomes"] == {"checked": 1}
         assert engine.sql("SELECT id FROM posts ORDER BY 1; SELECT umeta_id FROM usermeta", database).split() == ["5", "7", "8", "8"]
-        assert [each.name for each in uploads.iterdir()] == ["cem.png"]
+        assert {each.name for each in uploads.glob("*/*")} == pictures["cem"]
 
 
 @pytest.mark.parametrize("nobody", ["0", "NULL"])
