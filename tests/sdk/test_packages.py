@@ -106,6 +106,9 @@ def check_python_from(source, server, tmp_path):
     run(sys.executable, "-m", "pip", "install", "-q", "--root-user-action=ignore", "--no-build-isolation", "--no-deps", "--no-index",
         "--target", tmp_path / "installed", source)
     assert (tmp_path / "installed/holdfast/py.typed").exists()
+    for name in ("LICENSE", "NOTICE"):
+        (packed,) = (tmp_path / "installed").glob(f"holdfast-*.dist-info/**/{name}")
+        assert packed.read_text() == (ROOT / name).read_text(), f"copy {name} to sdk/python"
     (tmp_path / "hf").symlink_to(server.dir)
     said = run(sys.executable, "-c", example("python"), cwd=tmp_path, env={"PYTHONPATH": str(tmp_path / "installed")}).splitlines()
     assert said[0] == "ada@example.org" and said[1].startswith("vault.subject.unknown") and said[2].endswith("Z")
