@@ -21,7 +21,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-wordpress deps-wordpress test-wordpress demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-bench test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-wordpress deps-wordpress test-wordpress demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -43,6 +43,7 @@ help:
 	@echo 'make test-kubernetes   the Kubernetes demo, a Helm chart, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-gitea        the Gitea demo, with and without the clean-up, a tracker, and two changes of trustee; as root, with micromamba'
 	@echo 'make test-wordpress    the WordPress demo; as root, with micromamba'
+	@echo 'make test-bench        each group of make bench once, at a small size; as root'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test-systemd      an upgrade from the last release, reboots and renewals under systemd; EARLIER_DEB= and DEB= name packages; as root'
 	@echo 'make test-stock-host   the bundle in an emulated Debian 13 with AppArmor and ufw, and a power cut; as root'
@@ -134,7 +135,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-wordpress test-postgres18 test-mysql84 test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-wordpress test-postgres18 test-mysql84 test-bench test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -205,7 +206,7 @@ test-packages:
 	@$(MAKE) --no-print-directory test-image
 	@$(MAKE) --no-print-directory test-reproducible
 
-LAST_RELEASE := 304db488
+LAST_RELEASE := 876d351b
 EARLIER_DEB ?= build/systemd/holdfast-$(LAST_RELEASE).deb
 TESTED_DEB = $(or $(DEB),build/release/holdfast_$(PACKAGE_SUFFIX).deb)
 
@@ -344,6 +345,9 @@ soak-life: build deps-more
 
 bench: everything deps-bench
 	bench/run.sh build/release
+
+test-bench: deps-more
+	@$(MAKE) --no-print-directory bench SMALL=1 ROUNDS=1 SECONDS_EACH=1
 
 soak: everything
 	$(PYTHON) tests/fault/handover.py --runs $$(( ($(RUNS) + 9) / 10 )) $(if $(SEED),--seed $(SEED))

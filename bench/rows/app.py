@@ -2,6 +2,7 @@
 rows. The first two beside PostgreSQL, which holds the same columns encrypted, with an index on a keyed hash."""
 from typing import Any
 
+from machine import scaled
 from ours import WRITER
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
@@ -13,7 +14,7 @@ FIND_FLOW = """flows:
     gives: {profile: {email: token, birthdate: year, zip: first 3, language: clear}}
     finds: profile.email
 """
-MANY, FEW, NEWEST = 50_000, 100, 20
+MANY, FEW, NEWEST = scaled(50_000), 100, 20
 IN_HEAD = 7  # A large import leaves the head empty, so these rows follow in a second one.
 
 

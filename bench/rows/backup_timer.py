@@ -1,14 +1,14 @@
 """The backup timer's whole run, against a plain backup and against a tenth of the data."""
 import json
-import os
 import shutil
 import time
 from typing import Any
 
+from machine import scaled
 from ours import TRUSTEE, write_views
 
 NEEDS = ()
-PEOPLE = int(os.environ.get("BACKUP_PEOPLE", "100000"))
+PEOPLE = scaled(100_000, "BACKUP_PEOPLE")
 
 
 def measure_size(bench: Any, people: int) -> tuple[list[float], list[float]]:

@@ -1,8 +1,9 @@
 """A batch of 10,000 people's releases, beside the same reads one by one."""
+from machine import scaled
 from ours import READER
 
 NEEDS = ()
-SUBJECTS = 10_000
+SUBJECTS = scaled(10_000)
 
 
 def measure(bench):

@@ -1,7 +1,6 @@
 """A large store on one OSD of this machine: its import, its largest RADOS object, and erasures. CEPH_PEOPLE sets its size."""
 import contextlib
 import importlib
-import os
 import pathlib
 import subprocess
 import sys
@@ -9,6 +8,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from machine import scaled
 from ours import Ours
 from rows.erasure_scale import compare_erasures
 
@@ -18,7 +18,7 @@ cluster: Any = importlib.import_module("cluster")
 harness: Any = importlib.import_module("servers")
 
 NEEDS = ()
-PEOPLE = int(os.environ.get("CEPH_PEOPLE", "100000"))
+PEOPLE = scaled(100_000, "CEPH_PEOPLE")
 NAMESPACE = "import"
 RATE_OF_9BC4785 = 750  # the best that it reached without a lookup index
 KEYS_WARNING, BYTES_WARNING = 200_000, 1 << 30

@@ -1,14 +1,13 @@
 """Batches of events against single deposits, at one server on three OSDs. With AGAINST, a program without batches runs only the deposits."""
-import os
 from typing import Any
 
 from events import NDJSON, Events, add_history
-from machine import cpu_seconds
+from machine import cpu_seconds, scaled
 from ours import WRITER, Ours
 from rows.cluster import Cluster, harness
 
 NEEDS = ()
-PEOPLE = int(os.environ.get("CEPH_WRITE_PEOPLE", "10000"))
+PEOPLE = scaled(10_000, "CEPH_WRITE_PEOPLE")
 
 
 def measure(bench: Any) -> None:

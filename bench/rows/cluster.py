@@ -2,13 +2,12 @@
 each part, and how long nobody answers after the leader is killed. All of it shares the cores, so the times say more than the rates."""
 import importlib
 import itertools
-import os
 import pathlib
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from machine import cpu_seconds
+from machine import cpu_seconds, scaled
 from ours import DEPOSIT, READER, WRITER, Ours, path_of
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/rados"))
@@ -17,7 +16,7 @@ Cluster: Any = importlib.import_module("cluster").Cluster
 harness: Any = importlib.import_module("servers")
 
 NEEDS = ()
-PEOPLE, KILLS = 1000, int(os.environ.get("KILLS", "50"))
+PEOPLE, KILLS = 1000, scaled(50, "KILLS")
 ONE = "one machine with RocksDB"
 SERIALS = itertools.count(10**9, 10**9)  # no deposit is like one before
 

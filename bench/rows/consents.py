@@ -4,10 +4,10 @@ import os
 import subprocess
 from typing import Any
 
-from machine import cpu_seconds, memory_mb
+from machine import cpu_seconds, memory_mb, scaled
 
 NEEDS = ()
-PEOPLE = 10_000_000 if os.environ.get("FULL") == "1" else 500_000
+PEOPLE = 10_000_000 if os.environ.get("FULL") == "1" else scaled(500_000)
 ROUNDS_MAX = 3
 ITEMS = {"consent": "person with a choice", "further_use": "person and further use", "restriction": "restricted subject",
          "counted": "subject in a calendar limit", "recipient": "person and recipient with erase-within",

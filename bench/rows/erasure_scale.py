@@ -1,7 +1,7 @@
 """500 erasures in a store and in one ten times as large, on RocksDB. PEOPLE sets the larger size."""
-import os
 from typing import Any
 
+from machine import scaled
 from ours import Ours
 
 NEEDS = ()
@@ -20,7 +20,7 @@ def compare_erasures(bench: Any, engine: str, small: Ours, large: Ours) -> None:
 
 
 def measure(bench: Any) -> None:
-    people = int(os.environ.get("PEOPLE", "100000"))
+    people = scaled(100_000, "PEOPLE")
     small, large = (bench.another(f"erasure-{count}", count) for count in (people // 10, people))
     compare_erasures(bench, "RocksDB", small, large)
     small.stop()

@@ -3,8 +3,10 @@ people, in as many parts as there are rounds; a million people with FULL=1."""
 import os
 from typing import Any
 
+from machine import scaled
+
 NEEDS = ()
-PEOPLE = 1_000_000 if os.environ.get("FULL") else 100_000
+PEOPLE = 1_000_000 if os.environ.get("FULL") else scaled(100_000)
 TEN_MINUTES_FOR_100_000 = 167  # a second
 
 

@@ -5,11 +5,12 @@ import statistics
 import time
 from typing import Any
 
+from machine import scaled
 from ours import READER, WRITER
 
 NEEDS = ()
-SMALL = 1_000_000 if os.environ.get("FULL") == "1" else 100_000
-PEOPLE = 10_000
+SMALL = 1_000_000 if os.environ.get("FULL") == "1" else scaled(100_000)
+PEOPLE = scaled(10_000)
 OWN_ENTRIES = 20  # of each measured subject, spread evenly over the log
 MEASURED = 20  # subjects of one round; each is exported once, because an export adds an entry about its subject
 

@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from machine import LOAD_CORE, SERVER_CORE, cpu_seconds
+from machine import LOAD_CORE, SERVER_CORE, cpu_seconds, scaled
 from ours import WRITER
 from peers.nginx import Nginx
 
@@ -19,7 +19,7 @@ media: Any = importlib.import_module("media")
 
 NEEDS = ("nginx-light",)
 MIB = 2**20
-VIDEO_BYTES, LARGE_BYTES = 40 * MIB, int(os.environ.get("LARGE_MIB", "1024")) * MIB
+VIDEO_BYTES, LARGE_BYTES = 40 * MIB, scaled(1024, "LARGE_MIB") * MIB
 DOWNLOADS_PER_ROUND, RANGES_PER_ROUND, TRANSFERS, UPLOADS = 25, 100, 32, 4
 
 

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
+from machine import scaled
 from ours import READER, TRUSTEE
 
 if TYPE_CHECKING:
@@ -18,7 +19,7 @@ softhsm: Any = importlib.import_module("softhsm")
 
 NEEDS = ()
 CACHED_PEOPLE = 1000
-PEOPLE = int(os.environ.get("HSM_PEOPLE", "100000"))
+PEOPLE = scaled(100_000, "HSM_PEOPLE")
 DELAY_MS, CHECKPOINT_SECONDS = 5, 0.1
 
 

@@ -1,9 +1,10 @@
 """Views of a CSV file, by the command that anyone would use, encrypted under each subject's key and durable. Beside
 psql's COPY of the same file in plaintext into a table without an index."""
+from machine import scaled
 from ours import write_views
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
-ROWS = 200_000
+ROWS = scaled(200_000)
 
 
 def measure(bench):

@@ -1,7 +1,6 @@
 """The mirror of a table of views. PostgreSQL shares the mirror's core."""
 import importlib
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -11,14 +10,14 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from typing import Any
 
-from machine import LOAD_CORE, on_core
+from machine import LOAD_CORE, on_core, scaled
 from ours import WRITER, write_views
 from rows.postgres_import import PEOPLE, TABLES, Postgres, discard, import_seconds
 
 mirroring: Any = importlib.import_module("mirroring")  # Of the tests, which have no types.
 
 NEEDS = ("postgresql-15",)
-ROWS = int(os.environ.get("MIRROR_ROWS", "2000000"))
+ROWS = scaled(2_000_000, "MIRROR_ROWS")
 SETTINGS = "wal_level = logical\nautovacuum = off\nmax_wal_size = 8GB\nwal_retrieve_retry_interval = 50ms\n"
 SCHEMA = f"CREATE TABLE profile (subject text PRIMARY KEY, zip text); CREATE TABLE views ({TABLES['views']}, PRIMARY KEY (event));"
 MAPPING = """

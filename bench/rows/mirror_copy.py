@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import against
+from machine import scaled
 from rows.mirror import SETTINGS, mirroring
 from rows.postgres_import import Postgres
 from rows.snapshot_costs import cpu_seconds
@@ -22,7 +23,7 @@ from rows.snapshot_costs import cpu_seconds
 harness: Any = importlib.import_module("holdfast")  # Of the tests, which have no types.
 
 NEEDS = ("postgresql-15",)
-ROWS = int(os.environ.get("MIRROR_ROWS", "1000000"))
+ROWS = scaled(1_000_000, "MIRROR_ROWS")
 
 
 @contextlib.contextmanager

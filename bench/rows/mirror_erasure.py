@@ -9,17 +9,17 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from machine import LOAD_CORE, SERVER_CORE, on_core
+from machine import LOAD_CORE, SERVER_CORE, on_core, scaled
 from rows.mirror import catch_up_seconds, mirroring
 from rows.postgres_import import Postgres
 
 mirror_kills: Any = importlib.import_module("mirror_kills")  # Of the tests, which have no types.
 
 NEEDS = ("postgresql-15",)
-OBJECTS = int(os.environ.get("MIRROR_OBJECTS", "100000"))
-ROWS = int(os.environ.get("MIRROR_ROWS", "2000000"))
-FILE_MIB = int(os.environ.get("MIRROR_FILE_MIB", "1024"))
-KILLS = int(os.environ.get("MIRROR_KILLS", "50"))
+OBJECTS = scaled(100_000, "MIRROR_OBJECTS")
+ROWS = scaled(2_000_000, "MIRROR_ROWS")
+FILE_MIB = scaled(1024, "MIRROR_FILE_MIB")
+KILLS = scaled(50, "MIRROR_KILLS")
 OWN_OBJECTS, SEARCHED_PEOPLE, ROUNDS_MAX = OBJECTS // 100, 100, 3
 USERS = "INSERT INTO users SELECT n, 'u' || n || '@example.org', '+1415' || 5550000 + n FROM generate_series(1, {}) n;"
 # Every row has an address and a phone number that resemble those searched for. Each user is the sender of one row.

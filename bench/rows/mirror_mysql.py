@@ -1,6 +1,5 @@
 """The mirror with MariaDB: its first copy beside PostgreSQL's, what polling costs, and how soon changes and erasures arrive."""
 import importlib
-import os
 import pathlib
 import re
 import time
@@ -8,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from machine import LOAD_CORE, cpu_seconds, on_core
+from machine import LOAD_CORE, cpu_seconds, on_core, scaled
 from ours import TRUSTEE, WRITER
 from rows.mirror import SETTINGS, catch_up_seconds, mirroring
 from rows.postgres_import import Postgres, discard
@@ -16,8 +15,8 @@ from rows.postgres_import import Postgres, discard
 mariadb: Any = importlib.import_module("mariadb")  # Of the tests, which have no types.
 
 NEEDS = ("postgresql-15", "mariadb-server-core", "mariadb-client")
-ROWS = int(os.environ.get("MIRROR_ROWS", "1000000"))
-IDLE_SECONDS = 90
+ROWS = scaled(1_000_000, "MIRROR_ROWS")
+IDLE_SECONDS = scaled(90)
 SCHEMA = """
 CREATE TABLE profile (id int PRIMARY KEY, zip varchar(40));
 CREATE TABLE views (event int PRIMARY KEY, viewer int, video varchar(40), watched int, at {instant} NULL);

@@ -1,16 +1,15 @@
 """A read, a login and an erasure on one machine, at one population and at ten times that. PEOPLE sets the larger one."""
-import os
 import random
 import statistics
 import time
 from typing import Any
 
-from machine import disk_bytes, memory_mb
+from machine import disk_bytes, memory_mb, scaled
 from ours import READER, WRITER, path_of
 from rows.app import with_lookup
 
 NEEDS = ()
-PEOPLE = int(os.environ.get("PEOPLE", "100000"))
+PEOPLE = scaled(100_000, "PEOPLE")
 SIZES = (PEOPLE // 10, PEOPLE)
 REQUESTS = {"read": 2000, "login": 2000, "erasure": 10}  # in each round
 JSON = {"Content-Type": "application/json"}

@@ -1,13 +1,12 @@
 """The same rows imported from a PostgreSQL table and from a CSV file, into a fresh Holdfast each. PostgreSQL shares the
 command's core, so its work counts against the import."""
 import importlib
-import os
 import pathlib
 import shutil
 import time
 from typing import Any
 
-from machine import LOAD_CORE, on_core
+from machine import LOAD_CORE, on_core, scaled
 from ours import WRITER, write_views
 
 # Of the tests, which have no types.
@@ -15,7 +14,7 @@ run: Any = importlib.import_module("holdfast").run
 Postgres: Any = importlib.import_module("postgres").Postgres
 
 NEEDS = ("postgresql-15",)
-ROWS = int(os.environ.get("POSTGRES_ROWS", "200000"))
+ROWS = scaled(200_000, "POSTGRES_ROWS")
 PEOPLE = 1000
 TABLES = {"views": "subject text, event bigint, video text, watched integer, at timestamptz",
           "profile": "subject text, name text, email text, zip text, birthdate date"}

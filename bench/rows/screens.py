@@ -2,7 +2,6 @@
 import functools
 import io
 import json
-import os
 import random
 import statistics
 import time
@@ -10,12 +9,12 @@ import zipfile
 from collections.abc import Iterator
 from typing import Any
 
-from machine import wait_until_idle
+from machine import scaled, wait_until_idle
 from ours import WRITER
 from rows.social import TEXT, social, take
 
 NEEDS = ()
-CAPTIONS = int(os.environ.get("CAPTIONS", "1000000"))
+CAPTIONS = scaled(1_000_000, "CAPTIONS")
 LIKES = CAPTIONS // 10
 PAGE, PAGES, PAIRS, TOPICS = 20, 50, 200, 40
 PUBLIC = "category: user.content.public"

@@ -17,6 +17,8 @@ from typing import Any
 import against
 from deployment import responds
 
+from machine import scaled
+
 # These have no types.
 rig: Any = importlib.import_module("snapshot_rig")
 containers: Any = importlib.import_module("workload_rig")
@@ -24,7 +26,7 @@ disk_image: Any = importlib.import_module("disk_image")
 machine: Any = importlib.import_module("machine")
 
 NEEDS = ("restic",)
-FILES = int(os.environ.get("SNAPSHOT_FILES", "10000"))
+FILES = scaled(10_000, "SNAPSHOT_FILES")
 FILE_BYTES, SMALL_FILE_BYTES, PAUSES, PATIENCE_SECONDS = 100_000, 100, 5, 3600
 PIECE_BYTES = 33_000  # The smallest file with a piece of its own, which costs the most memory.
 

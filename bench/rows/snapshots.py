@@ -10,12 +10,14 @@ import subprocess
 import time
 from typing import Any
 
+from machine import scaled
+
 # Of the end-to-end tests, which have no types.
 rig: Any = importlib.import_module("snapshot_rig")
 containers: Any = importlib.import_module("workload_rig")
 
 NEEDS = ("time",)
-VOLUME_MIB = int(os.environ.get("SNAPSHOT_MIB", "2048"))
+VOLUME_MIB = scaled(2048, "SNAPSHOT_MIB")
 PROCESSES = ("gateway", "server", "keyholder")
 
 

@@ -2,12 +2,11 @@
 import functools
 import importlib
 import json
-import os
 import time
 from collections.abc import Iterable
 from typing import Any
 
-from machine import wait_until_idle
+from machine import scaled, wait_until_idle
 from ours import WRITER
 from peers import postgres_comments
 
@@ -15,7 +14,7 @@ from peers import postgres_comments
 social: Any = importlib.import_module("social")
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
-COMMENTS = int(os.environ.get("COMMENTS", "1000000"))
+COMMENTS = scaled(1_000_000, "COMMENTS")
 PEOPLE = FOLLOWERS = COMMENTS // 10
 MANY_KEYS, FEW_KEYS = COMMENTS // 5, 100
 COMMENTS_PER_VIDEO = 100

@@ -3,7 +3,6 @@ import contextlib
 import http.client
 import importlib
 import json
-import os
 import random
 import re
 import threading
@@ -12,14 +11,14 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from machine import LOAD_CORE, on_core
+from machine import LOAD_CORE, on_core, scaled
 from ours import LIMIT, WRITER, Ours, person
 
 # Of the end-to-end tests, which have no types.
 rig: Any = importlib.import_module("custody.rig")
 
 NEEDS = ()
-PEOPLE = int(os.environ.get("SUCCESSION_PEOPLE", "1000000"))
+PEOPLE = scaled(1_000_000, "SUCCESSION_PEOPLE")
 # Cached reads are the cheapest, so an added cost shows most in them, and the layout of each store's tables least.
 CACHED_PEOPLE = min(PEOPLE, 1000)
 DEPOSIT_INTERVAL_SECONDS, COMMAND_SECONDS = 0.05, 7200

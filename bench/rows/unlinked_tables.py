@@ -4,13 +4,13 @@ import subprocess
 import time
 from typing import Any
 
-from machine import SERVER_CORE, on_core
+from machine import SERVER_CORE, on_core, scaled
 from rows.mirror import catch_up_seconds, mirroring
 from rows.mirror_erasure import await_status, mirror_kills, search_seconds
 from rows.postgres_import import Postgres
 
 NEEDS = ("postgresql-15",)
-TABLES, ROWS, PEOPLE, ROUNDS_MAX = 200, 1_000_000, 1000, 3
+TABLES, ROWS, PEOPLE, ROUNDS_MAX = 200, scaled(1_000_000), 1000, 3
 USERS = f"INSERT INTO users SELECT n, 'u' || n || '@example.org', 'Member ' || n FROM generate_series(1, {PEOPLE}) n;"
 FEED = f"""CREATE TABLE feed AS SELECT n AS id, n % {PEOPLE} AS user_id, 'u' || n || '@example.com' AS sender,
   'Thanks for order ' || n || ', see you at the market on Saturday. ' || md5(n::text) AS body FROM generate_series(1, {ROWS}) n;

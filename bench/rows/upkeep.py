@@ -6,10 +6,11 @@ import time
 import zipfile
 from typing import Any, Callable
 
+from machine import scaled
 from ours import TRUSTEE, WRITER, person
 
 NEEDS = ()
-SIZES = (10_000, 100_000)
+SIZES = (scaled(10_000), scaled(100_000))
 FIND_BY = "    find-by: {email: {as: email, unique: true}}\n  views:\n    from:"
 SHEET = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
 RELATION = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"

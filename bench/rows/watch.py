@@ -2,18 +2,19 @@
 
 The longer log also has ten times the people, whom a limit and erasure notices make the ledger remember."""
 import importlib
-import os
 import signal
 import statistics
 import time
 from typing import Any
+
+from machine import scaled
 
 # The end-to-end tests have no types.
 run: Any = importlib.import_module("holdfast").run
 rig: Any = importlib.import_module("watch_rig")
 
 NEEDS = ()
-ENTRIES = int(os.environ.get("WATCH_ENTRIES", "2000000"))
+ENTRIES = scaled(2_000_000, "WATCH_ENTRIES")
 ENTRIES_PER_PERSON, BATCH, NEW_ENTRIES, SAMPLES = 10, 10_000, 1000, 5
 
 

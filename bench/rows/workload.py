@@ -14,15 +14,15 @@ import workload_load
 from confined import Confined
 from deployment import Deployment, stop_process, wait_for
 from images import IMAGES, python_layer
-from machine import LOAD_CORE, SERVER_CORE, cpu_seconds, memory_mb
+from machine import LOAD_CORE, SERVER_CORE, cpu_seconds, memory_mb, scaled
 from oci_image import file_layer, write_layout
 from peers.nginx import Nginx
 from workload_load import SINK_ADDRESS
 
 NEEDS = ("nginx-light",)
 SINK_HOST, CONTROL_PORT = "sink.example", 7000
-SENDING_CONNECTIONS = int(os.environ.get("SENDING_CONNECTIONS", "1000"))
-IDLE_CONNECTIONS = int(os.environ.get("IDLE_CONNECTIONS", "10000"))
+SENDING_CONNECTIONS = scaled(1000, "SENDING_CONNECTIONS")
+IDLE_CONNECTIONS = scaled(10_000, "IDLE_CONNECTIONS")
 # The gateway keeps 256 descriptors in reserve, and uses some for its listeners and its calls to the server.
 OTHER_DESCRIPTORS = 400
 

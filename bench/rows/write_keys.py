@@ -1,14 +1,13 @@
 """UUID keys against ascending keys for people with many rows, and the disk space of those rows."""
 import itertools
-import os
 import uuid
 from typing import Any
 
 from events import CONNECTIONS, FIRST_KEY, send_batches, view_line
-from machine import wait_until_idle
+from machine import scaled, wait_until_idle
 
 NEEDS = ()
-PEOPLE, ROWS, EVENTS_PER_ROUND = int(os.environ.get("KEY_PEOPLE", "500")), 950, 16
+PEOPLE, ROWS, EVENTS_PER_ROUND = scaled(500, "KEY_PEOPLE"), 950, 16
 
 
 class History:

@@ -7,11 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from events import BATCH, Events, add_history, view_line
-from machine import compaction_seconds, on_all_cores, wait_until_idle
+from machine import compaction_seconds, on_all_cores, scaled, wait_until_idle
 from peers.postgres_events import PostgresEvents
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
-PEOPLE = int(os.environ.get("WRITE_PEOPLE", "1000000"))
+PEOPLE = scaled(1_000_000, "WRITE_PEOPLE")
 PROFILES = PEOPLE // 100
 # A person's first UUID would be above all decimal keys, and so need no lookup. These further people already have the largest UUID.
 UUID_PEOPLE = [f"u{i}" for i in range(PEOPLE // 20)]
