@@ -69,6 +69,7 @@ def test_the_upgrade_follows_the_manual(machine):
     machine.check_serving()
     for unit in machine.units:
         machine("cmp", f"/proc/{machine.show(unit, 'MainPID')}/exe", "/usr/bin/holdfast")
+    machine("systemctl", "start", "holdfast-backup.timer")
     wait_for(lambda: machine.doctor()["backup"]["grade"] == "ok", "the timer's first backup")
 
 

@@ -49,6 +49,7 @@ class Installation(Machine):
             systemctl enable --now holdfast
             for party in bytedance treasury; do holdfast enrol {WORK}/invitations/$party.invitation --dir $party; done""")
         self.shell(manual("operate/backup.md", "Back up"))
+        self("systemctl", "enable", "holdfast-backup.timer")
         self.adopt()
         self.start_oversight()
         self.start_app()
