@@ -45,7 +45,7 @@ class Tickets:
         asked = self.holdfast("ticket", "ask", self.site.workload, "--account", self.account_id, "--engineer", "Example Engineer",
                               "--purpose", purpose, "--for", "1h", "--as", STAFF)
         number = asked.split()[1].rstrip(":")
-        self.holdfast("ticket", "approve", number, "--key", self.site.deployment.key(TRUSTEE), shows="last")
+        self.holdfast("ticket", "approve", number, "--yes", "--key", self.site.deployment.key(TRUSTEE), shows="last")
         self.await_rights(number, "granted")
         yield
         self.holdfast("ticket", "end", number, "--as", STAFF)

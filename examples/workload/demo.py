@@ -80,7 +80,7 @@ class Demo(SiteDemo):
     def approve_ticket(self) -> None:
         asked = self.deployment.holdfast("ticket", "ask", "site", "--engineer", "employee 4711", "--purpose", "correct an address", "--as", STAFF)
         self.ticket = asked.split()[1].rstrip(":")
-        self.deployment.holdfast("ticket", "approve", self.ticket, "--key", self.deployment.key(TRUSTEE))
+        self.deployment.holdfast("ticket", "approve", self.ticket, "--yes", "--key", self.deployment.key(TRUSTEE))
 
     def open_login_page(self, browser: Any) -> None:
         browser.open(self.admin_url)

@@ -1,6 +1,7 @@
 """Administrators' rights by ticket: a real mirror and PostgreSQL, and a client that plays the workload's gateway."""
 import json
 import os
+import pty
 import subprocess
 import time
 from unittest import mock
@@ -8,7 +9,7 @@ from unittest import mock
 import pytest
 
 from findings_rig import campaign, past_clock
-from holdfast import Holdfast, run
+from holdfast import BINARY, HANG_SECONDS, Holdfast, run
 from mirroring import SETTINGS, Shop, with_shop
 from postgres import MISSING, Postgres
 from workload_api import JSON, SECTION, Gateway, approve, with_workload
@@ -204,3 +205,17 @@ def test_a_stopped_mirror_is_a_finding(shop):
     shop.server.wait_for(lambda: shop.findings() == {"staff.unwatched": "warning"})
     assert time.monotonic() - begun > 50 and shop.is_open()
     shop.start().server.wait_for(lambda: shop.findings() == {"staff.unwatched": "info"})
+
+
+def test_the_approver_sees_the_engineer_and_the_account_and_is_asked_on_a_terminal(shop):
+    ticket, names = json.loads(shop.enforce().ask(2).stdout)["ticket"], f"engineer {ENGINEER}, account 2"
+    assert names in run("ticket", "list", "--dir", shop.server.dir, "--as", "oracle").stdout
+    assert ENGINEER not in run("ticket", "list", "--json", "--dir", shop.server.dir, "--as", "app-us").stdout
+    for typed, state in ((b"no\n", "waiting"), (b"yes\n", "open")):
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, typed)
+        asked = subprocess.run([BINARY, "ticket", "approve", str(ticket), "--key", shop.server.folder / "oracle.key", "--dir", shop.server.dir,
+                                "--as", "oracle"], stdin=terminal, capture_output=True, text=True, timeout=HANG_SECONDS)
+        os.close(keyboard), os.close(terminal)
+        assert names in asked.stderr and (asked.returncode == 0) == (state == "open"), asked.stderr
+        assert [each["state"] for each in shop.server.client().call("GET", "/v1/tickets").json()["tickets"]] == [state]

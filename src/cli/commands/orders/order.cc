@@ -19,6 +19,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/orders/order_counter.h"
+#include "cli/commands/orders/ticket_names.h"
 #include "cli/commands/orders/staff.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -45,6 +46,7 @@ struct OrderOptions {
   agreement::Gap gap;  ///< without its root, which is `name`
   CounterOptions counter;
   bool is_about_staff = false;  ///< `name` gives a staff key
+  bool is_confirmed = false;
   std::string powers;
   ledger::StaffName staff;
 };
@@ -420,6 +422,11 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     HF_TRY(orders, about_orders(options, does, standing ? &*standing : nullptr, now));
   } else if (answers) {
     HF_TRY(Order one, answer_to(options, does, *standing, now));
+    for (const json::value& each : json_items(*standing, "tickets")) {
+      if (does == Order::Does::approve && std::to_string(json_count(each, "ticket")) == options.name)
+        HF_CHECK(confirm_staff_ticket(options.counter, each.as_object(), options.is_confirmed));
+    }
+    one.signed_at = SystemClock().now();
     orders.push_back(std::move(one));
   } else {
     HF_TRY(Order one, options.is_about_staff ? staff_order(options, does, standing ? &*standing : nullptr, now)
@@ -578,6 +585,7 @@ void add_ticket_answers(CLI::App& group, Session& session) {
   approve->add_option("TICKET", approving->name, "Ticket number");
   approve->add_option("--for", approving->lasts, "Duration from now, such as 2h or 90m (default: as requested)");
   approve->add_option("--subjects", approving->subjects, "Maximum number of subjects (default: as requested)");
+  approve->add_flag("--yes", approving->is_confirmed, "Approve a ticket for staff without asking on a terminal");
   add_common(*approve, *approving);
 
   CLI::App* refuse = add_command(group, session, "refuse", "Refuse a ticket, or revoke its approval",

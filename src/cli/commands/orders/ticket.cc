@@ -9,6 +9,7 @@
 #include "cli/commands/dev/dev_ticket.h"
 #include "cli/commands/orders/order.h"
 #include "cli/commands/orders/order_counter.h"
+#include "cli/commands/orders/ticket_names.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 
@@ -124,13 +125,19 @@ std::string line_of(const json::object& ticket) {
                        shown("subjects") == "1" ? "subject" : "subjects");
   }
   out += fmt::format(", for {}: {}", shown("party"), shown("purpose"));
+  if (const std::string names = ticket_names_text(ticket); !names.empty()) out += "; " + names;
   if (ticket.contains("reason")) out += fmt::format(" ({})", shown("reason"));
   return out;
 }
 
 Result<int> list(const CounterOptions& options, bool as_json) {
   HF_TRY(Counter counter, Counter::find(options));
-  HF_TRY(const json::object told, counter.tickets());
+  HF_TRY(json::object told, counter.tickets());
+  if (json::array* const all = told.at("tickets").if_array()) {
+    for (json::value& each : *all) {
+      if (each.is_object()) add_ticket_names(options, each.get_object());
+    }
+  }
   if (as_json) {
     print_json(told);
     return exit_ok;
@@ -152,7 +159,7 @@ void add_ticket(CLI::App& program, Session& session) {
   CLI::App* asks =
       add_command(*group, session, "ask", "Request a ticket for temporary access to a flow or a workload",
                   "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance\n"
-                  "  holdfast ticket ask site --account 12 --engineer 'Ana Ruiz' --purpose 'spam wave' --as support-us",
+                  "  holdfast ticket ask site --account 12 --engineer 'employee 4711' --purpose spam --as support-us",
                   [&session, asking] { return ask(*asking, session.json); });
   asks->add_option("FLOW", asking->flow,
                    "Flow marked 'by: request' in the agreement, or a workload with 'logs' or 'staff'")
