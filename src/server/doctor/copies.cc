@@ -69,6 +69,11 @@ Check check_backups(const backups::Health& health) {
           "systemctl enable --now holdfast-backup.timer; if it is enabled: systemctl status holdfast-backup.service"};
 }
 
+std::string backup_note(const backups::Health& health, UnixMillis snapshot_age_ms) {
+  if (health.age_ms && *health.age_ms <= snapshot_age_ms) return "";
+  return "; no backup has the newest snapshot yet";
+}
+
 std::vector<Check> check_former_stores(const fs::path& workdir, const fs::path& data,
                                        const std::function<bool(const std::string&)>& is_ours) {
   std::error_code unknown;

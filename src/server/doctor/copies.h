@@ -10,6 +10,8 @@ namespace holdfast::doctor {
 
 backups::Health backup_health_in(const std::string& metrics);
 Check check_backups(const backups::Health& health);
+/// The end of a line about a workload's newest snapshot. It is empty if a backup has that snapshot.
+std::string backup_note(const backups::Health& health, UnixMillis snapshot_age_ms);
 
 /// Searches the working directory, its parent and that of `data`, two levels deep. A store is reported if it is inside
 /// the working directory, if it is named like `data`.old, or if `is_ours` says so.

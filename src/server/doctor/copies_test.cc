@@ -22,6 +22,12 @@ TEST(DoctorCopies, GradesTheBackups) {
   EXPECT_EQ(check_backups({.age_ms = kAge, .is_unpruned = true}).grade, Grade::bad);
 }
 
+TEST(DoctorCopies, SaysWhenNoBackupHasTheNewestSnapshot) {
+  EXPECT_EQ(backup_note({.age_ms = 1000}, 2000), "");
+  EXPECT_EQ(backup_note({.age_ms = 3000}, 2000), "; no backup has the newest snapshot yet");
+  EXPECT_EQ(backup_note({}, 2000), "; no backup has the newest snapshot yet");
+}
+
 TEST(DoctorCopies, NamesFormerStoresButNotTheLiveOneOrANeighbours) {
   const fs::path root = fs::canonical(::testing::TempDir()) / ("former-" + std::to_string(::getpid()));
   for (const char* store : {"disk/data", "disk/data.old", "hf/old/my data", "copy/data", "neighbour/data"}) {

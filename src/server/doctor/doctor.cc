@@ -547,17 +547,21 @@ bool Doctor::examine_retirement() {
 
 void Doctor::examine_recovery(JsonObjectRef status) {
   for (const json::value& last : json_items(status, "snapshots")) {
-    if (json_member(last, "saved").is_null() || json_member(last, "failing") == true || json_member(last, "lost") == true ||
+    const auto saved = from_rfc3339(json_string(last, "saved"));
+    const std::string found =
+        report::snapshots_text(last) +
+        (saved ? backup_note(backup_health_in(server_metrics_), SystemClock().now() - *saved) : "");
+    if (!saved || json_member(last, "failing") == true || json_member(last, "lost") == true ||
         json_member(last, "overdue") == true || json_string(json_member(last, "test"), "result") == "failed") {
-      warn("snapshots", report::snapshots_text(last),
+      warn("snapshots", found,
            "read the gateway's output, then run 'holdfast workload snapshot " + json_text(last, "workload") + "'");
     } else if (json::serialize(json_items(last, "gaps")).find("\"unlisted/") != std::string::npos) {
-      warn("snapshots", report::snapshots_text(last), "have the operator list each volume under 'volumes', and release that");
+      warn("snapshots", found, "have the operator list each volume under 'volumes', and release that");
     } else if (json_member(last, "test-overdue") == true ||
                (json_member(last, "test").is_null() && json_member(last, "untestable") != true)) {
-      warn("snapshots", report::snapshots_text(last), "holdfast workload snapshot " + json_text(last, "workload") + " --test");
+      warn("snapshots", found, "holdfast workload snapshot " + json_text(last, "workload") + " --test");
     } else {
-      good("snapshots", report::snapshots_text(last));
+      good("snapshots", found);
     }
   }
   const json::value& rehearsal = json_member(status, "rehearsal");
