@@ -180,7 +180,13 @@ Administrators find_administrators(const Source& source, const Proposal& proposa
     if (each.rows.path.empty()) examine_people(source, proposal, each.rows.table, out);
   }
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
-    if (lists_roles(source.tables[at], proposal, at)) out.doubts.push_back(doubtful_role(source.tables[at].label));
+    const SourceTable& table = source.tables[at];
+    if (lists_roles(table, proposal, at)) out.doubts.push_back(doubtful_role(table.label));
+    for (const SampledKey& key : table.sampled_keys) {
+      const Words words = split_words(key.name);
+      if (key.may_be_shown && !words.empty() && is_listed(words.back(), "role roles capabilities permissions"))
+        out.doubts.push_back(doubtful_role(fmt::format("{}, key {}", table.label, key.name)));
+    }
   }
   return out;
 }

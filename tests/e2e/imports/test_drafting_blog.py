@@ -17,7 +17,8 @@ CREATE TABLE postmeta (meta_id int PRIMARY KEY, post_id int NOT NULL, meta_key v
 INSERT INTO users VALUES (1, 'vossberg', '$P$hidden-hash-of-a-password', 'ida@example.org'), (2, 'aydin', 'hidden', 'cem@example.org');
 INSERT INTO usermeta VALUES (1, 1, 'first_name', 'Ida'), (2, 1, 'session_tokens', 'hidden'), (3, 1, 'old', '$P$hidden-hash-of-a-password'),
     (4, 1, 'colour', 'teal'), (5, 1, NULL, 'keyless'), (6, 1, 'vossberg_phone', 'landline'), (7, 1, 'First_Name', 'Idchen'),
-    (8, 2, 'first_name', 'Cem'), (11, 1, '_new_email', 'a:1:{s:4:"hash";s:6:"hidden";}');
+    (8, 2, 'first_name', 'Cem'), (12, 1, 'wp_capabilities', 'a:0:{}'),
+    (11, 1, '_new_email', 'a:1:{s:4:"hash";s:6:"hidden";}');
 INSERT INTO posts VALUES (1, 1, 0, 'post', 'her post'), (2, 1, 1, 'revision', 'her revision'), (3, 0, 1, 'revision', 'an ownerless copy'),
     (4, 2, 1, 'revision', 'an edited copy'), (5, 2, 1, 'attachment', 'his upload'), (6, 1, 1, 'attachment', 'her upload'),
     (7, 2, 0, 'post', 'his post'), (8, 0, 7, 'revision', 'his copy');
@@ -56,6 +57,7 @@ def draft(engine, database, folder, *options):
 
 def test_secrets_stay_out_of_the_export_and_the_erasure_takes_revisions_and_uploads(engine, tmp_path):
     database, uploads, agreement, mapping = engine.create(BLOG), tmp_path / "uploads", tmp_path / "agreement.yaml", tmp_path / "mirror.yaml"
+    assert "key wp_capabilities" in run("agreement", "new", engine.url(database), "--country", "DE", cwd=tmp_path).stdout
     categories = draft(engine, database, tmp_path)
     assert {name: categories[name] for name in categories if name.startswith("usermeta")} == {
         "usermeta": "user", "usermeta_secrets": "user.authorization.credentials", "usermeta_name_first": "user.name.first"}
