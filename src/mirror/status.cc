@@ -404,8 +404,10 @@ Result<json::object> read_status(const std::string& folder) {
   boost::system::error_code wrong;
   json::value status = json::parse(read_small_file(file, 4u << 20), wrong);
   if (!status.is_object()) {
-    return fail(Code::not_found, "mirror.status", folder,
-                "no mirror has run with this folder; start 'holdfast mirror run', or name its folder with --state");
+    return fail(
+        Code::not_found, "mirror.status", folder,
+        "no mirror has run with this folder; start 'holdfast mirror run', or name its folder with --state. For a "
+        "mirror inside a workload, ask the server with --as PARTY");
   }
   json::object& out = status.get_object();
   const UnixMillis current_at = number_in(out, "current_at_ms");

@@ -229,7 +229,9 @@ Result<std::shared_ptr<const Active>> Trustee::Impl::active() const {
   auto out = state->active();
   if (!out) {
     return fail(Code::unavailable, "agreement.none", "",
-                "no agreement is in force yet; adopt one: holdfast agreement adopt agreement.signed", 5);
+                "no agreement is in force yet; adopt one: holdfast agreement adopt agreement.signed. For one that is "
+                "proposed, 'holdfast agreement proposals' shows who has yet to sign",
+                5);
   }
   return out;
 }

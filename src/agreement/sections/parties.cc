@@ -28,7 +28,8 @@ void read_key(const Node* node, const Terms& terms, Party& party, Draft& draft) 
   }
   if (!node) {
     if (party.role != Role::recipient) {
-      terms.required("key", fmt::format("the verifier key with which this {} signs, as printed by 'holdfast key new'",
+      terms.required("key", fmt::format("the verifier key with which this {} signs, as printed by 'holdfast key new'. "
+                                        "'holdfast agreement add-keys' adds those of enrolled parties",
                                         to_string(party.role)));
     }
     return;

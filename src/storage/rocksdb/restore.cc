@@ -67,7 +67,7 @@ Result<void> require_copy(const fs::path& copy) {
   return fail(Code::not_found, "storage.restore.backup", is_copy ? copy / kListFile : copy,
               is_copy ? "this backup was not finished, or a part of it was not copied here; use another backup"
                       : "there is no backup here; specify the folders that were given to 'holdfast backup', and the "
-                        "keys' folder with --keys");
+                        "keys' folder with --keys. The timer's are two levels down, as in holdfast-*/000012-*");
 }
 
 /// Is all there that was copied, and of one time?

@@ -195,7 +195,8 @@ Result<void> Trustee::check_confinement(const Caller& caller) const {
   const agreement::Workload* workload = party ? active->plan->workload_of(*party) : nullptr;
   if (caller.is_gateway == (workload != nullptr)) return {};
   Error error{Code::refused, "caller.gateway", caller.name,
-              "this is a gateway's certificate, but no workload of the agreement in force runs as its party"};
+              "this is a gateway's certificate, but no workload of the agreement in force runs as its party. Give "
+              "'key certificate --gateway' the name after 'runs-as', and not the workload's"};
   if (workload) {
     error = {Code::refused, "caller.confined", caller.name,
              "workload '" + workload->name +

@@ -103,7 +103,8 @@ void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, c
       "version {} is in force, and {} is the trustee. {}.", own.plan->version,
       own.plan->parties[own.plan->trustee()].name,
       options.copy.empty()
-          ? "Start the server now, and then run this command with --confirm"
+          ? "Start the server now, run 'holdfast key rotate-root', and take a backup. Only then run this command with "
+            "--confirm, which destroys the old server's keys"
           : "Continue with 'After a restore' in operate/backup.md, and then run 'holdfast key rotate-root'"));
   for (const agreement::Workload& workload : own.plan->workloads) {
     if (workload.snapshots)
