@@ -232,10 +232,10 @@ bool Mapping::has_staff() const {
 bool Mapping::ignores(std::string table, const std::string& column) const {
   std::erase(table, '"');
   const std::string schema = engine() == Engine::mysql ? table.substr(0, table.find('.') + 1) : "public.";
-  return std::ranges::any_of(ignored_tables, [&](std::string name) {
-    std::erase(name, '"');
-    std::erase(name, '`');
-    return std::ranges::any_of(std::array{name, schema + name},
+  return std::ranges::any_of(ignored_tables, [&](std::string ignored) {
+    std::erase(ignored, '"');
+    std::erase(ignored, '`');
+    return std::ranges::any_of(std::array{ignored, schema + ignored},
                                [&](const std::string& each) { return each == table || each == table + "." + column; });
   });
 }
