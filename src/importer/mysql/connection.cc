@@ -149,7 +149,6 @@ Result<std::optional<std::string>> password_of(const Url& url) {
 
 void set_options(MYSQL* handle, const Url& url) {
   const unsigned timeout_s = 15, protocol = url.socket.empty() ? MYSQL_PROTOCOL_TCP : MYSQL_PROTOCOL_SOCKET;
-  const my_bool yes = 1;
   mysql_optionsv(handle, MYSQL_OPT_CONNECT_TIMEOUT, &timeout_s);
   mysql_optionsv(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   mysql_optionsv(handle, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "holdfast");
@@ -162,10 +161,17 @@ void set_options(MYSQL* handle, const Url& url) {
   mysql_set_local_infile_handler(
       handle, [](void**, const char*, void*) { return 1; }, [](void*, char*, unsigned) { return -1; }, [](void*) {},
       [](void*, char* message, unsigned) { return *message = '\0', 1148; }, nullptr);
-  if (url.tls == TlsMode::disabled || (url.tls == TlsMode::preferred && !url.socket.empty())) return;
-  mysql_optionsv(handle, MYSQL_OPT_SSL_ENFORCE, &yes);
-  if (url.tls == TlsMode::verified) mysql_optionsv(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &yes);
-  if (url.tls == TlsMode::verified) mysql_optionsv(handle, MYSQL_OPT_SSL_CA, or_default(url.ca_file));
+  // The defaults differ, because libmariadb 3.4 demands a trusted certificate.
+  const my_bool uses_tls =
+                    url.tls >= TlsMode::required || (url.tls == TlsMode::preferred && url.socket.empty()) ? 1 : 0,
+                verifies = url.tls == TlsMode::verified ? 1 : 0;
+  mysql_optionsv(handle, MYSQL_OPT_SSL_ENFORCE, &uses_tls);
+  mysql_optionsv(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
+  if (uses_tls == 0) return;
+  if (verifies != 0)
+    mysql_optionsv(handle, MYSQL_OPT_SSL_CA, or_default(url.ca_file));
+  else
+    guard_password(handle, url.tls == TlsMode::required);
   mysql_optionsv(handle, MYSQL_OPT_SSL_CERT, or_default(url.certificate_file));
   mysql_optionsv(handle, MYSQL_OPT_SSL_KEY, or_default(url.key_file));
 }
@@ -186,12 +192,15 @@ Result<Connection> Connection::open(const std::string& text) {
   Connection out(Handle(mysql_init(nullptr), mysql_close), url);
   MYSQL* const handle = out.handle_.get();
   set_options(handle, url);
-  if (mysql_real_connect(handle, url.socket.empty() ? or_default(url.host) : "localhost", or_default(url.user),
-                         password ? password->c_str() : nullptr, url.database.c_str(), url.port, or_default(url.socket),
-                         0) == nullptr)
-    return connect_error(mysql_errno(handle), mysql_error(handle), out.display_);
-  if (url.tls >= TlsMode::required && mysql_get_ssl_cipher(handle) == nullptr)
+  const bool is_connected = mysql_real_connect(handle, url.socket.empty() ? or_default(url.host) : "localhost",
+                                               or_default(url.user), password ? password->c_str() : nullptr,
+                                               url.database.c_str(), url.port, or_default(url.socket), 0) != nullptr;
+  const bool lacks_tls = is_connected
+                             ? mysql_get_ssl_cipher(handle) == nullptr
+                             : handle->server_capabilities != 0 && (handle->server_capabilities & CLIENT_SSL) == 0;
+  if (url.tls >= TlsMode::required && lacks_tls)
     return connect_error(0, "the server offers no TLS, which the URL requires", out.display_);
+  if (!is_connected) return connect_error(mysql_errno(handle), mysql_error(handle), out.display_);
   keep_alive(mysql_get_socket(handle));
   HF_CHECK(out.set_up_session());
   return out;

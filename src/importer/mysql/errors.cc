@@ -50,7 +50,8 @@ tl::unexpected<Error> statement_error(unsigned number, std::string_view state, s
 
 tl::unexpected<Error> connect_error(unsigned number, std::string_view message, const std::string& where) {
   const std::string text = to_plain(message);
-  if (is_among(number, {1044, 1045, 1130, 1251, 1698, 1862, 2059, 3118, 4151})) {
+  // For an unknown user, MySQL names a plugin at random, and may then report that it is not loaded (1524).
+  if (is_among(number, {1044, 1045, 1130, 1251, 1524, 1698, 1862, 2059, 3118, 4151})) {
     return fail(Code::unauthenticated, "cli.mysql.login", where,
                 text +
                     "; check the user and its grants, and give its password in ?password-file=, ~/.my.cnf or "

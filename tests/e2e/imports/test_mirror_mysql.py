@@ -300,7 +300,8 @@ def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
         server.stop()
         server.options = ["--tls-version="] if MYSQL else ["--skip-ssl"]
         server.start()
-        assert (connects(bare), connects(bare + "?ssl-mode=required")) == (True, "connect")
+        # After the restart MySQL has no cached hash. It refuses the clear password of a client that believes it has TLS.
+        assert [connects(bare + query) for query in ("?ssl-mode=required", f"?ssl-ca={own}", "")] == ["connect", "connect", True]
 
 
 COLUMNS = ("a tinyint DEFAULT -1, b mediumint DEFAULT 5, c decimal(22, 7) DEFAULT 1.5, d float DEFAULT 1, e double DEFAULT 1, f bit(9) DEFAULT 1,"
