@@ -17,6 +17,7 @@ mariadb: Any = importlib.import_module("mariadb")  # Of the tests, which have no
 NEEDS = ("postgresql-15", "mariadb-server-core", "mariadb-client")
 ROWS = scaled(1_000_000, "MIRROR_ROWS")
 IDLE_SECONDS = scaled(90)
+POOL = "--innodb-buffer-pool-size=1G"
 SCHEMA = """
 CREATE TABLE profile (id int PRIMARY KEY, zip varchar(40));
 CREATE TABLE views (event int PRIMARY KEY, viewer int, video varchar(40), watched int, at {instant} NULL);
@@ -88,13 +89,13 @@ def measure(bench: Any) -> None:
         postgres = Postgres(SETTINGS)
     with postgres, copied(bench, postgres, ROWS) as (mirror, _):
         baseline = cpu_seconds(mirror.process.pid)
-    with mariadb.MariaDB("--innodb-buffer-pool-size=1G") as server:
+    with mariadb.MariaDB(POOL) as server:
         with copied(bench, server, ROWS // 10) as (mirror, _):
             small = peak_megabytes(mirror)
         with copied(bench, server, ROWS) as (mirror, database):
             copy, large, idle = cpu_seconds(mirror.process.pid), peak_megabytes(mirror), idle_percent(mirror, server)
             erasures = [erasure_seconds(mirror, server, database, person) for person in (1, 2, 3)]
-    with mariadb.MariaDB(*mariadb.BINARY_LOG) as server, copied(bench, server, ROWS // 10) as (mirror, database):
+    with mariadb.MariaDB(*mariadb.BINARY_LOG, POOL) as server, copied(bench, server, ROWS) as (mirror, database):
         changes = [change_seconds(mirror, server, database, mark) for mark in range(20)]
     row = bench.table.row
     row("mysql_copy", f"the mirror's CPU time for a first copy of {ROWS:,} rows from MariaDB", "s", [copy], "from PostgreSQL", [baseline], reach=1.5,
