@@ -8,6 +8,8 @@ namespace holdfast::mirror {
 namespace {
 
 constexpr std::size_t kRememberedMax = 1024;
+/// If nobody has a distinctive value, every new row counts. One mark then stands for the rest of a series.
+constexpr std::size_t kNotedMax = 200;
 
 }  // namespace
 
@@ -27,6 +29,7 @@ void expire_unfollowed_rows(State& state, UnixMillis before) {
 
 void UnfollowedRows::begin() {
   is_one_step_ = false;
+  noted_ = 0;
   new_owners_.clear();
   placeholders_.clear();
   has_rows_ = !state_.value("SELECT 1 FROM unfollowed WHERE person = 0 LIMIT 1").is_null;
@@ -41,12 +44,15 @@ bool UnfollowedRows::is_placeholder(const std::string& owner) {
 }
 
 bool UnfollowedRows::watches(const std::string& owner) {
+  if (noted_ > kNotedMax) return false;
   return (is_one_step_ && new_owners_.size() < kRememberedMax) || is_placeholder(owner);
 }
 
 void UnfollowedRows::note_new(const std::string& row, const std::string& owner) {
   if (!is_placeholder(owner)) return void(new_owners_.emplace(row, owner));
   has_rows_ = true;
+  if (++noted_ > kNotedMax)
+    return void(state_.run("REPLACE INTO unfollowed VALUES (0, ?, 0, 0, ?)", {collection_, now()}));
   state_.run("REPLACE INTO unfollowed VALUES (0, ?, ?, ?, ?)",
              {collection_, state_.hash(row), state_.hash(owner), now()});
 }

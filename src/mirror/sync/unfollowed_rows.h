@@ -33,6 +33,7 @@ class UnfollowedRows {
   State& state_;
   std::int64_t collection_;
   bool is_one_step_ = false, has_rows_ = false;
+  std::size_t noted_ = 0;
   std::unordered_map<std::string, std::string> new_owners_;  ///< by row, within one step
   std::unordered_map<std::string, bool> placeholders_;       ///< by owner
 };
