@@ -12,9 +12,9 @@ SERVER_CORE, LOAD_CORE = 0, 1
 SYNC_BYTES = 512
 
 
-def scaled(usual: int, variable: str = "") -> int:
+def scaled(usual: int, variable: str = "", least: int = 20) -> int:
     """A row's amount of data, which `variable` can set. With SMALL=1, it is only enough to show that the row runs."""
-    return int(os.environ.get(variable) or (min(usual, max(usual // 100, 20)) if os.environ.get("SMALL") else usual))
+    return int(os.environ.get(variable) or (min(usual, max(usual // 100, least)) if os.environ.get("SMALL") else usual))
 
 
 @contextlib.contextmanager

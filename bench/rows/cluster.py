@@ -16,7 +16,7 @@ Cluster: Any = importlib.import_module("cluster").Cluster
 harness: Any = importlib.import_module("servers")
 
 NEEDS = ()
-PEOPLE, KILLS = 1000, scaled(50, "KILLS")
+PEOPLE, KILLS = 1000, scaled(50, "KILLS", least=2)
 ONE = "one machine with RocksDB"
 SERIALS = itertools.count(10**9, 10**9)  # no deposit is like one before
 

@@ -17,7 +17,7 @@ from rows.postgres_import import PEOPLE, TABLES, Postgres, discard, import_secon
 mirroring: Any = importlib.import_module("mirroring")  # Of the tests, which have no types.
 
 NEEDS = ("postgresql-15",)
-ROWS = scaled(2_000_000, "MIRROR_ROWS")
+ROWS = scaled(2_000_000, "MIRROR_ROWS", least=500_000)
 SETTINGS = "wal_level = logical\nautovacuum = off\nmax_wal_size = 8GB\nwal_retrieve_retry_interval = 50ms\n"
 SCHEMA = f"CREATE TABLE profile (subject text PRIMARY KEY, zip text); CREATE TABLE views ({TABLES['views']}, PRIMARY KEY (event));"
 MAPPING = """

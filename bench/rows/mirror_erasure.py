@@ -19,7 +19,7 @@ NEEDS = ("postgresql-15",)
 OBJECTS = scaled(100_000, "MIRROR_OBJECTS")
 ROWS = scaled(2_000_000, "MIRROR_ROWS")
 FILE_MIB = scaled(1024, "MIRROR_FILE_MIB")
-KILLS = scaled(50, "MIRROR_KILLS")
+KILLS = scaled(50, "MIRROR_KILLS", least=2)
 OWN_OBJECTS, SEARCHED_PEOPLE, ROUNDS_MAX = OBJECTS // 100, 100, 3
 USERS = "INSERT INTO users SELECT n, 'u' || n || '@example.org', '+1415' || 5550000 + n FROM generate_series(1, {}) n;"
 # Every row has an address and a phone number that resemble those searched for. Each user is the sender of one row.

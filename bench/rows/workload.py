@@ -21,7 +21,7 @@ from workload_load import SINK_ADDRESS
 
 NEEDS = ("nginx-light",)
 SINK_HOST, CONTROL_PORT = "sink.example", 7000
-SENDING_CONNECTIONS = scaled(1000, "SENDING_CONNECTIONS")
+SENDING_CONNECTIONS: int = scaled(1000, "SENDING_CONNECTIONS")
 IDLE_CONNECTIONS = scaled(10_000, "IDLE_CONNECTIONS")
 # The gateway keeps 256 descriptors in reserve, and uses some for its listeners and its calls to the server.
 OTHER_DESCRIPTORS = 400
