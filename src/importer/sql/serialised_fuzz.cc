@@ -6,6 +6,7 @@
 #include "importer/sql/serialised.h"
 
 /// The input is read as a column's value, and as a text inside PHP's format, which must come back unchanged.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using holdfast::importer::sql::read_serialised;
   const std::string text(reinterpret_cast<const char*>(data), size);

@@ -320,6 +320,14 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
               list.empty() ? "no ticket is waiting or open" : "no such ticket is waiting or open. Current tickets: " + list);
 }
 
+Result<Order> confirmed_answer_to(const OrderOptions& options, Order::Does does, const json::object& standing) {
+  for (const json::value& each : json_items(standing, "tickets")) {
+    if (does == Order::Does::approve && std::to_string(json_count(each, "ticket")) == options.name)
+      HF_CHECK(confirm_staff_ticket(options.counter, each.as_object(), options.is_confirmed));
+  }
+  return answer_to(options, does, standing, SystemClock().now());
+}
+
 Result<void> print_given(const json::object& answer, bool as_json) {
   if (as_json) {
     print_json(answer);
@@ -421,12 +429,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
   if (refers) {
     HF_TRY(orders, about_orders(options, does, standing ? &*standing : nullptr, now));
   } else if (answers) {
-    HF_TRY(Order one, answer_to(options, does, *standing, now));
-    for (const json::value& each : json_items(*standing, "tickets")) {
-      if (does == Order::Does::approve && std::to_string(json_count(each, "ticket")) == options.name)
-        HF_CHECK(confirm_staff_ticket(options.counter, each.as_object(), options.is_confirmed));
-    }
-    one.signed_at = SystemClock().now();
+    HF_TRY(Order one, confirmed_answer_to(options, does, *standing));
     orders.push_back(std::move(one));
   } else {
     HF_TRY(Order one, options.is_about_staff ? staff_order(options, does, standing ? &*standing : nullptr, now)
