@@ -18,7 +18,7 @@ cluster: Any = importlib.import_module("cluster")
 harness: Any = importlib.import_module("servers")
 
 NEEDS = ()
-PEOPLE = scaled(100_000, "CEPH_PEOPLE", least=5000)
+PEOPLE = scaled(100_000, "CEPH_PEOPLE", least=6000)
 NAMESPACE = "import"
 RATE_OF_9BC4785 = 750  # the best that it reached without a lookup index
 KEYS_WARNING, BYTES_WARNING = 200_000, 1 << 30

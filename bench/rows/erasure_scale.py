@@ -20,7 +20,7 @@ def compare_erasures(bench: Any, engine: str, small: Ours, large: Ours) -> None:
 
 
 def measure(bench: Any) -> None:
-    people = scaled(100_000, "PEOPLE", least=10 * ERASED)
+    people = scaled(100_000, "PEOPLE", least=6000)
     small, large = (bench.another(f"erasure-{count}", count) for count in (people // 10, people))
     compare_erasures(bench, "RocksDB", small, large)
     small.stop()
