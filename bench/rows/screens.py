@@ -14,7 +14,7 @@ from ours import WRITER
 from rows.social import TEXT, social, take
 
 NEEDS = ()
-CAPTIONS = scaled(1_000_000, "CAPTIONS", least=400_000)
+CAPTIONS = scaled(1_000_000, "CAPTIONS", least=600_000)
 LIKES = CAPTIONS // 10
 PAGE, PAGES, PAIRS, TOPICS = 20, 50, 200, 40
 PUBLIC = "category: user.content.public"
