@@ -318,6 +318,13 @@ Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::
     return Command{std::move(own), network};
   };
   const std::string state = std::string(kExposedFolder) + "/state";
+  // runc knows a container only a moment after its own start, and announces that to nobody.
+  const std::string record = "/proc/" + std::to_string(runtime) + "/root" + state + "/" + name + "/state.json";
+  const Time deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (::access(record.c_str(), F_OK) != 0 && find_runtime() == runtime &&
+         std::chrono::steady_clock::now() < deadline) {
+    if (!sleep_unless_stopped(streams.stop, std::chrono::milliseconds(10))) break;
+  }
   const std::string pid_file = state + "/command-" + std::to_string(++commands_) + ".pid";
   Command command = beside_runc({runc_, "--root", state, "exec", "--pid-file", pid_file, name});
   command.words.insert(command.words.end(), words.begin(), words.end());
