@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <memory>
 
 #include "base/file.h"
@@ -269,5 +270,10 @@ void print_error(const Error& error, bool json) {
 }
 
 void print_warning(std::string_view text) { print_diagnostic(fmt::format("holdfast: warning: {}", text)); }
+
+bool has_typed_yes() {
+  std::string typed;
+  return std::getline(std::cin, typed) && typed == "yes";
+}
 
 }  // namespace holdfast::cli

@@ -86,5 +86,7 @@ void print_body(std::string_view body);
 void print_error(const Error& error, bool json);
 /// On stderr: "holdfast: warning: …".
 void print_warning(std::string_view text);
+/// Reads a line from standard input, which must be exactly "yes".
+bool has_typed_yes();
 
 }  // namespace holdfast::cli

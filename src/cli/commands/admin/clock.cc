@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
-#include <iostream>
 #include <memory>
 
 #include "cli/commands/groups.h"
@@ -28,8 +27,7 @@ Result<void> ask(const std::string& time, bool yes) {
                "removed.\n"
                "Compare this with a clock on another machine. Is it correct? Type yes: ",
                time);
-    std::string typed;
-    if (std::getline(std::cin, typed) && typed == "yes") return {};
+    if (has_typed_yes()) return {};
   }
   return fail(Code::invalid, "cli.clock.unconfirmed", "",
               "nothing was confirmed: the server's clock shows " + time +

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
-#include <iostream>
 #include <memory>
 
 #include "agreement/agreement.h"
@@ -117,8 +116,7 @@ Result<bool> confirm_consequences(Client& client, const std::string& path, const
   if (can_ask) {
     fmt::print(stderr, "This agreement\n  - {}\n{}Adopt it? Type yes: ", fmt::join(all, "\n  - "),
                destroys || ends_snapshots ? "It cannot be undone. " : "");
-    std::string typed;
-    if (std::getline(std::cin, typed) && typed == "yes") return destroys;
+    if (has_typed_yes()) return destroys;
   }
   return fail(Code::invalid, "cli.agreement.removes", path,
               fmt::format("nothing was adopted: this agreement {}. Use --yes if that is intended{}",

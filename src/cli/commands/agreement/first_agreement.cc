@@ -3,10 +3,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <iostream>
-
 #include "base/file.h"
 #include "base/plain.h"
+#include "cli/frame/command.h"
 #include "workdir/pki/invitation.h"
 #include "workdir/profile.h"
 
@@ -22,8 +21,7 @@ Result<void> confirm_first_agreement(const agreement::Plan& plan, std::string_vi
   if (is_confirmed) return {};
   if (::isatty(STDIN_FILENO) == 1) {
     fmt::print(stderr, "Do they all match, and do you want to sign? Type yes: ");
-    std::string typed;
-    if (std::getline(std::cin, typed) && typed == "yes") return {};
+    if (has_typed_yes()) return {};
   }
   return fail(Code::invalid, "cli.agreement.unconfirmed", "",
               "nothing was signed; once you have compared the fingerprints, confirm on a terminal or give --yes");

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
-#include <iostream>
 
 #include "base/json_access.h"
+#include "cli/frame/command.h"
 #include "workload/client/responses.h"
 
 namespace holdfast::cli {
@@ -56,7 +56,7 @@ Result<void> confirm_staff_ticket(const CounterOptions& options, boost::json::ob
                  : "For " + names + ". Holdfast verifies neither.");
   if (is_confirmed || ::isatty(STDIN_FILENO) != 1) return {};
   fmt::print(stderr, "They will be able to read everybody's data. Approve? Type yes: ");
-  if (std::string typed; std::getline(std::cin, typed) && typed == "yes") return {};
+  if (has_typed_yes()) return {};
   return fail(Code::invalid, "cli.ticket.unconfirmed", "", "nothing was signed; type yes, or give --yes");
 }
 
