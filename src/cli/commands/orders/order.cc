@@ -323,7 +323,7 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
 Result<Order> confirmed_answer_to(const OrderOptions& options, Order::Does does, const json::object& standing) {
   for (const json::value& each : json_items(standing, "tickets")) {
     if (does == Order::Does::approve && std::to_string(json_count(each, "ticket")) == options.name)
-      HF_CHECK(confirm_staff_ticket(options.counter, each.as_object(), options.is_confirmed));
+      HF_CHECK(confirm_staff_ticket(options.counter, each, options.is_confirmed));
   }
   return answer_to(options, does, standing, SystemClock().now());
 }

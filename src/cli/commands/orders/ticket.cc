@@ -133,11 +133,7 @@ std::string line_of(const json::object& ticket) {
 Result<int> list(const CounterOptions& options, bool as_json) {
   HF_TRY(Counter counter, Counter::find(options));
   HF_TRY(json::object told, counter.tickets());
-  if (json::array* const all = told.at("tickets").if_array()) {
-    for (json::value& each : *all) {
-      if (each.is_object()) add_ticket_names(options, each.get_object());
-    }
-  }
+  if (json::array* const all = told.at("tickets").if_array()) add_ticket_names(options, {all->data(), all->size()});
   if (as_json) {
     print_json(told);
     return exit_ok;

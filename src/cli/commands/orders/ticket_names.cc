@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
+#include <map>
 
 #include "base/json_access.h"
 #include "cli/frame/command.h"
@@ -27,14 +28,18 @@ Result<boost::json::value> read_activity(const CounterOptions& options, const st
 
 }  // namespace
 
-void add_ticket_names(const CounterOptions& options, boost::json::object& ticket) {
-  const std::string state = json_string(ticket, "state");
-  if (!ticket.contains("staff") || (state != "waiting" && state != "open")) return;
-  const boost::json::value activity = read_activity(options, json_string(ticket, "flow")).value_or(nullptr);
-  for (const boost::json::value& each : json_items(activity, "tickets")) {
-    if (json_count(each, "ticket") != json_count(ticket, "ticket")) continue;
-    for (const char* const name : {"engineer", "account"}) {
-      if (json_member(each, name).is_string()) ticket[name] = json_member(each, name);
+void add_ticket_names(const CounterOptions& options, std::span<boost::json::value> tickets) {
+  std::map<std::string, boost::json::value> activities;
+  for (boost::json::value& ticket : tickets) {
+    const std::string state = json_string(ticket, "state");
+    if (json_member(ticket, "staff").is_null() || (state != "waiting" && state != "open")) continue;
+    const auto [activity, is_new] = activities.try_emplace(json_string(ticket, "flow"));
+    if (is_new) activity->second = read_activity(options, activity->first).value_or(nullptr);
+    for (const boost::json::value& each : json_items(activity->second, "tickets")) {
+      if (json_count(each, "ticket") != json_count(ticket, "ticket")) continue;
+      for (const char* const name : {"engineer", "account"}) {
+        if (json_member(each, name).is_string()) ticket.as_object()[name] = json_member(each, name);
+      }
     }
   }
 }
@@ -45,10 +50,10 @@ std::string ticket_names_text(const boost::json::object& ticket) {
          (ticket.contains("account") ? ", account " + json_text(ticket, "account") : "");
 }
 
-Result<void> confirm_staff_ticket(const CounterOptions& options, boost::json::object ticket, bool is_confirmed) {
-  if (!ticket.contains("staff")) return {};
-  add_ticket_names(options, ticket);
-  const std::string names = ticket_names_text(ticket);
+Result<void> confirm_staff_ticket(const CounterOptions& options, boost::json::value ticket, bool is_confirmed) {
+  if (json_member(ticket, "staff").is_null()) return {};
+  add_ticket_names(options, {&ticket, 1});
+  const std::string names = ticket_names_text(ticket.as_object());
   fmt::print(stderr, "Staff of {} ask to administer {}: {}\n{}\n", json_text(ticket, "party"),
              json_text(ticket, "flow"), json_text(ticket, "purpose"),
              names.empty()
