@@ -120,17 +120,12 @@ std::string files_hint(const SourceTable& table, const ProposedCollection& colle
   return out.empty() ? out : "    # files:\n" + out;
 }
 
-std::string_view stores_hint(const Source& source, const Proposal& proposal) {
-  const auto has_files = [&](const ProposedCollection& each) {
-    return !files_hint(source.tables[each.rows.table], each).empty();
-  };
-  if (std::ranges::none_of(proposal.collections, has_files)) return "";
-  return "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"
-         "# each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
-         "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n"
-         "# stores:\n"
-         "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
-}
+constexpr std::string_view kStoresHint =
+    "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"
+    "# each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
+    "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n"
+    "# stores:\n"
+    "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
 
 std::string source_terms(const Source& source, const std::string& container) {
   const std::string url = container.empty() ? source.url
@@ -152,12 +147,8 @@ std::string source_terms(const Source& source, const std::string& container) {
 std::string write_mapping(const Source& source, const Proposal& proposal, const std::string& zone,
                           const std::string& container) {
   const bool is_confined = !container.empty();
-  std::string out = fmt::format(
-      "# Drafted by 'holdfast agreement new', for 'holdfast mirror run'. Expressions are SQL, and the table is called "
-      "t.\n"
-      "mirror: 1\n{}timezone: {}  # of times without one\n"
-      "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n",
-      source_terms(source, container), yaml_text(zone), stores_hint(source, proposal));
+  std::string out;
+  bool has_files = false;
   const std::optional<StaffSql> staff = find_administrators(source, proposal).sql;
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);
@@ -177,12 +168,19 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
           "confirmed\n",
           kAssertedMark);
     }
-    out += files_hint(source.tables[collection.rows.table], collection);
+    const std::string files = files_hint(source.tables[collection.rows.table], collection);
+    has_files = has_files || !files.empty();
+    out += files;
     if (!collection.rows.path.empty()) continue;
     out += people_terms(source, proposal, collection.rows.table, is_confined);
     out += staff_terms(staff, collection.rows.table);
   }
-  return out;
+  return fmt::format(
+      "# Drafted by 'holdfast agreement new', for 'holdfast mirror run'. Expressions are SQL, and the table is called "
+      "t.\n"
+      "mirror: 1\n{}timezone: {}  # of times without one\n"
+      "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n{}",
+      source_terms(source, container), yaml_text(zone), has_files ? kStoresHint : "", out);
 }
 
 }  // namespace holdfast::importer::draft

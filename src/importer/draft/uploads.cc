@@ -105,7 +105,7 @@ bool is_file_member(std::string_view name) {
 /// `folder` has a "*." for each level above. A value that is no text counts as an empty one.
 void collect_texts(const boost::json::value& value, const std::string& folder, TextsByPath& out) {
   const auto visit = [&](std::string_view name, const boost::json::value& member) {
-    if (member.is_null() || member == false || member == "") return;
+    if (sql::is_nothing(member)) return;
     const std::string text(member.is_string() ? std::string_view(member.get_string()) : "");
     out[folder + "*"].push_back(text);
     if (is_file_member(name)) out[folder + std::string(name)].push_back(text);

@@ -86,4 +86,6 @@ std::optional<json::value> read_serialised(std::string_view text) {
   return failed ? std::nullopt : std::optional(std::move(out));
 }
 
+bool is_nothing(const json::value& value) { return value.is_null() || value == false || value == ""; }
+
 }  // namespace holdfast::importer::sql

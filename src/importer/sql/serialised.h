@@ -11,4 +11,7 @@ namespace holdfast::importer::sql {
 /// PHP's format are kept.
 std::optional<boost::json::value> read_serialised(std::string_view text);
 
+/// True for null, false and an empty text, with which apps say that a member has no value.
+bool is_nothing(const boost::json::value& value);
+
 }  // namespace holdfast::importer::sql

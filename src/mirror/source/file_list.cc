@@ -13,11 +13,10 @@ namespace holdfast::mirror {
 namespace {
 
 namespace json = boost::json;
+using importer::sql::is_nothing;
 
 /// Each name repeats the folder. This is the longest key in S3.
 constexpr std::size_t kFolderBytesMax = 1024;
-
-bool is_nothing(const json::value& value) { return value.is_null() || value == false || value == ""; }
 
 /// Returns false if the steps lead to something other than a name.
 bool collect(const json::value& value, std::span<const std::string> steps, const std::string& folder,
