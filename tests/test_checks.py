@@ -134,7 +134,7 @@ def test_the_manual_takes_its_figures_and_its_chart_from_one_run(monkeypatch, tm
     assert path.read_text() == page and not image.exists()
 
     publish(tmp_path, run.rows, "a test")
-    lines = path.read_text().partition("\n## Scaling\n")[0].splitlines()
+    lines = path.read_text().partition("\n## A confined app\n")[0].splitlines()
     assert [line for line in lines if line.startswith("Conditions")] == ["Conditions: a test."]
     figures = [line for line in lines if line.startswith("|") and not line.startswith(("| workload", "| ---"))]
     assert {line.partition("-->")[2] for line in figures} == {" | 3 [2 – 4] ms | 1 [1 – 2] (alone) | 2 [2 – 3] |"}
