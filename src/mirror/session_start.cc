@@ -7,6 +7,7 @@
 #include "mirror/erasure/erase_hook.h"
 #include "mirror/mirror.h"
 #include "mirror/session.h"
+#include "mirror/state/checksums.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
@@ -196,10 +197,10 @@ void Session::forget_unmapped() {
     for (const char* const statement :
          {"DELETE FROM rows WHERE collection = ?", "DELETE FROM links WHERE collection = ?",
           "DELETE FROM retries WHERE collection = ?", "DELETE FROM removals WHERE collection = ?",
-          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?",
-          "DELETE FROM checksums WHERE collection = ?"}) {
+          "DELETE FROM copy_queue WHERE collection = ?", "DELETE FROM copies WHERE collection = ?"}) {
       state_.run(statement, {row[0].number});
     }
+    Checksums(state_, row[0].number).clear();
     People(state_).leave_collection(row[0].number);
   }
   // A corrected hook gets another chance at those whose rows the old one left.

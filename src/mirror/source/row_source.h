@@ -71,6 +71,7 @@ class RowSource {
   const std::string& from() const { return from_; }
   /// Has each later read select these two expressions too.
   void select_checksum(const std::string& sql) { checksum_sql_ = sql + ", "; }
+  bool has_checksums() const { return !checksum_sql_.empty(); }
 
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;

@@ -30,8 +30,23 @@ void Checksums::note(const std::string& id, Checksum checksum, bool keeps_id) {
              {collection_, checksum.bucket, state_.hash(id), checksum.hash, keeps_id ? id : State::Argument()});
 }
 
+void Checksums::note_dropped(const std::string& id) {
+  state_.run("INSERT OR IGNORE INTO dropped_rows VALUES (?, ?)", {collection_, state_.hash(id)});
+}
+
+/// Only the database knows a row's bucket, so this needs a scan. One scan serves all rows since the last poll.
+void Checksums::invalidate_dropped() {
+  if (state_.value("SELECT 1 FROM dropped_rows WHERE collection = ? LIMIT 1", {collection_}).is_null) return;
+  state_.run(
+      "UPDATE checksums SET hash = ?2 WHERE collection = ?1 AND hash >= 0 "
+      "AND name IN (SELECT name FROM dropped_rows WHERE collection = ?1)",
+      {collection_, kUnmetHash});
+  state_.run("DELETE FROM dropped_rows WHERE collection = ?", {collection_});
+}
+
 /// SQLite fails if a sum overflows, so it adds each half of the hashes.
 std::map<std::int64_t, BucketSum> Checksums::sums() {
+  invalidate_dropped();
   std::map<std::int64_t, BucketSum> out;
   for (const State::Row& row : state_.rows("SELECT bucket, count(*), sum(hash >> 30), sum(hash & 0x3FFFFFFF) "
                                            "FROM checksums WHERE collection = ? GROUP BY bucket",
@@ -84,6 +99,9 @@ std::vector<Checksums::Entry> Checksums::take_distrusted() {
   return out;
 }
 
-void Checksums::clear() { state_.run("DELETE FROM checksums WHERE collection = ?", {collection_}); }
+void Checksums::clear() {
+  state_.run("DELETE FROM checksums WHERE collection = ?", {collection_});
+  state_.run("DELETE FROM dropped_rows WHERE collection = ?", {collection_});
+}
 
 }  // namespace holdfast::mirror

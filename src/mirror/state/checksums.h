@@ -29,6 +29,9 @@ class Checksums {
 
   /// Without `keeps_id`, a poll does not report the row's deletion.
   void note(const std::string& id, Checksum checksum, bool keeps_id = true);
+  /// The mirror has found the row missing. Its checksum must not match, because the same row may come back.
+  void note_dropped(const std::string& id);
+  /// Begins a poll's comparison.
   std::map<std::int64_t, BucketSum> sums();
 
   void begin_search();
@@ -50,6 +53,8 @@ class Checksums {
   void clear();
 
  private:
+  void invalidate_dropped();
+
   State& state_;
   std::int64_t collection_;
 };

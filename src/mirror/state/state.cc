@@ -28,6 +28,7 @@ constexpr const char* kSchema = R"(
     PRIMARY KEY (collection, bucket, name)) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS distrusted_checksums ON checksums (collection) WHERE hash = -2;
   CREATE TABLE IF NOT EXISTS met_rows (bucket INT, name INT, PRIMARY KEY (bucket, name)) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS dropped_rows (collection INT, name INT, PRIMARY KEY (collection, name)) WITHOUT ROWID;
   -- The rows that a copy has yet to read, a line each. `people` numbers a range of people (table_copy.h).
   CREATE TABLE IF NOT EXISTS copy_queue (collection INT, people INT, ids TEXT);
   CREATE INDEX IF NOT EXISTS copy_order ON copy_queue (collection, people);

@@ -79,7 +79,7 @@ Result<void> TableCopy::drop_absent(std::vector<std::string> ids, const TableSyn
   if (!is_bad_value(read)) HF_CHECK(read);
   std::erase_if(ids, [&](const std::string& id) { return present.contains(id); });
   if (!ids.empty()) HF_CHECK(hooks.check_table());
-  for (const std::string& id : ids) table_.drop(id);
+  for (const std::string& id : ids) table_.drop_missing(id);
   return {};
 }
 

@@ -119,6 +119,11 @@ void TableSync::drop(const std::string& id) {
   state_.run("DELETE FROM links WHERE collection = ? AND row = ?", {source_.tag(), id});
 }
 
+void TableSync::drop_missing(const std::string& id) {
+  if (source_.has_checksums()) Checksums(state_, source_.tag()).note_dropped(id);
+  drop(id);
+}
+
 std::optional<Rejection> TableSync::take_person(SourceRow& row) {
   if (!Identities(state_).recognise(source_, row)) {
     return as_rejection({Code::conflict, "mirror.subject.reused", "",
@@ -343,7 +348,7 @@ Result<void> TableSync::read_rows(std::span<const std::string> ids, const Change
   for (const std::string& id : ids) {
     if (seen.contains(id)) continue;
     if (changed && changed->at(id)) {
-      drop(id);
+      drop_missing(id);
     } else {
       take_attempts(id);
     }

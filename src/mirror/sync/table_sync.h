@@ -94,6 +94,8 @@ class TableSync {
   bool save(const std::string& id, const Stored& before, Stored& after);
   void release(const std::string& id, const Stored& stored, Loss loss);
   void drop(const std::string& id);
+  /// For a row that a read by its key has not found.
+  void drop_missing(const std::string& id);
   void drop_unseen();
   void vouch_for(const std::string& id);
   std::int64_t take_attempts(const std::string& id);

@@ -60,6 +60,17 @@ def test_changes_arrive_through_joins_keys_and_cascades(shop):
     assert not re.search(f"example.org|Zoë|{postgres.PASSWORD}".encode(), on_disk(shop))
 
 
+def test_a_deleted_row_that_returns_unchanged_while_the_mirror_is_stopped_arrives(shop):
+    shop.start().settle()
+    shop.sql("DELETE FROM follows WHERE follower = 1")
+    # A wait for the status would start a poll, but the binary log alone must report this deletion.
+    shop.server.wait_for(lambda: shop.read(1)["follows"] == [])
+    shop.kill()
+    shop.sql("INSERT INTO follows VALUES (1, 2)")
+    shop.start().settle()
+    assert shop.read(1)["follows"] == [{"followed": "2"}]
+
+
 def test_a_bad_row_is_listed_without_its_value_and_stops_nothing(shop):
     shop.start().wait()
     shop.sql("""UPDATE "lines" SET amount = CASE order_id WHEN 2 THEN '12 secrets' ELSE '7' END""")
