@@ -214,6 +214,13 @@ void add_rights_status(const std::string& folder, json::object& status) {
   status["staff"] = json_object(rights, "staff");
 }
 
+/// Rights are checked on a thread of their own, whose last fault may be from before the database was ready.
+bool may_have_outdated_fault(const json::object& status, UnixMillis asked) {
+  constexpr UnixMillis kPatience = 5000;
+  return status.contains("staff") && !json_items(status, "attention").empty() &&
+         number_in(json_object(status, "staff"), "tried_at_ms") <= asked && now() < asked + kPatience;
+}
+
 /// A collection that joins its own table, such as that of revisions, finds no owner for most rows. It does not count
 /// if another collection has the whole table.
 std::int64_t count_rows_without_person(State& state, const Mapping& mapping, json::array& tables) {
@@ -345,6 +352,7 @@ Result<void> write_rights_status(const std::string& folder, const RightsStatus* 
   if (!rights) return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Result<void>() : file_error(path);
   json::object staff{{"enforced", nullptr},
                      {"administrators", json::value_from(rights->administrators)},
+                     {"tried_at_ms", rights->tried_at},
                      {"settled_at_ms", rights->settled_at},
                      {"scan_ms", rights->scan_ms}};
   if (rights->is_enforced) staff["enforced"] = *rights->is_enforced;
@@ -432,7 +440,7 @@ Result<json::object> await_status(const std::string& folder, UnixMillis deadline
     const bool is_stuck = number_in(status, "updated_at_ms") > asked && status["problems"] != json::array();
     if (status["running"] == false || is_stuck) return status;
     const bool has_caught_up = is_taken && number_in(status, "current_at_ms") > asked;
-    if (!has_caught_up && now() < deadline) continue;
+    if ((!has_caught_up || may_have_outdated_fault(status, asked)) && now() < deadline) continue;
     status["current"] = has_caught_up;  // The vault has what the caller waited for, however long that took.
     return status;
   }

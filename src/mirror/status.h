@@ -36,6 +36,7 @@ struct Health {
 struct RightsStatus {
   std::optional<bool> is_enforced;  ///< nothing until the server has responded
   std::vector<std::string> administrators, attention;
+  UnixMillis tried_at = 0;    ///< the start of the last round, which may have failed
   UnixMillis settled_at = 0;  ///< At this time, nobody had rights that the server forbids.
   UnixMillis scan_ms = 0;
   bool is_slow = false;

@@ -38,6 +38,7 @@ class RightsKeeper {
     if (!demand && demand.error().code == Code::not_found) status_.is_enforced = false;
     const bool is_urgent = demand && take(*demand, is_fresh, begun);
     if (!demand) round_.clear();
+    status_.tried_at = begun;
     publish();
     return is_urgent && faults_.empty();
   }

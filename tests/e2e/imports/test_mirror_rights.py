@@ -170,6 +170,14 @@ def test_sql_that_does_the_wrong_thing_grants_nothing_and_is_reported(shop):
     assert shop.administrators() == [7] and "staff.unticketed" not in shop.findings()
 
 
+def test_a_wait_for_the_status_does_not_show_a_fault_that_has_ended(shop):
+    shop.enforce().kill()
+    shop.edit("when: t.is_admin", "when: t.is_admin AND is_on()")
+    shop.start().wait(lambda status: "'when' of the mapping" in " ".join(status["attention"]))
+    shop.sql("CREATE FUNCTION is_on() RETURNS bool LANGUAGE sql AS 'SELECT true'")
+    assert shop.wait()["attention"] == []
+
+
 def test_rights_end_while_the_app_keeps_changing_the_accounts_row(shop):
     ticket = shop.enforce().approve(2)
     shop.await_rights(ticket, "granted")
