@@ -10,14 +10,6 @@ namespace {
 
 constexpr std::size_t kDumpLineBytesMax = 256U << 10;
 
-/// A dump loads with an empty search path, but an app's function may call another one without naming its schema. The
-/// dump itself leaves only the names of pg_catalog unqualified, so that comes first.
-constexpr std::string_view kSetSearchPath =
-    "SELECT pg_catalog.set_config('search_path', concat_ws(', ', 'pg_catalog', nullif(reset_val, ''), 'public', "
-    "(SELECT string_agg(quote_ident(nspname), ', ') FROM (SELECT nspname FROM pg_namespace "
-    "WHERE nspname !~ '^(pg_|information_schema$)' ORDER BY oid LIMIT 32) schemas)), false) "
-    "FROM pg_settings WHERE name = 'search_path';";
-
 /// The text between two marks; nothing if one is missing.
 std::optional<ByteView> text_between(ByteView line, ByteView before, ByteView after) {
   const std::size_t start = line.find(before);

@@ -2,12 +2,21 @@
 #pragma once
 
 #include <functional>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "workload/databases/server_inventory.h"
 
 namespace holdfast::workload {
+
+/// A dump loads with an empty search path, but an app's function may call another one without naming its schema. The
+/// dump itself leaves only the names of pg_catalog unqualified, so that comes first.
+inline constexpr std::string_view kSetSearchPath =
+    "SELECT pg_catalog.set_config('search_path', concat_ws(', ', 'pg_catalog', nullif(reset_val, ''), 'public', "
+    "(SELECT string_agg(quote_ident(nspname), ', ') FROM (SELECT nspname FROM pg_namespace "
+    "WHERE nspname !~ '^(pg_|information_schema$)' ORDER BY oid LIMIT 32) schemas)), false) "
+    "FROM pg_settings WHERE name = 'search_path';";
 
 /// Passes on whole lines with their line feeds. A line of over 256 KiB comes in parts.
 class LineSplitter {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "workload/databases/dump_readers.h"
+
 namespace holdfast::workload {
 namespace {
 
@@ -78,10 +80,10 @@ std::string sql_before_dump(const PostgresDump& dump) {
   return out;
 }
 
-/// Without statistics, the app's first queries can be very slow.
+/// Without statistics, the app's first queries can be very slow. ANALYZE calls the functions of indexes.
 std::string sql_after_dump(const PostgresDump& dump) {
-  return fmt::format("\nRESET SESSION AUTHORIZATION;\n{}\n{}\nANALYZE; CHECKPOINT;\n",
-                     dump.has_owners ? "" : kStopActingAsOwner, dump.settings);
+  return fmt::format("\nRESET SESSION AUTHORIZATION;\n{}\n{}\n{}\nANALYZE; CHECKPOINT;\n",
+                     dump.has_owners ? "" : kStopActingAsOwner, dump.settings, kSetSearchPath);
 }
 
 }  // namespace holdfast::workload
