@@ -337,6 +337,8 @@ class Search:
             if sighting.flow == linked.HOLD_FLOW:  # It gives only reports, which outlast restrictions and erasures.
                 continue
             is_kept = marker.collection == "reports" and sighting.channel in ("exports", "link", "shared-exports")  # for the other person
+            # The mirror lists the keys of all its stored records, including those that a hold keeps.
+            is_kept |= (marker.field, marker.person, sighting.operation, sighting.channel) == ("case", "plain", "listSubjects", "custody")
             if "erased" in marker.people and not is_kept and (marker.kind, sighting.channel) != ("id", "change-feed"):
                 yield f"erasure: {sighting}"
             # A flow to the subject ignores objections, and only its own subject's restriction.

@@ -199,7 +199,7 @@ def test_a_keys_mode_and_tmp_in_memory_are_named_and_their_remedies_work(tmp_pat
     put(tmp_path, {"workload.yaml": HEAD + "secrets: [./tls.key]\n", "tls.key": PASSWORD, "compose.yaml": """
 services:
   app: {build: ., mem_limit: 64m, volumes: [./tls.key:/tls.key:ro],
-        command: [sh, -c, 'echo $$(stat -c %a:%u /tls.key) $$(grep -c "^tmpfs /tmp " /proc/mounts)']}
+        command: [sh, -c, 'echo $$(stat -c %a:%u /tls.key) $$(grep -c " / /tmp .* - tmpfs " /proc/self/mountinfo)']}
 """})
     (tmp_path / "tls.key").chmod(0o600)
     save_image(tmp_path, "app")
