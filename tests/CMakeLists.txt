@@ -46,6 +46,8 @@ foreach(file ${files})
   string(REGEX MATCH "^[^/]+" folder ${file})
   holdfast_pytest(${folder}_${stem} ${file})
 endforeach()
+# With HOLDFAST_FULL=1, it runs 200 seeds of each test on two engines.
+set_tests_properties(e2e_mirror_random PROPERTIES TIMEOUT 14400)
 # tests/e2e/softhsm.py expects it in the folder tests of the build that it tests.
 add_library(token_shim SHARED fault/token_shim.cc)
 target_compile_features(token_shim PRIVATE cxx_std_20)

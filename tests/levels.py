@@ -142,6 +142,9 @@ def main() -> int:
                           "-R", f"^({'|'.join(names)})$"], env=environment)
     log = (options.build / "Testing/Temporary/LastTest.log").read_text(errors="replace")
     counts, failed = count_results(log)
+    if not counts:
+        print("ctest's log has no results, so every suite counts as failed. Another ctest in this build may have replaced the log.")
+        failed = names
     earlier = failures.read_text().split() if failures.exists() else []
     failures.write_text("".join(f"{name}\n" for name in failed + [name for name in earlier if name not in names]))
 
@@ -158,7 +161,7 @@ def main() -> int:
     if failed:
         print(f"Failed: {' '.join(failed)}\nTo repeat only these, add FAILED=1 to the make command.")
     print(f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")
-    return 1 if ran.returncode != 0 or has_unexpected_skips else 0
+    return 1 if ran.returncode != 0 or failed or has_unexpected_skips else 0
 
 
 if __name__ == "__main__":

@@ -53,6 +53,16 @@ def test_a_level_counts_its_tests_and_repeats_only_its_failures(tmp_path):
     assert "nothing to repeat" in level("--failed")[1][0]
 
 
+def test_a_level_whose_log_is_lost_repeats_every_suite(tmp_path):
+    (tmp_path / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 3.25)
+        project(levels NONE)
+        enable_testing()
+        add_test(NAME listing COMMAND ctest --show-only)""")
+    subprocess.run(["cmake", "-G", "Ninja", "-S", tmp_path, "-B", tmp_path / "build"], check=True, capture_output=True)
+    done = subprocess.run([sys.executable, "-B", SKIPS.with_name("levels.py"), tmp_path / "build", "quick"], capture_output=True, text=True)
+    assert done.returncode == 1 and (tmp_path / "build/failed-quick.txt").read_text() == "listing\n", done.stdout
+
+
 def test_a_sanitizer_report_fails_a_test_that_ignores_the_crash(tmp_path):
     (tmp_path / "bug.c").write_text("#include <stdlib.h>\nint main(int count, char** _) { return ((char*)calloc(2, 1))[count]; }\n")
     subprocess.run(["clang-19", "-fsanitize=address", "-o", "bug", "bug.c"], cwd=tmp_path, check=True)
