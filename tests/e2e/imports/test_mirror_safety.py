@@ -194,7 +194,10 @@ def test_the_printed_statements_fit_rds_and_leave_fragile_identities_unpublished
     shop.sql("""DROP ROLE rds_replication; ALTER ROLE managed REPLICATION; CREATE TABLE lines_2 PARTITION OF lines FOR VALUES IN (2);
                 UPDATE lines SET amount = 7; UPDATE users SET about = 'works'""")
     assert "a new partition would have no replica identity" in str(shop.start().settle()["warnings"])
-    shop.sql("ALTER TABLE follows ADD total int GENERATED ALWAYS AS (follower + followed) STORED; UPDATE follows SET followed = 3")
+    shop.sql("ALTER TABLE follows ADD total int GENERATED ALWAYS AS (follower + followed) STORED; UPDATE follows SET followed = followed")
+    # A key that changed before the rewritten table was compared would rightly pause as a missing row.
+    shop.settle()
+    shop.sql("UPDATE follows SET followed = 3")
     shop.settle()
 
 
