@@ -32,12 +32,11 @@ constexpr std::string_view kSettings = R"(
     completion_type = 0, sql_notes = 0, foreign_key_checks = 1, sql_auto_is_null = 0,
     sql_safe_updates = 0, sql_big_selects = 1, sql_select_limit = 18446744073709551615, max_sort_length = 16384,
     group_concat_max_len = 16777216, lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, net_write_timeout = 86400,
-    wait_timeout = 2147483, {})";
+    wait_timeout = 2147483, collation_connection = '{}', {})";
 constexpr std::string_view kMariadbSettings =
-    "collation_connection = 'utf8mb4_nopad_bin', max_statement_time = 0, idle_transaction_timeout = 0, "
+    "max_statement_time = 0, idle_transaction_timeout = 0, "
     "max_error_count = 64";  // MySQL lets only an administrator set it.
-constexpr std::string_view kMysqlSettings =
-    "collation_connection = 'utf8mb4_0900_bin', max_execution_time = 0, information_schema_stats_expiry = 0";
+constexpr std::string_view kMysqlSettings = "max_execution_time = 0, information_schema_stats_expiry = 0";
 
 TypeKind kind_of(const MYSQL_FIELD& field) {
   constexpr unsigned kBinaryCharacterSet = 63;
@@ -168,10 +167,14 @@ void set_options(MYSQL* handle, const Url& url) {
   mysql_optionsv(handle, MYSQL_OPT_SSL_ENFORCE, &uses_tls);
   mysql_optionsv(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
   if (uses_tls == 0) return;
-  if (verifies != 0)
-    mysql_optionsv(handle, MYSQL_OPT_SSL_CA, or_default(url.ca_file));
-  else
+  if (verifies == 0) {
     guard_password(handle, url.tls == TlsMode::required);
+  } else if (!url.ca_file.empty()) {
+    mysql_optionsv(handle, MYSQL_OPT_SSL_CA, url.ca_file.c_str());
+  } else {
+    // Unless an authority is named, libmariadb 3.4 also accepts a self-signed certificate.
+    mysql_optionsv(handle, MYSQL_OPT_SSL_CAPATH, "/etc/ssl/certs");
+  }
   mysql_optionsv(handle, MYSQL_OPT_SSL_CERT, or_default(url.certificate_file));
   mysql_optionsv(handle, MYSQL_OPT_SSL_KEY, or_default(url.key_file));
 }
@@ -215,7 +218,7 @@ Result<void> Connection::set_up_session() {
                 "this needs MySQL 8.0.17 or MariaDB 10.6, or a later release; upgrade the server, and name it "
                 "directly if this is a proxy");
   }
-  HF_CHECK(query_leniently(fmt::format(kSettings, is_mariadb_ ? kMariadbSettings : kMysqlSettings)));
+  HF_CHECK(query_leniently(fmt::format(kSettings, collation(), is_mariadb_ ? kMariadbSettings : kMysqlSettings)));
   HF_CHECK(query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
   return {};
 }

@@ -34,6 +34,8 @@ class Connection {
   const std::string& display() const { return display_; }
   std::string database() const { return database_; }
   bool is_mariadb() const { return is_mariadb_; }
+  /// The session's. It compares bytes, including trailing spaces.
+  std::string_view collation() const { return is_mariadb_ ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin"; }
   bool is_in_transaction() const;
   /// Begins a read-only transaction, in which all statements see the same data in InnoDB's tables.
   Result<void> begin_snapshot();

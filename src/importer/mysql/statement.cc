@@ -118,7 +118,7 @@ bool is_integer(std::string_view text) {
          text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-Result<std::string> with_exact_id(std::string_view sql, std::string_view id) {
+Result<std::string> with_exact_id(std::string_view sql, std::string_view id, std::string_view collation) {
   // MySQL compares a text with a number as floats, which have this many digits.
   constexpr std::size_t kExactDigitsMax = 15;
   const Tokens tokens = tokens_of(sql);
@@ -134,14 +134,15 @@ Result<std::string> with_exact_id(std::string_view sql, std::string_view id) {
     const std::string_view next = at + 1 < tokens.size() ? tokens[at + 1] : ";";
     const auto start =
         tokens[at - 1] == "=" && is_one_of(next, kAfterCondition) ? start_of_operand(tokens, at - 1) : std::nullopt;
-    // The session's collation is binary, and a cast gives it precedence over a column's.
+    // A cast has the session's collation, which is binary.
     if (start && tokens[*start].begin() >= copied) {
       const std::string_view operand(tokens[*start].begin(), tokens[at - 2].end());
       out.append(copied, operand.begin()).append(fmt::format("({0} = $1 AND CAST({0} AS CHAR) = $1)", operand));
     } else if (id.size() > kExactDigitsMax && is_integer(id) && tokens[at - 1] != "|" && next != "|") {
       return refusal("the id has too many digits for this use of $1; compare it as in COLUMN = $1");
     } else {
-      out.append(copied, tokens[at].begin()).append("CAST($1 AS CHAR)");
+      // On MariaDB 11.8, a column's collation takes precedence over that of a bare cast.
+      out.append(copied, tokens[at].begin()).append(fmt::format("CAST($1 AS CHAR) COLLATE {}", collation));
     }
     copied = tokens[at].end();
   }

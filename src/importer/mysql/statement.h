@@ -20,7 +20,8 @@ std::string bind_parameters(std::string_view sql, std::span<const std::string> p
 bool is_integer(std::string_view text);
 
 /// Rewrites a mapping's statement, so that its $1 equals no value but `id`, byte for byte. `COLUMN = $1` keeps its
-/// index. Errors: invalid "cli.mysql.query" if a rollback may not undo the statement, or if it does not use $1.
-Result<std::string> with_exact_id(std::string_view sql, std::string_view id);
+/// index. `collation` is the session's. Errors: invalid "cli.mysql.query" if a rollback may not undo the statement, or
+/// if it does not use $1.
+Result<std::string> with_exact_id(std::string_view sql, std::string_view id, std::string_view collation);
 
 }  // namespace holdfast::importer::mysql

@@ -6,7 +6,7 @@ namespace holdfast::importer::mysql {
 namespace {
 
 std::string exact(std::string_view sql, std::string_view id = "7") {
-  const auto out = with_exact_id(sql, id);
+  const auto out = with_exact_id(sql, id, "exact");
   return out ? *out : out.error().what;
 }
 
@@ -22,13 +22,14 @@ TEST(MysqlStatement, AComparisonKeepsItsIndexAndAlsoComparesBytes) {
             "DELETE t FROM c t WHERE (t.`user id` = $1 AND CAST(t.`user id` AS CHAR) = $1) OR (lower(name) = $1 AND "
             "CAST(lower(name) AS CHAR) = $1);");
   EXPECT_EQ(exact("UPDATE c SET was = $1, too = $1 WHERE (id = $1)"),
-            "UPDATE c SET was = CAST($1 AS CHAR), too = CAST($1 AS CHAR) WHERE ((id = $1 AND CAST(id AS CHAR) = $1))");
+            "UPDATE c SET was = CAST($1 AS CHAR) COLLATE exact, too = CAST($1 AS CHAR) COLLATE exact WHERE ((id = $1 "
+            "AND CAST(id AS CHAR) = $1))");
 }
 
 TEST(MysqlStatement, OtherUsesGetTheBinaryCollation) {
   for (const std::string use : {"$1 IN (a, b)", "a + b = $1", "a >= $1", "a = $1 || 'x'", "a != $1"}) {
     std::string expected = "DELETE FROM c WHERE " + use;
-    expected.replace(expected.find("$1"), 2, "CAST($1 AS CHAR)");
+    expected.replace(expected.find("$1"), 2, "CAST($1 AS CHAR) COLLATE exact");
     EXPECT_EQ(exact("DELETE FROM c WHERE " + use), expected);
   }
 }

@@ -9,7 +9,7 @@
 namespace holdfast::mirror::mysql {
 
 Result<void> MysqlEngine::check_statement(Connection& source, const std::string& statement) const {
-  HF_TRY(const std::string sql, importer::mysql::with_exact_id(statement, "0"));
+  HF_TRY(const std::string sql, importer::mysql::with_exact_id(statement, "0", source.mysql().collation()));
   HF_CHECK(source.describe(importer::mysql::bind_parameters(sql, std::vector<std::string>{"0"})));
   return {};
 }
@@ -48,7 +48,7 @@ Result<void> MysqlEngine::lock_account(const SqlErasure& erasure) const {
 Result<void> MysqlEngine::run_statements(Connection& source, std::span<const std::string> statements,
                                          const std::string& id) const {
   for (const std::string& statement : statements) {
-    HF_TRY(const std::string sql, importer::mysql::with_exact_id(statement, id));
+    HF_TRY(const std::string sql, importer::mysql::with_exact_id(statement, id, source.mysql().collation()));
     HF_CHECK(source.query(sql, {id}));
   }
   return {};
