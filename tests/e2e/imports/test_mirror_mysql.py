@@ -291,7 +291,8 @@ def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
         assert [connects(url + query) for query in ("", "?ssl-mode=REQUIRED", f"?ssl-ca={own}", f"?ssl-ca={other}", "?ssl-mode=verify_identity",
                                                     "?ssl-mode=disabled", "?sslmode=require")] == [True, True, True, "connect", "connect", "login",
                                                                                                    "url"]
-        assert connects(url.replace("localhost", "127.0.0.1") + f"?ssl-ca={own}") == "connect"
+        # This is 127.0.0.1, under whose usual spelling libmariadb 3.4 checks no name.
+        assert connects(url.replace("localhost", "127.1") + f"?ssl-ca={own}") == "connect"
         bare = server.url(name, password=None).replace("mysql:", "mariadb:")
         assert (connects(bare), connects(f"{bare}?password-file={tmp_path}/password")) == ("login", True)
         assert connects(f"mysql://root@localhost/{name}?socket={server.socket}") is True
