@@ -71,7 +71,8 @@ class MariaDB:
 
     def client(self, database="mysql"):
         """The command line of a superuser's client that prints bare rows."""
-        return [CLIENT, "--no-defaults", "--batch", "--raw", "--unbuffered", "--skip-column-names", "--default-character-set=utf8mb4",
+        plain = [] if MYSQL else ["--skip-ssl"]  # MariaDB 11.8's client refuses a server without TLS.
+        return [CLIENT, "--no-defaults", *plain, "--batch", "--raw", "--unbuffered", "--skip-column-names", "--default-character-set=utf8mb4",
                 f"--socket={self.socket}", "--user=root", database]
 
     def sql(self, script, database="mysql"):
