@@ -167,14 +167,13 @@ void set_options(MYSQL* handle, const Url& url) {
   mysql_optionsv(handle, MYSQL_OPT_SSL_ENFORCE, &uses_tls);
   mysql_optionsv(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
   if (uses_tls == 0) return;
-  if (verifies == 0) {
+  // Unless an authority is named, libmariadb 3.4 also accepts a self-signed certificate. The image of a confined mirror
+  // has only this file of the folder.
+  constexpr const char* kSystemAuthorities = "/etc/ssl/certs/ca-certificates.crt";
+  if (verifies != 0)
+    mysql_optionsv(handle, MYSQL_OPT_SSL_CA, url.ca_file.empty() ? kSystemAuthorities : url.ca_file.c_str());
+  else
     guard_password(handle, url.tls == TlsMode::required);
-  } else if (!url.ca_file.empty()) {
-    mysql_optionsv(handle, MYSQL_OPT_SSL_CA, url.ca_file.c_str());
-  } else {
-    // Unless an authority is named, libmariadb 3.4 also accepts a self-signed certificate.
-    mysql_optionsv(handle, MYSQL_OPT_SSL_CAPATH, "/etc/ssl/certs");
-  }
   mysql_optionsv(handle, MYSQL_OPT_SSL_CERT, or_default(url.certificate_file));
   mysql_optionsv(handle, MYSQL_OPT_SSL_KEY, or_default(url.key_file));
 }
