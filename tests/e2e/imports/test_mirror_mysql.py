@@ -272,11 +272,18 @@ def make_certificate(folder, name):
     return folder / f"{name}.pem"
 
 
+def trusting(authority):
+    """A command prefix under which the system's authorities are one file, as in the image of a confined mirror."""
+    return ("unshare", "--map-root-user", "--mount", "sh", "-ec",
+            'mount -t tmpfs none /etc/ssl/certs; cp "$0" /etc/ssl/certs/ca-certificates.crt; exec "$@"', authority)
+
+
 def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
-    def connects(url):
+    def connects(url, *wrapper):
         (tmp_path / "mirror.yaml").write_text(f"mirror: 1\nsource: {url}\n"
                                               "collections: {users: {table: u, subject: t.id, people: {erase: by hand}}}")
-        done = run("mirror", "preview", 1, tmp_path / "mirror.yaml", check=False)
+        done = subprocess.run([*wrapper, BINARY, "mirror", "preview", "1", tmp_path / "mirror.yaml"], capture_output=True, text=True,
+                              timeout=HANG_SECONDS, check=False)
         assert PASSWORD not in done.stdout + done.stderr
         return done.returncode == 0 or re.search(r"cli\.mysql\.(\w+)", done.stderr)[1]
 
@@ -291,6 +298,7 @@ def test_tls_sockets_and_password_files(tmp_path, monkeypatch):
         assert [connects(url + query) for query in ("", "?ssl-mode=REQUIRED", f"?ssl-ca={own}", f"?ssl-ca={other}", "?ssl-mode=verify_identity",
                                                     "?ssl-mode=disabled", "?sslmode=require")] == [True, True, True, "connect", "connect", "login",
                                                                                                    "url"]
+        assert [connects(url + "?ssl-mode=verify_identity", *trusting(authority)) for authority in (own, other)] == [True, "connect"]
         # This is 127.0.0.1, under whose usual spelling libmariadb 3.4 checks no name.
         assert connects(url.replace("localhost", "127.1") + f"?ssl-ca={own}") == "connect"
         bare = server.url(name, password=None).replace("mysql:", "mariadb:")
