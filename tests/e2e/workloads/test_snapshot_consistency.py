@@ -191,7 +191,8 @@ def test_a_release_has_a_snapshot_before_it_and_none_during_its_migration(old):
 
     put(one.volumes, {"cache/script": "exit 1"})
     release(old, "echo back")
-    assert one.says("the release goes ahead").says("web: back").page("/balance") == "500"
+    one.says("the release goes ahead").says("web: back")
+    assert wait_until(lambda: one.page("/balance"), one.printed) == "500"
     assert "snapshot.missed" in old.cli("status", profile="treasury", check=False).stdout
     one.stop()
     one.volumes.rename(one.volumes.with_name("volumes.old"))
