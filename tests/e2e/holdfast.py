@@ -62,7 +62,7 @@ class Client:
             self.connection.request(method, path, body=body, headers=headers or {})
             response = self.connection.getresponse()
             return Answer(response.status, response.headers, response.read())
-        except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError):
+        except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             self.close()
             if not retry:
                 raise
