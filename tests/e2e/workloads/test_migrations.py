@@ -53,6 +53,7 @@ def test_an_unknown_outcome_waits_for_the_trustees_decision(trustee):
     one = Machine(trustee, "one", ())
     wait_until(lambda: one.logged().count("waiting for a decision") == 2, one.printed)
     assert "counts as finished" in decide(one, "migrate", "--outcome", "succeeded").stdout
+    one.says("web: first")
     assert wait_until(lambda: one.page("/runs"), one.printed) == "ran\nran\n"
     assert [each["kind"] for each in trustee.status()["attention"]].count("workload.exec") == 2
     Site.assert_good(trustee)
