@@ -1,5 +1,5 @@
 import type { ComponentChildren, ComponentType, VNode } from "preact";
-import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
+import { useEffect, useErrorBoundary, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 
 import { Badge } from "./pages/findings/badge";
 import { useAwaiting } from "./pages/findings/store";
@@ -76,7 +76,8 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
     document.documentElement.dataset["theme"] = theme;
     document.title = `${toSign ? `(${toSign}) ` : ""}${t.pages[page]} · Holdfast`;
   }, [words, theme, page, toSign]);
-  useEffect(() => {
+  // An effect that runs after the paint would take the focus from a field in which somebody already types.
+  useLayoutEffect(() => {
     if (shown.current === page) return;
     shown.current = page;
     scrollTo(0, 0);

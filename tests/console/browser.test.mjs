@@ -122,6 +122,25 @@ test("a damaged link is told or passed over, and a page that fails leaves the ot
   assert.equal(await page.locator("main .lead").count(), 1);
 }, { timezoneId: "Pacific/Auckland" }, given.honest, "#/border?at=1e99"));
 
+test("a field of a new page keeps the focus that it gets at once", () => visit(async (page) => {
+  // Only a page whose code is already loaded is drawn together with the frame.
+  await page.locator(".row").first().waitFor();
+  await page.goto(`${given.honest}#/border`);
+  await page.waitForSelector(settled.border);
+  await page.evaluate(() => {
+    const observer = new MutationObserver(() => {
+      const field = document.querySelector(".receipt-number input");
+      if (!field) return;
+      observer.disconnect();
+      field.focus();
+    });
+    observer.observe(document.querySelector("main"), { childList: true, subtree: true });
+  });
+  await page.getByRole("link", { name: "Evidence", exact: true }).click();
+  await page.locator(".row").first().waitFor();
+  assert.equal(await page.locator(".receipt-number input:focus").count(), 1);
+}, {}, given.honest, "#/evidence"));
+
 test("an honest log is found right", () => visit(async (page) => {
   await page.locator(".verdict.good").getByText(/^✓ Checked \d+ entries: the signatures are valid and the releases match the agreement/).waitFor();
   await page.locator(".verdict.good").getByText("came from the trustee’s own log").waitFor();
