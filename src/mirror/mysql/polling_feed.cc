@@ -31,9 +31,11 @@ class PollingFeed final : public ChangeFeed {
 
   Result<void> check_prerequisites(bool is_first_run) override {
     HF_CHECK(check_server(setup_.control, setup_.mapping, is_first_run));
-    // The middle bits are the time of the server's start (MySQL Reference Manual, "UUID_SHORT").
+    // The middle bits are the time of the server's start (MySQL Reference Manual, "UUID_SHORT"). It counts seconds,
+    // so the query lets that second pass. Otherwise a restart within it would go unnoticed.
     HF_TRY(const auto rows, setup_.control.query("SELECT UUID_SHORT() >> 24 & 4294967295, "
-                                                 "@@global.log_bin AND @@global.binlog_format = 'ROW'"));
+                                                 "@@global.log_bin AND @@global.binlog_format = 'ROW', "
+                                                 "SLEEP(UNIX_TIMESTAMP() = (UUID_SHORT() >> 24 & 4294967295))"));
     server_start_ = rows.at(0)[0].value_or("");
     has_row_log_ = is_true(rows.at(0)[1]);
     last_round_ =
