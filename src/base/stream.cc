@@ -13,20 +13,12 @@
 namespace holdfast::workload {
 namespace {
 
-constexpr std::size_t kStreamChunkBytes = 64U << 10, kMessageBytesKept = 16U << 10;
+constexpr std::size_t kStreamChunkBytes = 64U << 10;
 constexpr int kStopCheckEveryMs = 100, kAbortWithinMs = 2000;
 
 Result<void> check_not_stopped(const std::stop_token& stop) {
   if (!stop.stop_requested()) return {};
   return fail(Code::unavailable, "workload.interrupted", "", "a stop, an upgrade or a handover interrupted this work");
-}
-
-Result<void> open_pipe(Descriptor& reader, Descriptor& writer) {
-  std::array<int, 2> ends{};
-  if (pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("open a pipe");
-  reader = Descriptor(ends[0]);
-  writer = Descriptor(ends[1]);
-  return {};
 }
 
 class StreamedChild {
@@ -150,6 +142,14 @@ class StreamedChild {
 };
 
 }  // namespace
+
+Result<void> open_pipe(Descriptor& reader, Descriptor& writer) {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("open a pipe");
+  reader = Descriptor(ends[0]);
+  writer = Descriptor(ends[1]);
+  return {};
+}
 
 Result<CommandEnd> stream_command(const Command& command, const Streams& streams, const std::function<void()>& abort) {
   return StreamedChild(streams).run(command, abort);

@@ -24,11 +24,16 @@ struct Streams {
   bool reads_caller = false;
 };
 
+inline constexpr std::size_t kMessageBytesKept = 16U << 10;
+
 struct CommandEnd {
   int exit_code = 0;
-  std::string messages;           ///< the last 16 KiB of standard error
+  std::string messages;           ///< the last kMessageBytesKept of standard error
   std::uint64_t input_bytes = 0;  ///< how much was written to the program
 };
+
+/// Errors: unavailable "workload.system".
+Result<void> open_pipe(Descriptor& reader, Descriptor& writer);
 
 /// After an error, the program is killed before its input ends, so it cannot take a part for the whole. `abort` is then
 /// called first, for processes outside its process group. SIGPIPE must be ignored. Errors: those of the streams;

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -19,6 +18,7 @@
 #include "base/service_status.h"
 #include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/listeners.h"
+#include "workload/sandbox/masked_output.h"
 #include "workload/sandbox/rootfs.h"
 
 namespace holdfast::workload {
@@ -29,7 +29,6 @@ constexpr std::chrono::milliseconds kRestartDelayMin{250}, kRestartDelayMax{30'0
 constexpr std::chrono::seconds kStableAfter{10};
 /// After a run shorter than this, a container must also outlast that run before it counts as running again.
 constexpr std::chrono::seconds kShortRunMax{300};
-constexpr std::size_t kOutputLineBytesMax = 16U << 10;
 constexpr std::uint64_t kTaskRestartsMax = 6;
 constexpr std::chrono::hours kTaskRunsMax{6};
 /// After this time, a container counts as a service if only its `restart` made it a task.
@@ -333,9 +332,8 @@ Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::
     if (find_runtime() != runtime) return;
     static_cast<void>(run_command(beside_runc({"sh", "-ec", "id=$(cat \"$0\"); kill -s KILL -- \"-$id\"", pid_file})));
   };
-  Result<CommandEnd> end = stream_command(command, streams, kill_group);
+  Result<CommandEnd> end = stream_masked(command, streams, mask_, kill_group);
   if (find_runtime() == runtime) unlink(("/proc/" + std::to_string(runtime) + "/root" + pid_file).c_str());
-  if (end) end->messages = mask_.apply(std::move(end->messages));
   return end;
 }
 
@@ -509,55 +507,35 @@ Result<int> Pod::run_once(Container& container) {
   HF_TRY(const auto root, mount_root(*container.bundle));
   if (root) HF_CHECK(open_tmpfs_mount_points(*container.bundle));
   const Descriptor nothing(open("/dev/null", O_RDONLY | O_CLOEXEC));
-  std::array<int, 2> ends{};
-  if (!nothing || pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("open a pipe");
-  Descriptor output(ends[0]), their_output(ends[1]);
+  if (!nothing) return system_failure("open /dev/null");
+  Descriptor output, their_output, errors, their_errors;
+  HF_CHECK(open_pipe(output, their_output));
+  HF_CHECK(open_pipe(errors, their_errors));
   const std::string pid_file = std::string(kExposedFolder) + "/state/first.pid";
   const Command command = runc_command(runc_, *container.bundle, namespace_of(*container.bundle, network_),
                                        {"run", "--bundle", kExposedFolder, "--pid-file", pid_file});
   std::unique_lock lock(mutex_);
   if (container.is_stopping) return 0;
-  HF_TRY(const pid_t runtime, spawn(command, nothing.get(), their_output.get()));
+  HF_TRY(const pid_t runtime, spawn(command, nothing.get(), their_output.get(), their_errors.get()));
   container.runtime = runtime;
   container.started_at = std::chrono::steady_clock::now();
   lock.unlock();
   close(their_output.release());
+  close(their_errors.release());
   std::jthread checker;
   if (!container.bundle->spec.health.command.empty())
     checker = std::jthread([this, &container](const std::stop_token& stop) { check_health(container, stop); });
   else if (container.bundle->spec.is_task() && !container.bundle->spec.runs_once)
     checker = std::jthread([&](const std::stop_token& stop) { watch_for_service(container, runtime, stop); });
-  relay_output(container.bundle->spec.name, output.get());
-  // runc holds the pipe until it exits. Its id is forgotten before it is reaped, so no other process gets a signal.
+  relay_masked(output.get(), errors.get(), mask_,
+               [&](std::string_view line) { events_.on_output(container.bundle->spec.name, line); });
+  // runc holds the pipes until it exits. Its id is forgotten before it is reaped, so no other process gets a signal.
   lock.lock();
   container.runtime = 0;
   container.health = Health::starting;
   changed_.notify_all();
   lock.unlock();
   return wait_for_exit(runtime);
-}
-
-void Pod::relay_output(const std::string& name, int output) const {
-  std::string pending;
-  std::array<char, kOutputLineBytesMax> chunk{};
-  while (true) {
-    const ssize_t size = read(output, chunk.data(), chunk.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) break;
-    pending.append(chunk.data(), static_cast<std::size_t>(size));
-    std::string_view rest = pending;
-    for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
-      events_.on_output(name, mask_.apply(std::string(rest.substr(0, end))));
-      rest.remove_prefix(end + 1);
-    }
-    pending.erase(0, pending.size() - rest.size());
-    if (pending.size() < kOutputLineBytesMax) continue;
-    pending = mask_.apply(std::move(pending));
-    const std::size_t decided = pending.size() - mask_.undecided_bytes(pending);
-    events_.on_output(name, std::string_view(pending).substr(0, decided));
-    pending.erase(0, decided);
-  }
-  if (!pending.empty()) events_.on_output(name, mask_.apply(pending));
 }
 
 }  // namespace holdfast::workload

@@ -122,7 +122,6 @@ class Pod {
   void check_health(Container& container, const std::stop_token& stop);
   void supervise(Container& container);
   Result<int> run_once(Container& container);
-  void relay_output(const std::string& name, int output) const;
 
   std::string runc_;
   const SandboxNetwork& network_;

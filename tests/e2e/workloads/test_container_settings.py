@@ -27,6 +27,11 @@ def task(script, **settings):
     return {"image": "web.tar", "command": sh(script), "restart": "no", **settings}
 
 
+def print_interrupted(variable):
+    """A script that prints a secret in two parts, and a line to standard error between them."""
+    return f'printf %s "${{{variable}%@*}}"; usleep 50000; echo between >&2; usleep 50000; echo "@${{{variable}#*@}}"'
+
+
 def trial(folder, **containers):
     (folder / "a.yaml").write_text(json.dumps({"workload": "a", "version": 1, "containers": containers}))
     return run("workload", "try", folder / "a.yaml", "--secrets", folder, "--seconds", 40, check=False)
@@ -58,7 +63,8 @@ def test_files_secrets_mounts_and_limits(tmp_path):
     script = """echo $URL $LITERAL; echo $URL | tr a-z A-Z; echo ${#WHOLE}; ls /www /run/secrets | xargs; /www/sub/run.sh; cat /tmp/note
         stat -c '%a %u %s' /etc/new/key; touch /www/sub/run.sh || touch /www/data/new || touch /new || echo read-only
         echo $(hostname) $(env | grep HOSTNAME); cat /proc/1/comm; grep -o size=2048k /proc/mounts
-        printf '%32762s%s\\n' a $WHOLE; cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us | cut -d' ' -f1"""
+        printf '%32762s%s\\n' a $WHOLE; cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us | cut -d' ' -f1
+        """ + print_interrupted("WHOLE")
     environment = {"URL": {"template": "db://a:${DB_PASSWORD:url}@b"}, "LITERAL": "${DB_PASSWORD}", "WHOLE": secret}
     done = trial(
         tmp_path,
@@ -70,7 +76,7 @@ def test_files_secrets_mounts_and_limits(tmp_path):
     lines = {line.removeprefix("my_app: ") for line in done.stderr.splitlines() if len(line) < 500}
     assert done.returncode == 0 and "t7/" not in done.stderr and "/srv/x: Read-only" in done.stderr, lines
     assert not {"db://a:***@b ${DB_PASSWORD}", "DB://A:T7%2FKQ%40MADE-UP@B", "13", "/run/secrets: renamed /www: data sub", "executed", "noted",
-                "600 1234 15", "read-only", "shop HOSTNAME=shop", "init", "size=2048k", "50000", "proxy: hello"} - lines, lines
+                "600 1234 15", "read-only", "shop HOSTNAME=shop", "init", "size=2048k", "50000", "***", "proxy: hello"} - lines, lines
 
 
 def test_a_trial_ends_when_a_dependency_has_failed(tmp_path):
@@ -79,7 +85,8 @@ def test_a_trial_ends_when_a_dependency_has_failed(tmp_path):
 
 
 DATA = {"volumes": {"/data": "my_data"}}
-CHECK = sh('[ ! -e /data/hangs ] || sleep 600; echo "no $0"; test ${#0} = 13 -a -e /data/well') + [{"secret": "DB_PASSWORD"}]
+CHECK = [*sh('[ ! -e /data/hangs ] || sleep 600; printf "no "; ' + print_interrupted("0") + "; test ${#0} = 13 -a -e /data/well"),
+         {"secret": "DB_PASSWORD"}]
 APP = {"my_db": service("trap 'echo db >>/data/stops; exit' USR1", **DATA, **{"stop-signal": "USR1"},
                         healthcheck={"command": CHECK, "interval": "500ms", "timeout": "3s", "retries": 1}),
        "migrate": task("echo ran >>/data/runs", once=True, **DATA, **{"depends-on": {"my_db": "healthy"}}),
