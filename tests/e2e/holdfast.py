@@ -1,6 +1,7 @@
 """A Holdfast of one's own for a test: a working directory, four parties, a running server, and clients over real mTLS."""
 import atexit
 import base64
+import contextlib
 import copy
 import hashlib
 import http.client
@@ -23,6 +24,7 @@ SHARED = pathlib.Path(os.environ.get("HOLDFAST_SHARED_DATA", ROOT.parent / "shar
 SIGNERS = ("bytedance", "oracle", "treasury")
 TRUST_DOMAIN = "holdfast.example"
 HANG_SECONDS = 300  # what takes longer hangs, on a slow disk and a busy machine too
+RESETS = (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError)  # OpenSSL can report a reset as its own error.
 # (module (memory (export "memory") 1) (func (export "_start")))
 SMALLEST_MODULE = bytes.fromhex("0061736d01000000010401600000030201000503010001071302066d656d6f72790200065f73746172740000"
                                 "0a040102000b")
@@ -52,6 +54,14 @@ class Client:
         self.host, self.port, self.context, self.connection = parts.hostname, parts.port, context, None
 
     def call(self, method, path, body=None, headers=None, retry=True):
+        # The server resets the connections of a caller that has lost its access. Each of its threads does so at its own next tick, so a
+        # new connection can be reset again.
+        for _ in range(max(os.cpu_count(), 2) if retry else 0):
+            with contextlib.suppress(*RESETS):
+                return self.call_once(method, path, body, headers)
+        return self.call_once(method, path, body, headers)
+
+    def call_once(self, method, path, body, headers):
         if self.connection is None:
             self.connection = (
                 http.client.HTTPSConnection(self.host, self.port, context=self.context, timeout=HANG_SECONDS)
@@ -62,11 +72,9 @@ class Client:
             self.connection.request(method, path, body=body, headers=headers or {})
             response = self.connection.getresponse()
             return Answer(response.status, response.headers, response.read())
-        except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
+        except RESETS:
             self.close()
-            if not retry:
-                raise
-            return self.call(method, path, body, headers, retry=False)
+            raise
 
     def close(self):
         if self.connection is not None:

@@ -15,7 +15,6 @@ import pytest
 
 from holdfast import Client, Holdfast, run
 from media import TUS, Media, content, download_path, stored_files, upload_path, with_media
-from reconnecting import ReconnectingClient
 from test_social_lifecycle import back_up
 from transfers import LARGE_BYTES, OpenUpload, SlowDownload, StalledDownload
 
@@ -53,7 +52,7 @@ class Site(Holdfast):
         return self
 
     def client(self, profile: str | None = None) -> Client:
-        self.clients.append(ReconnectingClient(self.url, self.context(profile)))
+        self.clients.append(Client(self.url, self.context(profile)))
         return self.clients[-1]
 
     def stop(self) -> int:

@@ -9,7 +9,6 @@ import subprocess
 from typing import NamedTuple
 
 from holdfast import HANG_SECONDS, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
-from reconnecting import ReconnectingClient
 
 from . import linked
 from .activity import GATEWAY, Activity
@@ -118,7 +117,7 @@ class Search:
         server.adopt(edit=lambda _: world.text())
         run("key", "certificate", "--party", OUTSIDER, "--dir", server.dir, "-o", server.dir / "clients" / OUTSIDER)
         contexts = {**{party: server.context(party) for party in PARTIES}, ANONYMOUS: server.context()}
-        self.clients = {party: ReconnectingClient(server.url, context) for party, context in contexts.items()}
+        self.clients = {party: Client(server.url, context) for party, context in contexts.items()}
         self.prepare_documents()
         if "workloads" in world.document:
             self.activity = Activity(self)

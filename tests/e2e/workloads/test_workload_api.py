@@ -12,7 +12,6 @@ import pytest
 
 from holdfast import Client, Holdfast, disclose, run
 from leaks.routes import documented_operations
-from reconnecting import ReconnectingClient
 from test_sign_in import OWN, Browser, link
 from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
 
@@ -49,7 +48,7 @@ class Site(Holdfast):
         self.adopted = True
 
     def client(self, profile=None):
-        self.clients.append(ReconnectingClient(self.url, self.context(profile)))
+        self.clients.append(Client(self.url, self.context(profile)))
         return self.clients[-1]
 
     def stop(self):

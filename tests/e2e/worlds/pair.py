@@ -8,9 +8,8 @@ import sys
 import time
 import urllib.parse
 
-from holdfast import BINARY, ROOT, SIGNERS, run
+from holdfast import BINARY, ROOT, SIGNERS, Client, run
 from leaks.routes import documented_operations
-from reconnecting import ReconnectingClient
 
 from .agreement import (DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, add_staff, extend,
                         make_versions, text_of)
@@ -38,7 +37,7 @@ class World(campaign.Server):
     def running(self):
         self.start()
         try:
-            self.clients = {party: ReconnectingClient(self.url, self.context(party)) for party in (PARTY, DEPOSITOR, TRUSTEE, OVERSEER)}
+            self.clients = {party: Client(self.url, self.context(party)) for party in (PARTY, DEPOSITOR, TRUSTEE, OVERSEER)}
             yield
         finally:
             for client in self.clients.values():
