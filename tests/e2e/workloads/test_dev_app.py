@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 import socket
 import ssl
@@ -103,7 +104,6 @@ def filled(line):
 
 
 def own_port():
-    """Tests that run side by side would compete for the default port."""
     with socket.create_server(("127.0.0.1", 0)) as free:
         return f"--publish=web=127.0.0.1:{free.getsockname()[1]}"
 
@@ -194,6 +194,14 @@ def test_a_first_start_that_cannot_work_ends_with_its_reason(project):
         with DevApp(project, "workload.yaml", option) as dev:
             dev.line(code)
             assert dev.process.wait(HANG_SECONDS) == 2 and not list(dev.temporary.iterdir())
+
+
+def test_several_that_start_at_once_choose_different_ports(project):
+    folders = [shutil.copytree(project, project / name, ignore=shutil.ignore_patterns("app-*")) for name in ("app-1", "app-2", "app-3")]
+    with contextlib.ExitStack() as stack:
+        started = [stack.enter_context(DevApp(folder, "workload.yaml", "--json")) for folder in folders]
+        for ready in [dev.event("ready") for dev in started]:
+            assert page(ready["ports"]["web"], ready["directory"]) == "hello\n"
 
 
 def test_a_real_gateway_has_no_dev_mode(tmp_path):

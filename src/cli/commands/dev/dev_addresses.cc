@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 #include <netinet/in.h>
+#include <sys/un.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 
 #include "agreement/syntax/spelling.h"
@@ -127,12 +129,23 @@ Result<DevAddresses> DevAddresses::create(const std::vector<std::string>& publis
   return out;
 }
 
+bool DevAddresses::claim(std::uint16_t port) {
+  // An abstract socket belongs to the network namespace, as the port does, and ends with its process: see unix(7).
+  Descriptor marker(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_un name{AF_UNIX, {}};
+  fmt::format("holdfast-dev-port-{}", port).copy(&name.sun_path[1], sizeof name.sun_path - 1);
+  if (::bind(marker.get(), reinterpret_cast<const sockaddr*>(&name), sizeof name) != 0) return errno != EADDRINUSE;
+  claims_.push_back(std::move(marker));
+  return true;
+}
+
 workload::ListenAddress DevAddresses::choose(const std::string& name, std::uint16_t preferred,
                                              std::uint16_t others_from) {
   if (chosen_.contains(name)) return chosen_.at(name);
   workload::ListenAddress out{IpAddress::from_v4(INADDR_LOOPBACK), preferred};
   const auto has_it = [&out](const auto& each) { return each.second.port == out.port; };
-  while (others_from != 0 && (std::ranges::any_of(chosen_, has_it) || !is_port_free(out.address, out.port)))
+  while (others_from != 0 &&
+         (std::ranges::any_of(chosen_, has_it) || !is_port_free(out.address, out.port) || !claim(out.port)))
     out.port = others_from++;
   return chosen_[name] = out;
 }

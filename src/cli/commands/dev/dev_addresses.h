@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agreement/plan.h"
+#include "base/descriptor.h"
 #include "workdir/workdir.h"
 #include "workload/client/workload_file.h"
 #include "workload/gateway/options.h"
@@ -29,10 +30,13 @@ class DevAddresses {
   Result<Layout> assign(const WorkDir& dir, const agreement::Workload& declared, const workload::WorkloadFile& file);
 
  private:
+  /// False if another `dev` has chosen the port. Its gateway may not listen there yet, or may be restarting.
+  bool claim(std::uint16_t port);
   workload::ListenAddress choose(const std::string& name, std::uint16_t preferred, std::uint16_t others_from);
   Result<void> assign_databases(const WorkDir& dir, const workload::WorkloadFile& file, Layout& out);
 
   std::map<std::string, workload::ListenAddress> chosen_;
+  std::vector<Descriptor> claims_;
 };
 
 }  // namespace holdfast::cli
