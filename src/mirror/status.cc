@@ -145,6 +145,13 @@ std::string request_path(const std::string& folder, std::string_view name) {
   return fmt::format("{}/{}.request", folder, name);
 }
 
+/// The mirror checks once for this request, and a feed that polls may then rest for long. A caller accepts only a check
+/// that is later than its own time, so that millisecond must be over.
+Result<void> request_refresh(const std::string& folder) {
+  std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  return replace_file(request_path(folder, "refresh"), "", 0644, true);
+}
+
 /// Removes the request, so that it cannot apply to a later pause.
 std::optional<std::int64_t> take_request(const std::string& folder, std::string_view name) {
   const std::string path = request_path(folder, name);
@@ -275,7 +282,7 @@ std::vector<std::string> erasure_failures(State& state) {
 Result<void> request_confirmation(const std::string& folder, const std::string& pause, std::int64_t count) {
   if (describe_pause(pause).empty()) return {};
   HF_CHECK(replace_file(request_path(folder, pause), std::to_string(count), 0644, true));
-  return replace_file(request_path(folder, "refresh"), "", 0644, true);
+  return request_refresh(folder);
 }
 
 Result<Descriptor> lock_folder(const std::string& folder) {
@@ -433,7 +440,7 @@ Result<json::object> read_status(const std::string& folder) {
 Result<json::object> await_status(const std::string& folder, UnixMillis deadline) {
   HF_CHECK(read_status(folder));
   const UnixMillis asked = now();
-  HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+  HF_CHECK(request_refresh(folder));
   for (;; std::this_thread::sleep_for(kStatusPoll)) {
     const bool is_taken = ::access(request_path(folder, "refresh").c_str(), F_OK) != 0;
     HF_TRY(json::object status, read_status(folder));
@@ -489,7 +496,7 @@ Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadli
   HF_CHECK(read_status(folder));
   const std::string path = saved_path(folder);
   HF_CHECK(replace_file(request_path(folder, "save"), std::to_string(now()), 0644, true));
-  HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+  HF_CHECK(request_refresh(folder));
   for (;; std::this_thread::sleep_for(kStatusPoll)) {
     // While the request waits, a copy can only be an earlier one.
     if (Descriptor copy = is_save_asked(folder) ? Descriptor() : open_plain(path, O_RDONLY)) {
@@ -539,7 +546,7 @@ Result<void> confirm_pause(const std::string& folder, const std::string& pause, 
 Result<void> request_repair(const std::string& folder) {
   HF_CHECK(read_status(folder));
   HF_CHECK(replace_file(request_path(folder, "repair"), "", 0644, true));
-  return replace_file(request_path(folder, "refresh"), "", 0644, true);
+  return request_refresh(folder);
 }
 
 }  // namespace holdfast::mirror
