@@ -51,7 +51,7 @@ test("the second sees what waits before signing in, then exactly what was signed
   await dialog(page).getByText("Suspension in effect").waitFor();
   await dialog(page).getByRole("button", { name: "Close" }).last().click();
   await stopped(page).getByText(/by order of oracle and treasury/).waitFor();
-  assert.equal(await waiting(page).count(), 0);
+  await waiting(page).waitFor({ state: "detached" }); // The browser fires the dialog's close event some time after the click.
   await assert.rejects(disclose("support"), /party\.suspended/);
   assert.deepEqual(said, []);
 }));
