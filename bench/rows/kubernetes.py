@@ -119,7 +119,7 @@ class Site:
             for sink, target, rate in zip((self.sink, other_sink), (self.target, (NGINX_ADDRESS, nginx.port)), rates):
                 received = sink()["bytes"]
                 sent = self.sender("bulk", *target, self.bench.seconds / 2)
-                assert sink()["bytes"] - received == sent["bytes"], "the sink did not receive every byte"
+                assert sink()["bytes"] - received == sent["bytes"], f"the sink did not receive every byte through {target}"
                 rate.append(sent["bytes"] / sent["seconds"] / 1e6)
         self.pin_gateway(os.sched_getaffinity(0))
         self.bench.table.row("kubernetes_bulk", "bulk transfer from a pod, one core", "MB/s", rates[0],

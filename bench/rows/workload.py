@@ -33,10 +33,12 @@ class NginxStream(Nginx):  # type: ignore[misc]
         super().__init__(folder, None, None, b"", SERVER_CORE)
 
     def config(self, folder: pathlib.Path, *_: object) -> str:
+        # Without proxy_half_close, nginx closes the sender's connection before the sink has read the last bytes.
         return f"""load_module /usr/lib/nginx/modules/ngx_stream_module.so;
 daemon off; user root; worker_processes 1; pid {folder}/pid;
 events {{}}
-stream {{ server {{ listen 127.0.0.1:{self.port}; proxy_pass {SINK_ADDRESS}:{self.upstream_port}; proxy_buffer_size 256k; }} }}
+stream {{ proxy_half_close on;
+          server {{ listen 127.0.0.1:{self.port}; proxy_pass {SINK_ADDRESS}:{self.upstream_port}; proxy_buffer_size 256k; }} }}
 """
 
 
@@ -132,7 +134,7 @@ class Gateway:
             for (sender, target, cpu), rate, cost in zip(relays, rates, costs):
                 received, used = self.at_sink("bytes"), cpu()
                 sent = sender("bulk", *target, self.bench.seconds / 2)
-                assert self.at_sink("bytes") - received == sent["bytes"], "the sink did not receive every byte"
+                assert self.at_sink("bytes") - received == sent["bytes"], f"the sink did not receive every byte through {target}"
                 rate.append(sent["bytes"] / sent["seconds"] / 1e6)
                 cost.append((cpu() - used) * 1e12 / sent["bytes"])
         peer = "nginx stream, one worker, 256 KiB buffer"
