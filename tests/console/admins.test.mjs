@@ -6,6 +6,8 @@ import { showAll, showsWholeExport } from "./my-data-page.mjs";
 import { callAs, given, looksGood } from "./visitor.mjs";
 import { check, chooseKey, go, picture, row } from "./workload-pages.mjs";
 
+const UNTICKETED = "An account was found with administrator’s rights in “site”, but no ticket";
+
 let round = "";
 /** Plays a mirror whose app has these administrators. The server trusts a report only if it answers an earlier response. */
 async function reportRights(...holders) {
@@ -79,15 +81,21 @@ check(
   },
 );
 
-check("the overseer learns of the open ticket, and of rights without one", { as: "party:treasury" }, async (page) => {
+check("the list of entries opens with those that are newer than the page", {}, async (page) => {
+  await page.locator(".checked").waitFor();
   await reportRights("7", "12", "13");
   await reportRights("7", "12");
+  await go(page, "#/evidence?kind=workload.rights");
+  await page.getByText(UNTICKETED).waitFor();
+});
+
+check("the overseer learns of the open ticket, and of rights without one", { as: "party:treasury" }, async (page) => {
   await page.locator("[data-kind='staff.admitted']").getByRole("link", { name: "See the tickets" }).waitFor();
   const finding = page.locator("[data-kind='staff.unticketed']");
   await finding.getByText("An administrator had no ticket").waitFor();
   await picture(page, "findings");
   await finding.getByRole("link", { name: "See the administrators’ entries" }).click();
-  await page.getByText("An account was found with administrator’s rights in “site”, but no ticket").waitFor();
+  await page.getByText(UNTICKETED).waitFor();
   await go(page, "#/evidence?check=1");
   await page.locator(".verdict.good").waitFor();
 });

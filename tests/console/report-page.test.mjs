@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { isGood, visit } from "./visitor.mjs";
+import { callAs, isGood, server, visit } from "./visitor.mjs";
 
 const saved = async (page, name) => {
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name }).click()]);
@@ -40,3 +40,21 @@ test("printed, only the report is on the paper", () => visit(async (page) => {
   await page.emulateMedia({ media: "print" });
   assert.deepEqual(await page.locator("header, footer, .tools, .skip").evaluateAll((all) => all.filter((one) => one.checkVisibility()).length), 0);
 }, { path: "#/report", colorScheme: "dark" }));
+
+test("it starts at the newest checkpoint, and names that checkpoint while the log grows", () => visit(async (page) => {
+  const addEntry = async () => {
+    await callAs("bytedance", "/v1/flows/support/subjects/u-2", "GET");
+    return Number((await (await fetch(`${server.url}log/checkpoint`)).text()).split("\n")[1]);
+  };
+  const named = async () => JSON.parse(await saved(page, "Save as JSON")).evidence;
+  await page.waitForSelector(".checked");
+  const before = await addEntry();
+  await page.evaluate("location.hash = '#/report'");
+  const counted = await named();
+  assert.ok(counted.size >= before);
+  const later = await addEntry();
+  await page.evaluate("dispatchEvent(new Event('online'))");
+  await page.waitForFunction((size) => JSON.parse(localStorage.getItem("holdfast.seen")).size >= size, later);
+  assert.ok((await saved(page, "Save as HTML")).includes(counted.root));
+  assert.deepEqual(await named(), counted);
+}));

@@ -5,7 +5,7 @@ import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
 import { gapsOfVersions, trusteeOf } from "../agreement/succession";
 import type { Adoption, DeclaredGap, Passage, ReplacedKey, Restore } from "./api";
-import { hexOfHash as hex } from "./bytes";
+import { hexOfHash as hex, toHex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
 import { rehearserOf } from "./custody-rules";
 import { handoverOf, keyOf, type Learned, learnedBy, learnedByLinks, placeOf } from "./disclosed";
@@ -629,6 +629,8 @@ export class Reporter {
 }
 
 export interface Made {
+  /** The checkpoint that was counted. The log can have grown since. */
+  evidence: { origin: string; size: number; root: string; key: string };
   told: Told;
   /** Entries that are not as signed, and were left out. */
   forged: number[];
@@ -705,7 +707,8 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const now = newest ? Date.parse(newest.at) : 0, uncounted = await findUncountedAdministrators(log, adoptions, since, to);
   const ofStaff = { tickets: staff.describe(await tickets.after(since, reasonOf), now), ...(uncounted.length > 0 && { uncounted_administrators: uncounted }),
                     ...(staff.checks.length > 0 && { rights_checks: staff.checks }) };
+  const { origin, root } = log.tree.checkpoint;
   return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), ...ofStaff }, forged, restores, gaps, holders,
-           staffAccess: staff.access(uncounted, now),
+           staffAccess: staff.access(uncounted, now), evidence: { origin, size: log.size, root: toHex(root), key: log.key.text },
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import type { Filter, Trouble } from "../log/api";
 import { ask } from "../log/client";
@@ -11,32 +11,31 @@ const KEPT = 200;
 
 /** Entries by their index, fetched as they come into sight: undefined until then, null for one that was changed. */
 export function useEntries(size: number): { get: (index: number) => string | null | undefined; need: (indexes: number[]) => void } {
-  const pieces = useRef(new Map<number, (string | null)[] | "asked">());
+  // The last piece grows with the log. Each size has its own map, so that a late response cannot store a piece that is too short.
+  const pieces = useMemo(() => new Map<number, (string | null)[] | "asked">(), [size]);
   const timer = useRef(0);
   const [, redraw] = useState(0);
-  // The last piece grows with the log.
-  useEffect(() => pieces.current.clear(), [size]);
   useEffect(() => () => clearTimeout(timer.current), []);
   const get = (index: number): string | null | undefined => {
-    const piece = pieces.current.get(Math.floor(index / PIECE));
+    const piece = pieces.get(Math.floor(index / PIECE));
     return piece === "asked" ? undefined : piece?.[index % PIECE];
   };
   const need = (indexes: number[]): void => {
     clearTimeout(timer.current);
     timer.current = setTimeout(() => {
       for (const number of new Set(indexes.map((index) => Math.floor(index / PIECE)))) {
-        if (pieces.current.has(number)) continue;
-        pieces.current.set(number, "asked");
-        const [oldest] = pieces.current.keys();
-        if (pieces.current.size > KEPT && oldest !== undefined) pieces.current.delete(oldest);
+        if (pieces.has(number)) continue;
+        pieces.set(number, "asked");
+        const [oldest] = pieces.keys();
+        if (pieces.size > KEPT && oldest !== undefined) pieces.delete(oldest);
         const from = number * PIECE;
         ask("entries", { from, to: Math.min(from + PIECE, size) }).then(
           (entries) => {
-            pieces.current.set(number, entries);
+            pieces.set(number, entries);
             const forged = entries.indexOf(null);
             if (forged >= 0) tellForged(from + forged);
           },
-          () => void pieces.current.delete(number),
+          () => void pieces.delete(number),
         ).finally(() => redraw((count) => count + 1));
       }
     }, PAUSE_MS) as unknown as number;

@@ -168,7 +168,7 @@ function Entries({ log }: { log: Open }): VNode {
 export function Evidence(): VNode {
   const { t } = useWords();
   return (
-    <WithLog title={t.evidence.title}>
+    <WithLog title={t.evidence.title} refreshFirst>
       {(log) => (
         <>
           <h1>{t.evidence.title}</h1>

@@ -1,7 +1,8 @@
 import type { ComponentChildren, VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
 
 import type { Trouble } from "../log/api";
-import { forgetLog, linkTo, type Open, refresh, useLog, useWords } from "../state";
+import { forgetLog, linkTo, type LogState, type Open, refresh, useLog, useWords } from "../state";
 import { Manual } from "./command";
 import { plain } from "./plain";
 
@@ -46,9 +47,19 @@ export function NoAgreement({ title, text }: { title?: string; text?: string }):
   );
 }
 
+interface WithLogProperties {
+  title?: string;
+  /** A page that stands still while the log grows must start at the newest checkpoint. The last poll can be older than a finding. */
+  refreshFirst?: boolean;
+  children: (log: Open) => ComponentChildren;
+}
+
 /** Shows its children once there is a log with an agreement in it, and till then what is in the way, under the page's title if that is known. */
-export function WithLog({ title, children }: { title?: string; children: (log: Open) => ComponentChildren }): VNode {
-  const log = useLog();
+export function WithLog({ title, refreshFirst, children }: WithLogProperties): VNode {
+  const known = useLog();
+  const [isStale, setStale] = useState(Boolean(refreshFirst) && known.phase === "open");
+  useEffect(() => void (isStale && refresh().then(() => setStale(false))), []);
+  const log: LogState = isStale ? { phase: "opening" } : known;
   switch (log.phase) {
     case "opening":
       return <>{title && <h1>{title}</h1>}<Busy /></>;

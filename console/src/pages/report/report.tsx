@@ -175,7 +175,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 /** A party is listed once for each place in which an agreement had it. */
 const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
   const t = common.report, country = useCountry();
   const { rights } = told, erasures = rights.erasures ?? [];
@@ -306,9 +306,9 @@ function Whole({ told, forged, unrevealed, restores, gaps, holders, traffic, sta
 
       <h2>{t.evidence}</h2>
       <dl class="facts">
-        <div><dt>{t.origin}</dt><dd><code>{plain(log.opened.origin)}</code></dd></div>
-        <div><dt>{t.root}</dt><dd><code>{log.opened.root}</code> {t.size(number(log.opened.size))}</dd></div>
-        <div><dt>{t.key}</dt><dd><code>{plain(log.opened.key)}</code></dd></div>
+        <div><dt>{t.origin}</dt><dd><code>{plain(evidence.origin)}</code></dd></div>
+        <div><dt>{t.root}</dt><dd><code>{evidence.root}</code> {t.size(number(evidence.size))}</dd></div>
+        <div><dt>{t.key}</dt><dd><code>{plain(evidence.key)}</code></dd></div>
       </dl>
       <p class="soft">{t.left} <HowTo page="oversee/report" line={`holdfast report ${new URL("./log", document.baseURI).href} --from ${isoDay(since)} --to ${isoDay(until - 1)} --party KEY …`} /></p>
     </>
@@ -336,8 +336,7 @@ function Made({ log }: { log: Open }): VNode {
   const name = `${from}-${to}`;
   const saveJson = (): void => {
     if (!value) return;
-    const { opened } = log;
-    save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: { origin: opened.origin, size: opened.size, root: opened.root, key: opened.key },
+    save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: value.evidence,
                                                               forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, gaps: value.gaps, ...value.told,
                                                               ...(value.traffic.length > 0 && { workload_traffic: value.traffic.map(trafficToJson) }) }, null, 1));
   };
@@ -368,5 +367,5 @@ function Made({ log }: { log: Open }): VNode {
 }
 
 export default function Report(): VNode {
-  return <WithLog>{(log) => <Made log={log} />}</WithLog>;
+  return <WithLog refreshFirst>{(log) => <Made log={log} />}</WithLog>;
 }
