@@ -3,10 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { fullTest } from "./level.mjs";
-import { callAs, hurry, visit } from "./visitor.mjs";
+import { disclose, hurry, visit } from "./visitor.mjs";
 
 const STREAM = "**/console-api/log-size";
-const disclose = () => callAs("bytedance", "/v1/flows/support/subjects/u-2", "GET");
 /** How many releases the picture tells of. */
 const count = (page) => page.locator(".picture a").filter({ hasText: /^support/ }).textContent().then((text) => Number(/(\d+) releases?/.exec(text)[1]));
 const comes = (page, releases) => page.locator(".picture a").filter({ hasText: new RegExp(`^support ${releases} releases`) }).waitFor();

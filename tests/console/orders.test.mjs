@@ -4,10 +4,9 @@ import { join } from "node:path";
 import { test } from "node:test";
 
 import { fullTest, IS_FULL } from "./level.mjs";
-import { callAs, given, isGood, visit } from "./visitor.mjs";
+import { callAs, disclose, given, isGood, visit } from "./visitor.mjs";
 
 const key = join(given.folder, "treasury.key");
-const disclose = () => callAs("bytedance", "/v1/flows/support/subjects/u-2", "GET");
 const panel = (page) => page.getByRole("region", { name: "Suspensions" });
 
 async function sign(page, button, own = key) {

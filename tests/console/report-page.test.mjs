@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { callAs, isGood, server, visit } from "./visitor.mjs";
+import { disclose, isGood, server, visit } from "./visitor.mjs";
 
 const saved = async (page, name) => {
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name }).click()]);
@@ -43,7 +43,7 @@ test("printed, only the report is on the paper", () => visit(async (page) => {
 
 test("it starts at the newest checkpoint, and names that checkpoint while the log grows", () => visit(async (page) => {
   const addEntry = async () => {
-    await callAs("bytedance", "/v1/flows/support/subjects/u-2", "GET");
+    await disclose();
     return Number((await (await fetch(`${server.url}log/checkpoint`)).text()).split("\n")[1]);
   };
   const named = async () => JSON.parse(await saved(page, "Save as JSON")).evidence;

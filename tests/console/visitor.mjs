@@ -25,6 +25,8 @@ export const callAs = (party, path, method = "POST", headers = {}, sent = "") =>
     else reject(new Error(body));
   }).on("error", reject).end(sent);
 });
+/** Has the operator read one person through a flow, which adds an entry to the log. */
+export const disclose = () => callAs("bytedance", "/v1/flows/support/subjects/u-2", "GET");
 /** The address to sign in at. */
 export const server = {
   url: given.console,

@@ -325,11 +325,10 @@ function Made({ log }: { log: Open }): VNode {
   const from = route.get("from") || `${year}-01-01`, to = route.get("to") || `${year}-12-31`;
   const since = Date.parse(from), until = Date.parse(to) + DAY;
   const [done, setDone] = useState({ done: 0, all: 0 });
-  // It stays as it was made, also while the log grows.
-  const size = useRef(log);
-  if (size.current.opened.version !== log.opened.version || size.current.opened.isAudited !== log.opened.isAudited) size.current = log;
   const areDays = isDay(from) && isDay(to), isPeriod = areDays && since < until;
-  const { value, trouble } = useAnswer((signal) => (isPeriod ? ask("report", { since, until }, setDone, signal) : Promise.resolve(undefined)), [since, until, size.current]);
+  // The report stays as it was made while the log grows, so the log's size is not a key.
+  const { version, isAudited } = log.opened;
+  const { value, trouble } = useAnswer((signal) => (isPeriod ? ask("report", { since, until }, setDone, signal) : Promise.resolve(undefined)), [since, until, version, isAudited]);
   const go = (first: string, last: string): void => replaceRoute("report", { from: first, to: last, country });
   const show = (first: string, last: string): void => { location.hash = linkTo("report", { from: first, to: last, country }); }; // a step that the browser can take back
   const month = isoDay(newest).slice(0, 7), monthEnd = isoDay(Date.UTC(year, new Date(newest).getUTCMonth() + 1, 0));
