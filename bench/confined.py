@@ -16,6 +16,8 @@ class Confined:
         parties = "  confined-us: {role: recipient, country: US, operated-by: oracle}\n  sink: {role: recipient, country: US}\n"
         closed = f", staff-paths: [{staff_paths}]" if staff_paths else ""
         https = f", https: {{hosts: [{https_host}]{closed}}}" if https_host else ""
+        if "staff:" not in terms:
+            terms += "    staff: {to: [oracle], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}\n"
         # The agreement of the tests ends with the section `changes`.
         ending = ("  suspend: {signed-by: overseer}\nauditors: [treasury]\n"
                   f"workloads:\n  {name}:\n    runs-as: confined-us\n{terms}"

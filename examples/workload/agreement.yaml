@@ -38,8 +38,8 @@ workloads:
     # Django's superuser has powers only below /admin, which the public port closes. That makes `rights: none` true.
     staff: {to: [help-us], use: essential.service.operations.support, approved-by: trustee, for-at-most: 8h, rights: none}
     ports:
-      web:  {port: 8000, to: subjects, limit: 100MiB per address and hour, https: {hosts: [site.localhost], staff-paths: [/admin]}}
-      desk: {port: 8000, to: staff,    limit: 100MiB per address and hour, https: {hosts: [desk.localhost]}}
+      web:  {port: 8000, to: subjects, limit: 100MiB per address and hour, https: {hosts: [site.localhost], isolated: true, staff-paths: [/admin]}}
+      desk: {port: 8000, to: staff,    limit: 100MiB per address and hour, https: {hosts: [desk.localhost], isolated: true}}
 
 flows:
   support:

@@ -89,18 +89,20 @@ void read_data_terms(const Node& root, const Terms& terms, Draft& draft) {
   read_mail_sign_in(root, draft);
   if (const Node* node = terms.optional("under")) read_under(*node, draft);
   if (const Node* node = terms.optional("prohibitions")) read_prohibitions(*node, draft);
+  if (const Node* node = terms.optional("waivers")) read_waivers(*node, draft);
 }
 
 void read_document(const Node& root, Draft& draft) {
   const Terms terms(root, "an agreement",
                     {"holdfast", "agreement", "version", "until", "subjects", "log", "auditors", "witnesses", "parties",
                      "collections", "flows", "workloads", "under", "prohibitions", "categories", "uses", "changes",
-                     "escrow", "gap"},
+                     "escrow", "gap", "waivers"},
                     draft.findings);
   if (!terms.is_map()) return;
   read_head(terms, draft);
   read_taxonomies(root, draft);
-  if (const Node* node = terms.required("parties", "the parties to the agreement")) read_parties(*node, draft);
+  if (const Node* node = terms.required("parties", "the parties to the agreement"))
+    read_parties(*node, terms.optional("subjects"), draft);
   if (const Node* node = terms.required("subjects", "the subjects' country, such as {country: US}"))
     read_subjects(*node, draft);
   if (const Node* node = terms.optional("log")) read_log(*node, draft);

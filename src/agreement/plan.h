@@ -140,6 +140,7 @@ struct Field {
   std::optional<FindBy> find_by{};              ///< of a collection with one record a subject
   std::shared_ptr<const Conversion> convert{};  ///< null: the types say it all
   OnErasure on_erasure = OnErasure::remove;     ///< of a reference
+  bool sees_all = false;                        ///< of a reference: `sees: all` states that nothing is withheld
   bool is_set = false;                          ///< of a file: a ZIP archive, whose members a link serves
   DisplayName display_name{};
   bool is_reference() const { return type == FieldType::subject; }
@@ -599,6 +600,7 @@ struct Channel {
     mailed_code,      ///< a party that writes the address or carries the mail can sign in to the person's My data
     browser_origin,   ///< a port's pages can send everything that the workload holds to the party behind an origin
     workload_staff,   ///< a party's staff administer a workload's app under a ticket
+    administrators,   ///< the operator administers a workload's app without tickets, under a waiver of `staff`
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -620,6 +622,18 @@ struct Objection {
   std::uint32_t revision = kRulesRevision;  ///< from which on it prevents an adoption
   Finding finding;
 };
+
+/// A protection that the parties do without, in words that they sign (checks/decisions.h).
+struct Waiver {
+  enum class Of : std::uint8_t { auditors, staff, isolated, erase_within, newest_rules };
+  Of of = Of::auditors;
+  std::string target;  ///< the name of the workload, flow or rule pack; empty for `auditors`
+  std::string reason;
+  std::uint32_t line = 0;
+};
+
+/// How long the id of an erased person is refused, unless the agreement has `remember-erased`.
+inline constexpr std::chrono::seconds kRememberErased = std::chrono::days(365);
 
 /// Where the thing of a name stands: found in the same time among four and among a thousand.
 class NameIndex {
@@ -680,6 +694,10 @@ struct Plan {
   std::uint32_t auditors_line = 0;
   std::vector<Channel> channels;      ///< every way in which anybody learns something about a person
   std::vector<Objection> objections;  ///< only in a plan from `check_adopted`
+  std::vector<Waiver> waivers;        ///< one for each thing that lacks its protection
+  std::vector<Finding> idle_waivers;  ///< entries of `waivers` that cover nothing
+  std::vector<Finding> blanks;        ///< a draft's empty countries, for which that of the subjects stands in
+  std::chrono::seconds remember_erased = kRememberErased;
   std::vector<PartyIndex> served_by;  ///< who may pass on a subject's requests (export, erase, restrict)
   std::optional<VerifierKey> log;     ///< the evidence log's key, if the document pins one
   std::optional<MirroredBy> mirrored_by;

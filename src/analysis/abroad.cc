@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/checks/spread.h"
 #include "analysis/browser_border.h"
 
@@ -60,6 +61,7 @@ void Exposure::add(const agreement::Plan& plan) {
                             further[to].empty() ? "" : "; may pass data on to ", fmt::join(further[to], ", "),
                             describe(plan, channel)));
   }
+  for (const agreement::Waiver& waiver : plan.waivers) waivers.insert(describe(waiver));
   for (const agreement::Workload& workload : plan.workloads) {
     if (has_uncounted_administrators(workload))
       administered[workload.name] = std::max(administered[workload.name], plan.version);

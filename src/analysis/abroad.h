@@ -26,6 +26,8 @@ struct Exposure {
   /// The workloads whose administrators could read data without a ticket, each with the last version that let them.
   std::map<std::string, std::uint32_t> administered;
 
+  Names waivers;  ///< a sentence for each
+
   void add(const agreement::Plan& plan);
 };
 

@@ -60,6 +60,9 @@ std::string workload_way_name(const Plan& plan, const Channel& channel) {
   if (channel.kind == Channel::Kind::workload_staff) {
     return fmt::format("administering workload '{}' under a ticket", workload.name);
   }
+  if (channel.kind == Channel::Kind::administrators) {
+    return fmt::format("administering workload '{}' without a ticket", workload.name);
+  }
   if (channel.kind == Channel::Kind::workload_status) {
     return fmt::format("the status words of workload '{}'", workload.name);
   }

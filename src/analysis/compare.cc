@@ -9,8 +9,10 @@
 #include <tuple>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/span.h"
 #include "agreement/taxonomy.h"
+#include "analysis/abroad.h"
 #include "analysis/answers.h"
 #include "analysis/compare_channels.h"
 #include "analysis/compare_flows.h"
@@ -79,6 +81,18 @@ bool is_within_collected(const Reach& reach, const Cell& cell, const Reach& othe
   });
 }
 
+/// True if the cell comes from administering a workload whose administrators needed no ticket in `other`, or need
+/// none here. They could read the same data either way, so one line about `staff` stands for all such cells.
+bool is_from_changed_staff_term(const Reach& reach, const Cell& cell, const Reach& other) {
+  const Channel& channel = *reach.sources[cell.source].channel;
+  if (channel.kind != Channel::Kind::workload_staff && channel.kind != Channel::Kind::administrators) return false;
+  const Workload& workload = reach.plan->workloads[channel.workload.value_or(0)];
+  const Workload* const same = other.plan->find_workload(workload.name);
+  if (!same) return false;
+  if (channel.kind == Channel::Kind::workload_staff) return has_uncounted_administrators(*same);
+  return !find_waiver(*other.plan, Waiver::Of::staff, workload.name);
+}
+
 void compare_cells(const Reach& before, const Reach& after, std::vector<Change>& out) {
   const Cells was = cells_of(before), now = cells_of(after);
   for (const auto& [key, cell] : now) {
@@ -87,7 +101,7 @@ void compare_cells(const Reach& before, const Reach& after, std::vector<Change>&
       compare_both(before, *old->second, after, *cell, out);
       continue;
     }
-    if (is_within_collected(after, *cell, before)) continue;
+    if (is_within_collected(after, *cell, before) || is_from_changed_staff_term(after, *cell, before)) continue;
     out.push_back(change_of_cell(Kind::opens, after, *cell,
                                  fmt::format("{} reaches {} {}, {}", cell->category, place(after, *cell),
                                              as_form(after.sources[cell->source]), use_text(cell->use)),
@@ -95,6 +109,7 @@ void compare_cells(const Reach& before, const Reach& after, std::vector<Change>&
   }
   for (const auto& [key, cell] : was) {
     if (now.contains(key) || is_within_collected(before, *cell, after)) continue;
+    if (is_from_changed_staff_term(before, *cell, after)) continue;
     out.push_back(change_of_cell(Kind::closes, before, *cell,
                                  fmt::format("{} no longer reaches {} {}, {}", cell->category, place(before, *cell),
                                              as_form(before.sources[cell->source]), use_text(cell->use)),

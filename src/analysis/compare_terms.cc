@@ -10,7 +10,9 @@
 #include "agreement/form.h"
 #include "agreement/span.h"
 #include "analysis/compare_data_model.h"
+#include "agreement/checks/decisions.h"
 #include "analysis/danger.h"
+#include "analysis/preview.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -104,8 +106,14 @@ void compare_fields(const Collection& old, const Collection& collection, std::ve
   }
   for (const Field& field : collection.fields) {
     const auto was = std::ranges::find(old.fields, field.name, &Field::name);
-    if (was == old.fields.end()) continue;
     const std::string name = collection.name + "." + field.name;
+    if (was == old.fields.end()) {
+      out.push_back(term(Kind::loosens,
+                         fmt::format("the trustee newly stores {} ({}), for {}", name, field.category,
+                                     agreement::span_text(collection.keep)),
+                         field.line, 0));
+      continue;
+    }
     if (was->category != field.category) {
       out.push_back(unbound(Kind::alters, fmt::format("{} has the category {}; before: {}", name, field.category, was->category),
                             field.line, was->line));
@@ -142,7 +150,11 @@ void compare_collections(const Plan& before, const Plan& after, std::vector<Chan
   for (const Collection& collection : after.collections) {
     const auto index = before.find_collection(collection.name);
     compare_data_model(index ? before.collections[*index] : Collection(), collection, out);
-    if (!index) continue;
+    if (!index) {
+      out.push_back(term(Kind::loosens, "the trustee newly stores " + describe_stored(after, collection),
+                         collection.line, 0));
+      continue;
+    }
     const Collection& old = before.collections[*index];
     compare_fields(old, collection, out);
     if (collection.key != old.key) {
@@ -263,6 +275,17 @@ void compare_terms(const Plan& before, const Plan& after, std::vector<Change>& o
     out.push_back(unbound(
         Kind::alters,
         fmt::format("the subjects are in {}; before: {}", after.subjects_country, before.subjects_country), 0, 0));
+  }
+  if (before.remember_erased != after.remember_erased) {
+    out.push_back(term(Kind::alters,
+                       fmt::format("the id of a person who is erased from now on is refused for {}; before: {}",
+                                   agreement::span_text(after.remember_erased),
+                                   agreement::span_text(before.remember_erased)),
+                       0, 0));
+  }
+  for (const agreement::Waiver& waiver : after.waivers) {
+    if (!find_waiver(before, waiver.of, waiver.target))
+      out.push_back(unbound(Kind::loosens, describe(waiver), waiver.line, 0));
   }
   compare_prohibitions(before, after, out);
   compare_packs(before, after, out);

@@ -8,6 +8,7 @@
 #include "agreement/span.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
+#include "analysis/abroad.h"
 #include "analysis/browser_border.h"
 #include "analysis/danger.h"
 #include "analysis/staff_assurances.h"
@@ -315,6 +316,7 @@ void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& 
   const std::string& name = now.name.empty() ? was.name : now.name;
   compare_ticket_access(fmt::format("the output of workload '{}'", name), before, was.logs.value_or(LogAccess()), after,
                         now.logs.value_or(LogAccess()), out);
+  if (now.staff && has_uncounted_administrators(was)) return;  // compare_staff_rights reports the protection.
   compare_ticket_access(fmt::format("the administration of workload '{}'", name), before,
                         was.staff.value_or(StaffAccess()), after, now.staff.value_or(StaffAccess()), out);
 }
@@ -342,7 +344,21 @@ void compare_staff_rights(const Workload& was, const Workload& now, WorkloadChan
         unbound(Kind::opens, fmt::format("{} {}", changes.what, text), changes.line, changes.old_line));
   };
   const bool had_rights = was.staff && was.staff->has_rights;
-  if (!now.staff) {
+  const std::string loss_of_rights =
+      !now.staff || !now.staff->has_rights
+          ? ""
+          : fmt::format("its present administrators lose them{}, and its ports are closed until the mirror confirms that",
+                        now.staff->except.empty() ? "" : ", except " + excepted_text(*now.staff));
+  if (now.staff && has_uncounted_administrators(was)) {
+    std::vector<std::string> readers;
+    readers.reserve(now.staff->readers.size());
+    for (const PartyIndex each : now.staff->readers) readers.push_back(party_and_countries(changes.plan, each));
+    changes.add(Kind::tightens,
+                fmt::format("gives administrator's rights only to staff of {}, under a ticket {}: {}",
+                            fmt::join(readers, " or "), approval_text(changes.plan, *now.staff),
+                            now.staff->has_rights ? loss_of_rights
+                                                  : "the operator states that its public ports have no privileged accounts"));
+  } else if (!now.staff) {
     if (was.staff && !now.ports.empty())
       add_loss("loses 'staff': its administrators need no ticket, and can read uncounted data from any country");
   } else if (!now.staff->has_rights) {
@@ -350,10 +366,7 @@ void compare_staff_rights(const Workload& was, const Workload& now, WorkloadChan
   } else if (had_rights) {
     compare_mirrored_rights(*was.staff, *now.staff, changes);
   } else {
-    changes.add(Kind::alters,
-                fmt::format("gives administrator's rights only by ticket: its present administrators lose them{}, and "
-                            "its ports are closed until the mirror confirms that",
-                            now.staff->except.empty() ? "" : ", except " + excepted_text(*now.staff)));
+    changes.add(Kind::alters, "gives administrator's rights only by ticket: " + loss_of_rights);
   }
 }
 

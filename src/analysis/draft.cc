@@ -8,6 +8,7 @@
 
 #include "agreement/form.h"
 #include "analysis/compare.h"
+#include "analysis/preview.h"
 #include "analysis/question.h"
 
 namespace holdfast::analysis {
@@ -78,6 +79,9 @@ std::string draft_json(const agreement::Checked& draft, const agreement::PlanPtr
     std::ranges::move(dropped(*in_force, *plan), std::back_inserter(notes));
     const json::value changes = json::parse(changes_json(compare(analyse(in_force), analyse(plan)), notes));
     for (const auto& [name, value] : changes.as_object()) out[name] = value;
+    json::object sections;
+    for (const PreviewSection& each : preview(in_force, plan)) sections[each.kind] = json::value_from(each.lines);
+    out["preview"] = std::move(sections);
   }
   return json::serialize(out);
 }

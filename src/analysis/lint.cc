@@ -81,6 +81,7 @@ class Lint {
 
   std::vector<Finding> run() {
     out_ = find_check_warnings(plan_);
+    out_.insert(out_.end(), plan_.idle_waivers.begin(), plan_.idle_waivers.end());
     look_at_flows();
     look_at_limits();
     look_at_devices();

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/checks/shares.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
@@ -159,6 +160,8 @@ std::vector<std::string> objection_notes(const Plan& plan) {
         "line " +
         objection.finding.text());
   }
+  for (const Finding& blank : plan.blanks)
+    out.push_back("this draft counts a blank country as that of the subjects, so more may go abroad: line " + blank.text());
   return out;
 }
 

@@ -25,7 +25,7 @@ std::vector<std::string> holder_notes(const Asked& asked, const agreement::Plan&
 /// Which parties receive uncategorised record keys, uncategorised subject ids and exact deposit times.
 std::vector<std::string> receiver_notes(const Asked& asked, const Reach& reach);
 
-/// What corrected checks object to in an adopted agreement: a sentence each.
+/// What corrected checks object to in an adopted agreement, and a draft's blanks: a sentence each.
 std::vector<std::string> objection_notes(const agreement::Plan& plan);
 
 /// True if what `channel` carries can come to those whom the question is about. False for a channel to anybody.

@@ -46,6 +46,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::published_port:
     case Channel::Kind::workload_logs:
     case Channel::Kind::workload_staff:
+    case Channel::Kind::administrators:
       return Source::Kind::sends;
     case Channel::Kind::deposit_times:
     case Channel::Kind::flow_errors:

@@ -7,6 +7,8 @@
 #include <charconv>
 #include <cstring>
 
+#include "base/ascii.h"
+
 namespace holdfast {
 namespace {
 
@@ -85,6 +87,12 @@ std::optional<AddressRange> AddressRange::parse(std::string_view text) {
 }
 
 bool AddressRange::contains(const IpAddress& address) const { return keep_prefix(address, prefix_bits) == first; }
+
+bool is_loopback(std::string_view host) {
+  const auto address = IpAddress::parse(host);
+  if (!address) return ascii_lower(host) == "localhost";
+  return address->is_v4() ? address->bytes[12] == 127 : address == IpAddress::parse("::1");
+}
 
 bool is_host_name(std::string_view text) {
   if (text.size() > 253) return false;

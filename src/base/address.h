@@ -37,6 +37,14 @@ struct AddressRange {
   bool contains(const IpAddress& address) const;
 };
 
+/// The name under which a confined workload reaches the vault.
+inline constexpr const char* kVaultHost = "holdfast.internal";
+/// The bundle of the authorities that the system trusts. A confined mirror's image has only this file of its folder.
+inline constexpr const char* kSystemAuthorities = "/etc/ssl/certs/ca-certificates.crt";
+
+/// True for "localhost" and for a loopback address. It resolves no name.
+bool is_loopback(std::string_view host);
+
 /// True for a DNS name in lower case (RFC 1123, 2.1) whose last label is not a number.
 bool is_host_name(std::string_view text);
 

@@ -1,7 +1,9 @@
 #include "keys/stored_root_keys.h"
 
+#include <filesystem>
 #include <fmt/format.h>
 
+#include "base/file.h"
 #include "keys/key_history.h"
 
 namespace holdfast::keys {
@@ -14,6 +16,8 @@ Result<std::optional<KeyHistory>> read_history(storage::SharedStore& cluster) {
   return std::optional(std::move(history));
 }
 
+std::string retired_file(const std::string& path, std::string_view id) { return fmt::format("{}.retired-{}", path, id); }
+
 }  // namespace
 
 Result<std::unique_ptr<StoredRootKeys>> StoredRootKeys::load(std::string path, pkcs11::Tokens& tokens) {
@@ -21,7 +25,34 @@ Result<std::unique_ptr<StoredRootKeys>> StoredRootKeys::load(std::string path, p
   out->stamp_ = stamp_of(out->path_);
   HF_TRY(RootKeySet set, RootKeySet::load(out->path_, tokens));
   out->use(std::move(set));
+  const std::filesystem::path prefix = std::filesystem::absolute(retired_file(out->path_, ""));
+  std::error_code unknown;
+  for (const auto& file : std::filesystem::directory_iterator(prefix.parent_path(), unknown)) {
+    if (!file.path().string().starts_with(prefix.string())) continue;
+    // The live data does not need it, so one that cannot be read must not stop the server.
+    if (const auto retired = RootKeySet::load(file.path(), tokens)) out->add_retired(retired->keys.back().root.copy());
+  }
   return out;
+}
+
+Result<void> StoredRootKeys::retire_all_but(const RootKeySet& next) {
+  for (const RootKeySet::Key& key : set_.keys) {
+    if (next.find(key.root.id) != nullptr) continue;
+    RootKeySet alone = set_.copy();
+    std::erase_if(alone.keys, [&key](const RootKeySet::Key& each) { return each.root.id != key.root.id; });
+    HF_CHECK(alone.save(retired_file(path_, to_hex(key.root.id.view()))));
+    add_retired(key.root.copy());
+  }
+  return {};
+}
+
+Result<void> StoredRootKeys::destroy_retired(const vault::RootKeyId& id) {
+  const std::lock_guard lock(change_mutex_);
+  const std::string file = retired_file(path_, to_hex(id.view()));
+  if (std::error_code why; !std::filesystem::remove(file, why) && why)
+    return fail(Code::unavailable, "file.io", file, "cannot delete this retired root key: " + why.message());
+  remove_retired(id);
+  return sync_folder_of(file);
 }
 
 void StoredRootKeys::use(RootKeySet set) {
@@ -160,6 +191,7 @@ Result<void> StoredRootKeys::add_new() {
   }
   RootKeySet next = set_.copy();
   HF_CHECK(next.add(vault::RootKey::of(Key256::random()), false, tokens_));
+  HF_CHECK(write_file(uncopied_mark(path_), ""));
   return commit(std::move(next));
 }
 
@@ -169,6 +201,7 @@ Result<void> StoredRootKeys::drop_old() {
   HF_CHECK(adopt_file());
   RootKeySet next = set_.copy();
   next.keys.erase(next.keys.begin(), next.keys.end() - 1);
+  HF_CHECK(retire_all_but(next));
   return commit(std::move(next));
 }
 

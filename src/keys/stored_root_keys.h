@@ -13,6 +13,9 @@
 
 namespace holdfast::keys {
 
+/// This file exists from a rotation until somebody has shown a copy of the root key file at `path`.
+inline std::string uncopied_mark(const std::string& path) { return path + ".uncopied"; }
+
 /// A server's root keys: in a file, wrapped by a token or not, and in a cluster kept equal to the leader's. They are
 /// unwrapped once, so wrap() and unwrap() never call the token. Thread-safe.
 class StoredRootKeys final : public vault::LoadedRootKeys {
@@ -23,6 +26,7 @@ class StoredRootKeys final : public vault::LoadedRootKeys {
   /// In a cluster: conflict "vault.rotation.servers" unless every server, also one that is away, can get the new key.
   Result<void> add_new() override;
   Result<void> drop_old() override;
+  Result<void> destroy_retired(const vault::RootKeyId& id) override;
 
   /// Starts to use the token that the file names, if that has changed. Any other change to the file is ignored, and
   /// overwritten by the next rotation.
@@ -43,6 +47,8 @@ class StoredRootKeys final : public vault::LoadedRootKeys {
   void use(RootKeySet set);
   Result<void> adopt_file();
   Result<void> adopt_history();
+  /// Writes each key that `next` lacks into a file of its own.
+  Result<void> retire_all_but(const RootKeySet& next);
   Result<void> commit(RootKeySet next);
   Result<void> require_servers_ready() const;
 

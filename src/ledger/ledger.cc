@@ -216,7 +216,8 @@ class Effects {
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, SignInMailed> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, SignInMailed,
+                      SubjectsRecreated> auto&) const {}
 
  private:
   /// Only a mirror is expected to check its erasures.
@@ -261,7 +262,7 @@ class WithheldEffects {
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
                       EscrowStored, HandoverStarted, HandoverStopped, EscrowRehearsed,
-                      RecoverySettled, SignInMailed> auto&) const {}
+                      RecoverySettled, SignInMailed, SubjectsRecreated> auto&) const {}
 
  private:
   Ledger::State& state_;

@@ -47,6 +47,10 @@ class Rules {
     HF_CHECK(by_depositor(deposited.collection));
     return deposited.subject ? not_erased(*deposited.subject) : Result<void>();
   }
+  Result<void> operator()(const SubjectsRecreated& recreated) const {
+    HF_CHECK(by_depositor(recreated.collection));
+    return {};
+  }
   Result<void> operator()(const RecordCorrected& corrected) const {
     HF_CHECK(changes_one_of_many(corrected.collection));
     return not_erased(corrected.subject);

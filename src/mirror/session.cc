@@ -147,6 +147,7 @@ Result<void> Session::apply(const Changes& changes) {
       copied_people_.clear();
     }
     HF_CHECK(table.apply(changes));
+    if (!read.front()->is_storage_known) People(state_).hold_all_as_missing(table.source().tag());
   }
   return feed_->finish(changes);
 }

@@ -127,11 +127,6 @@ Result<void> Session::plan_copies() {
                       to_rfc3339(now()), source.mapping().table));
     }
     // Rows that were read just before may already have come from the changed table.
-    state_.run(
-        "UPDATE removals SET hold = 'missing' WHERE (hold IS NULL OR hold = 'person') AND collection = ?1 AND subject "
-        "IN "
-        "(SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?1)",
-        {source.tag()});
     People(state_).hold_all_as_missing(source.tag());
     if (state_.run("UPDATE copies SET identity = ?1 WHERE collection = ?2 AND identity <> ?1",
                    {source.identity(), source.tag()}) > 0)

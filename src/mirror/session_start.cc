@@ -166,6 +166,11 @@ Result<void> Session::open_tables(bool is_strict) {
       add_warnings(*source);
       feed_->prepare(*source);
       if (source->is_polled()) polled[source->why_polled()].push_back(mapped.table);
+      if (mapped.is_people && !source->is_polled() && !source->tables().front()->is_storage_known) {
+        health.warnings.push_back(to_plain(mapped.table) +
+                                  ": the mirror cannot tell a TRUNCATE from a deletion, so deleted people wait for "
+                                  "confirmation. Its account needs the privilege PROCESS");
+      }
       tables_.emplace_back(state_, mirror_.vault, outbox_, reader_, *std::move(source));
       continue;
     }

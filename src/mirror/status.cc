@@ -30,7 +30,9 @@ struct Pause {
 };
 
 constexpr std::array<Pause, 12> kPauses{{
-    {"deletions", "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
+    {"deletions",
+     "the app deleted more people than 'erasures-per-hour' allows, or most of a table's people at once. Confirming "
+     "erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
      [](State& state) { People(state).approve(Leaving::deleted, "deletions"); }},
     {"bystanders",

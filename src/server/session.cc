@@ -424,6 +424,9 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   if (exchange.caller().kind == Caller::Kind::subject) {
     HF_CO_CHECK(limit_own_request(shared.service, operation.route.path, exchange.caller()));
   }
+  // Auditors must be able to see what a restore has lost.
+  if (const auto channel = operation.discloses.suspendable(); channel && !is_audit(*channel))
+    HF_CO_CHECK(shared.service.trustee.require_log_confirmed());
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
   if (!operation.route.path.starts_with("/v1/flows/")) {

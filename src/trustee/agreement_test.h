@@ -13,6 +13,7 @@ inline constexpr std::string_view kTestAgreement = R"(holdfast: 1
 agreement: us-users
 version: @VERSION@
 subjects: {country: US, served-by: [app-us, oracle]}
+waivers: [{of: auditors, reason: Tests read the log.}, {of: erase-within, reason: Test data.}]
 parties:
   bytedance: {role: operator, country: CN, key: @bytedance@}
   oracle: {role: trustee, country: US, key: @oracle@}

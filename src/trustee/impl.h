@@ -39,6 +39,7 @@ struct Trustee::Impl {
   TrustedClock clock;
   TrusteeOptions options;
   std::atomic<bool> stopping = false;                     ///< long work checks it and gives up
+  std::atomic<bool> is_log_unconfirmed = false;  ///< after a restore, nothing is released (upkeep/recovery.h)
   std::atomic<std::shared_ptr<const Error>> log_failure;  ///< null while the log takes entries
   std::atomic<std::size_t> import_bytes = 0;              ///< of streams, that imports have memory for
   std::atomic<std::uint32_t> schema_version = 0;  ///< of the agreement whose references and indexes the vault knows
@@ -101,6 +102,8 @@ struct Trustee::Impl {
 
   /// The bytes of a rule pack: as an earlier adoption left them, else as they are installed.
   Result<std::string> find_pack(const agreement::PackReference& pack) const;
+  /// As agreement::check_decided, with the installed packs. A trial accepts everything.
+  Result<void> check_decided(const agreement::Plan* in_force, const agreement::Plan& next, std::string_view text) const;
 
   // ---- record
   evidence::Entry entry(const Active& active, std::string party, evidence::Event event) const;
@@ -172,6 +175,8 @@ struct Trustee::Impl {
   Result<void> finish_erasures();
   /// One batch of the ErasureQueue.
   std::vector<Result<Erasure>> erase_together(std::span<const AskedErasure> asked);
+  /// How long the id of somebody who is erased now is refused.
+  std::chrono::seconds remember_erased() const;
   /// What an old copy of the keys brought back of those whom the log has as erased goes again.
   Result<void> erase_again();
   /// The time of the newest entry, before which no other can be; nothing in an empty log.

@@ -204,6 +204,7 @@ void Trustee::Impl::open_modules() {
 Result<void> Trustee::Impl::start() {
   // Every backup needs the seed, to open later copies of the log.
   HF_CHECK(escrow::create_seed(store, state->active() != nullptr));
+  HF_CHECK(load_log_confirmation(*this));
   if (!state->active()) return recover_from_restore(*this);
   HF_CHECK(start_clock());
   HF_CHECK(role.leader().backups.load());
@@ -212,6 +213,7 @@ Result<void> Trustee::Impl::start() {
   const std::string software = options.software + std::string(restored ? evidence::ServerStarted::kRestored : "");
   HF_CHECK(append_now(own_name(), evidence::ServerStarted{options.binary, software, agreement::kRulesRevision}));
   role.leader().expiries.check(went_back);
+  role.leader().backups.expect();
   refresh_modules();
   if (restored) HF_CHECK(restore_holds(*this));
   HF_CHECK(refresh_lookups());

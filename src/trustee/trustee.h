@@ -64,6 +64,7 @@ struct TrusteeOptions {
   std::size_t import_bytes_max = 128u << 20;
   std::string software = "holdfast";
   agreement::PackReader packs;          ///< the rule packs at hand when an agreement is adopted; none without
+  bool is_trial = false;                ///< under `dev`, an agreement may have blanks and undecided protections
   std::optional<sealed::Options> sealed;  ///< none: flows that run a module are refused
   Hash binary;                          ///< of this program's own file, into "server.started"
   const Clock* running = nullptr;       ///< as TimeSources::running; must outlive the trustee
@@ -125,6 +126,8 @@ class Trustee {
   Result<void> may_reach(const std::string& party, const std::string& flow) const;
   /// Refuses a party that is suspended, and records the refusal. For channels that belong to no flow.
   Result<void> require_open(const Caller& caller, agreement::Channel::Kind channel);
+  /// Refuses everybody while a restored log may lack entries (upkeep/recovery.h).
+  Result<void> require_log_confirmed() const;
   /// Does an order stop this certificate? Ledger::may_connect.
   Result<void> may_connect(const Caller& caller, std::string_view serial, UnixMillis issued) const;
   /// Only a gateway can call as a workload's party, and a gateway as no other. Errors, which are recorded: refused

@@ -244,10 +244,17 @@ std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerI
   const BeforeRead before = before_read();
   const CipherScope ciphers;
   std::vector<std::optional<std::pair<Subject, Bytes>>> made(lockers.size());
+  std::vector<bool> marks;
+  std::uint64_t marks_as_of = 0;  // A vault that has erased nobody has no marks to read.
   const auto stored = wrapped_keys.find_or_add(lockers, [&](std::size_t i) -> Result<Bytes> {
     // This runs after the lookup, so a key that is absent because it was just shredded is not replaced.
     if (is_erasing(lockers[i])) return still_erasing(store);
     if (may_create && !may_create(i)) return unknown_subject();
+    if (const std::uint64_t erasures = finished.erasures; erasures != marks_as_of) {
+      HF_TRY(marks, are_marked(lockers));
+      marks_as_of = erasures;
+    }
+    if (!marks.empty() && marks[i]) return marked_as_erased();
     HF_TRY(auto fresh, make_subject(lockers[i]));
     return made[i].emplace(std::move(fresh)).second;
   });

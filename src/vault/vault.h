@@ -39,6 +39,8 @@ inline bool is_without_record(const Error& error) { return error.slug == "vault.
 inline bool is_other_version(const Error& error) { return error.slug == "vault.record.version"; }
 /// Was the subject erased since it was opened?
 inline bool is_erased_since(const Error& error) { return error.slug == "vault.subject.erased"; }
+/// Does the mark of an erased subject keep its id from being used again?
+inline bool is_marked_as_erased(const Error& error) { return error.slug == "subject.erased"; }
 /// Was a value to be taken that another subject has, and that is to be unique?
 inline bool is_taken(const Error& error) { return error.slug == "vault.find.taken"; }
 inline bool is_unknown_parent(const Error& error) { return error.slug == "vault.parent.unknown"; }
@@ -114,7 +116,8 @@ class Vault {
   /// Errors: not_found "vault.subject.unknown"; those of check_subject_id.
   Result<Subject> open(std::string_view subject_id) const;
   /// Makes a data key (on disk on return) if there is none. After an erasure that is a new one, with a new pseudonym.
-  /// Errors: as open; unavailable "vault.subject.erasing" while what is left of an erasure still goes.
+  /// Errors: as open; unavailable "vault.subject.erasing" while what is left of an erasure still goes; conflict
+  /// "subject.erased" while the id has the mark of an erased subject.
   Result<Subject> open_or_create(std::string_view subject_id);
   /// The same for many at one sync; one result per id, in order. An id that occurs twice is opened twice.
   std::vector<Result<Subject>> open_or_create(std::span<const std::string_view> subject_ids);

@@ -46,6 +46,8 @@ inline constexpr LockerId kIndexLocker{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
 Bytes key_context(const LockerId& locker);
 /// unavailable "vault.subject.erasing", or the store's error while its writes fail.
 tl::unexpected<Error> still_erasing(const storage::Store& store);
+/// conflict "subject.erased".
+tl::unexpected<Error> marked_as_erased();
 /// corrupt "vault.chunk.gap", of what lies at `item_key`.
 tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key);
 /// corrupt "vault.chunk.malformed".
@@ -204,7 +206,10 @@ struct Vault::Impl {
   /// Has the vault's own locker know that this was erasure `number`.
   void add_erased(storage::LockerChange& change, const LockerId& erased, std::uint64_t number) const;
   /// That of all, and the requests that the lockers of the erased remember, without what they said.
-  Result<void> keep_erased(std::span<const LockerId> erased, std::uint64_t number);
+  Result<void> keep_erased(std::span<const LockerId> erased, std::uint64_t number, std::vector<storage::Item> marks);
+  /// The items that keep these ids from being used again (erased_marks.cc).
+  std::vector<storage::Item> marks_of(std::span<const Erasure> erasures, std::chrono::seconds remember) const;
+  Result<std::vector<bool>> are_marked(std::span<const LockerId> lockers) const;
   /// All chunks of a collection as the draft would leave them, oldest first.
   Result<void> chunks(const Subject& subject, const Draft* draft, CollectionId collection,
                       const std::function<Result<bool>(const Chunk&)>& visit) const;

@@ -23,6 +23,7 @@ BINARY = pathlib.Path(os.environ.get("HOLDFAST_BINARY", ROOT / "build/quick/bin/
 SHARED = pathlib.Path(os.environ.get("HOLDFAST_SHARED_DATA", ROOT.parent / "shared" / "data"))
 SIGNERS = ("bytedance", "oracle", "treasury")
 TRUST_DOMAIN = "holdfast.example"
+NO_ADMINISTRATORS = "    staff: {to: [oracle], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}\n"
 HANG_SECONDS = 300  # what takes longer hangs, on a slow disk and a busy machine too
 RESETS = (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError)  # OpenSSL can report a reset as its own error.
 # (module (memory (export "memory") 1) (func (export "_start")))

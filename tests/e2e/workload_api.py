@@ -11,7 +11,7 @@ import threading
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from holdfast import Client, run
+from holdfast import NO_ADMINISTRATORS, Client, run
 
 JSON = {"Content-Type": "application/json"}
 WORKLOAD, PARTY = "site", "site-us"
@@ -37,6 +37,8 @@ SERVICE = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "
 def with_workload(text, section=SECTION):
     """An edit for `Holdfast.adopt`. Workload `site` runs as the new party `site-us`, deposits profiles, reads the flow
     `site-account` and mails through the party `mailer`. The overseer is the auditor, and the trustee can suspend."""
+    if "staff:" not in section and "{of: staff" not in text:
+        section = section.replace("    ports:", NO_ADMINISTRATORS + "    ports:")
     auditors = "" if "\nauditors:" in text else "auditors: [treasury]\n"
     text = text.replace("\nparties:\n", f"\n{auditors}parties:\n{PARTIES}", 1).replace("\nflows:\n", f"\nflows:\n{FLOW}", 1)
     text = text.replace("from: [app-us, oracle]", "from: [app-us, oracle, site-us]", 1)

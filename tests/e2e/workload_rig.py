@@ -19,7 +19,7 @@ import time
 
 import pytest
 
-from holdfast import BINARY, HANG_SECONDS, Holdfast, run
+from holdfast import BINARY, HANG_SECONDS, NO_ADMINISTRATORS, Holdfast, run
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="confined workloads need root")
 both_networks = pytest.mark.parametrize("network", ["shared", "bridge"])
@@ -256,7 +256,8 @@ class Site(Holdfast):
                                                         "auditors: [treasury]\ncollections:")
         destinations = "".join(f"      {name}: {{party: mailer, use: essential.service, {terms}}}\n"
                                for name, terms in self.destinations.items())
-        return (f"{text}  suspend: {{signed-by: overseer}}\nworkloads:\n  site:\n    runs-as: app-us\n{self.terms}"
+        terms = self.terms + ("" if "staff:" in self.terms else NO_ADMINISTRATORS)
+        return (f"{text}  suspend: {{signed-by: overseer}}\nworkloads:\n  site:\n    runs-as: app-us\n{terms}"
                 f"    ports: {{web: {self.port}}}\n" + (f"    destinations:\n{destinations}" if destinations else ""))
 
     def submit(self, image_file, version=1, settings="", **options):

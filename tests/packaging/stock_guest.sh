@@ -54,10 +54,13 @@ parties:
 collections:
   profile: {from: [custodian], keep: 1y, fields: {email: {type: text, category: user.contact.email}}}
 flows:
-  support: {to: company, use: essential.service, gives: {profile: {email: token}}}
-  service: {to: custodian, use: essential.service, gives: {profile: {email: clear}}}
+  support: {to: company, use: essential.service, gives: {profile: {email: token}}, erase-within: 30d}
+  service: {to: custodian, use: essential.service, gives: {profile: {email: clear}}, erase-within: 30d}
 workloads:
-  site: {runs-as: app, ports: {web: {port: 8000, to: subjects, limit: 10MiB per address and hour}}}
+  site:
+    runs-as: app
+    staff: {to: [custodian], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}
+    ports: {web: {port: 8000, to: subjects, limit: 10MiB per address and hour}}
 changes: {agreement: {signed-by: [operator, trustee, overseer]}, workload: {signed-by: [operator, overseer]}}
 END
   holdfast agreement sign agreement.yaml --key company.key -o signed >/dev/null

@@ -3,6 +3,7 @@ import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
 import { categoryOf, confirmedByChildren, countedFields, givesRecordIds, indexedBy, isKey, queriedFields, shownByChildren } from "./data-model";
 import type { Field, Plan } from "./plan";
+import { administratorsOf } from "./waivers";
 import type { Workload } from "./workloads";
 
 export interface Holding {
@@ -20,6 +21,7 @@ export const receiversOf = (plan: Plan, workload: Workload): string[] => [
   ...workload.endpoints.map(({ party }) => party).filter(Boolean),
   ...plan.parties.filter(({ role }) => role === "trustee").map(({ name }) => name),
   ...plan.auditors,
+  ...administratorsOf(plan, workload).map(({ party }) => party),
 ];
 
 /** The parties whose data can arrive at a target: by ownership, operation or sharing, or through other workloads. */

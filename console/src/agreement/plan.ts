@@ -5,6 +5,7 @@ import { type MailSignIn, readMailSignIn } from "./mail-sign-in";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
 import { hoursOf, linkSecondsOf } from "./span";
+import { readWaivers, type Waiver } from "./waivers";
 import { readWorkloads, type TicketTerms, type Workload } from "./workloads";
 import { at, listAt, membersAt, type Node, readYaml, textAt } from "./yaml";
 
@@ -105,6 +106,7 @@ export interface Plan {
   /** Its last day; "" where it has none. */
   until: string;
   subjectsCountry: string;
+  waivers: Waiver[];
   /** "EU" or "EEA" if the home region has a name. */
   region: string;
   /** The countries that are not abroad. */
@@ -150,13 +152,13 @@ export interface Plan {
 
 const ppmOf = (percentage: string): number => Math.round(parseFloat(percentage) * 10_000);
 
-function readParty(name: string, line: number, value: Node): Party {
+function readParty(name: string, line: number, value: Node, home: string): Party {
   const texts = (term: string): string[] => listAt(value, term).map((item) => item.text ?? "");
   // A block scalar ends in a line feed.
   const lineAt = (term: string): string => textAt(value, term).replace(/[ \n]+$/, "");
   return {
     legalName: lineAt("legal-name"), contact: lineAt("contact"), delegable: texts("may-delegate") as Party["delegable"],
-    name, line, role: textAt(value, "role") as Role, country: textAt(value, "country"), key: textAt(value, "key"),
+    name, line, role: textAt(value, "role") as Role, country: textAt(value, "country") || home, key: textAt(value, "key"),
     operatedBy: textAt(value, "operated-by"), controlledBy: texts("controlled-by"), viewedFrom: texts("viewed-from"),
     sharesWith: texts("shares-with"), safeguard: textAt(value, "safeguard"), countries: [],
     owners: listAt(value, "owners").map((owner) => ({
@@ -261,16 +263,18 @@ const readGap = (node: Node | undefined): Gap | undefined => node && { from: Num
 /** Nothing for a document that is no agreement. */
 export function readPlan(document: string): Plan | undefined {
   const root = readYaml(document);
-  const parties = membersAt(root, "parties").map(({ name, line, value }) => readParty(name, line, value));
+  // A draft under `holdfast dev` has blank countries, which are read as in src/agreement/sections/parties.cc.
+  const subjectsCountry = textAt(root, "subjects", "country") || "ZZ";
+  const parties = membersAt(root, "parties").map(({ name, line, value }) => readParty(name, line, value, subjectsCountry));
   const trustee = parties.find(({ role }) => role === "trustee")?.name;
   if (!root || !trustee) return undefined;
   findCountries(parties);
   const collections = readCollections(root);
   const region = listAt(root, "subjects", "region").map((item) => item.text ?? "");
   return {
-    region: region.length === 1 && countriesOf(region[0]!).length > 1 ? region[0]! : "", home: [...new Set([textAt(root, "subjects", "country"), ...region.flatMap(countriesOf)])],
+    region: region.length === 1 && countriesOf(region[0]!).length > 1 ? region[0]! : "", home: [...new Set([subjectsCountry, ...region.flatMap(countriesOf)])],
     idCategory: textAt(root, "subjects", "id-category"), auditors: readQuorum(at(root, "auditors"), parties).all,
-    name: textAt(root, "agreement"), version: Number(textAt(root, "version")), until: textAt(root, "until"), subjectsCountry: textAt(root, "subjects", "country"),
+    name: textAt(root, "agreement"), version: Number(textAt(root, "version")), until: textAt(root, "until"), subjectsCountry, waivers: readWaivers(root),
     mirror: { party: textAt(root, "subjects", "mirrored-by", "party"), eraseHours: hoursOf(textAt(root, "subjects", "mirrored-by", "erase-within")) },
     mailSignIn: readMailSignIn(root, collections),
     servedBy: listAt(root, "subjects", "served-by").map((item) => ({ party: item.text ?? "", line: item.line })),

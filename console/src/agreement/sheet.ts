@@ -5,6 +5,7 @@ import { hasEnded, lastDayOf } from "./ends";
 import { holdingsOf } from "./holdings";
 import { SIGN_IN_USE } from "./mail-sign-in";
 import type { By, Field, Flow, Party, Plan } from "./plan";
+import { administratorsOf } from "./waivers";
 import type { Endpoint } from "./workloads";
 
 /** How much of a value arrives; the last reveals most. */
@@ -44,6 +45,8 @@ export interface Cell {
   endpoint?: Endpoint;
   /** The party carries sign-in mail, or can sign in with a mailed code. `flow` is then empty. */
   signIn?: "mail" | "code";
+  /** The workload that the party administers without a ticket, because `staff` is waived. `flow` is then empty. */
+  administers?: string;
 }
 
 export interface Sheet {
@@ -119,10 +122,14 @@ function sourcesOf(plan: Plan, at: number): Source[] {
 function sourcesOfWorkloads(plan: Plan, at: number): Source[] {
   return plan.workloads.flatMap((workload) => {
     const holdings = holdingsOf(plan, workload).filter(({ kind }) => kind !== "time");
-    return workload.endpoints.filter(({ party }) => party).flatMap((endpoint) => holdings.map(({ category, form }): Source => {
+    const ways: Pick<Source, "to" | "use" | "line" | "by" | "endpoint" | "administers">[] = [
+      ...workload.endpoints.filter(({ party }) => party).map((endpoint) => ({
+        to: endpoint.party, use: endpoint.use, line: endpoint.line, by: endpoint.kind === "logs" || endpoint.kind === "staff" ? "request" as const : "" as const, endpoint })),
+      ...administratorsOf(plan, workload).map(({ party, line }) => ({ to: party, use: "essential.service.operations", line, by: "" as const, administers: workload.name })),
+    ];
+    return ways.flatMap((way) => holdings.map(({ category, form }): Source => {
       const mark = markOf(form) ?? "clear";
-      return { isExpired: hasEnded(plan.until, at), to: endpoint.party, flow: "", use: endpoint.use, category, mark, form, line: endpoint.line, level: levelOf(mark),
-               passedOn: "", log: false, finds: false, by: endpoint.kind === "logs" || endpoint.kind === "staff" ? "request" : "", endpoint };
+      return { ...way, isExpired: hasEnded(plan.until, at), flow: "", category, mark, form, level: levelOf(mark), passedOn: "", log: false, finds: false };
     }));
   });
 }

@@ -137,7 +137,7 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
       isKubernetes: textAt(value, "runs-on") === "kubernetes",
       hasReleaseStatus: textAt(value, "release-status") === "operator",
       ...(at(value, "logs") && { request: termsOf("logs") }),
-      ...(at(value, "staff") && {
+      ...(at(value, "staff")?.members && {
         staff: {
           request: termsOf("staff"),
           hasRights: textAt(value, "staff", "rights") === "mirror",

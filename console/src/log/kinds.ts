@@ -63,6 +63,7 @@ export const KINDS = [
   "workload.tested",
   "workload.accessed",
   "workload.rights",
+  "subjects.recreated",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -130,6 +131,7 @@ export const MEMBERS: Record<Kind, string> = {
   "workload.tested": "instance proven? result snapshot untested workload",
   "workload.accessed": "digest machine operation workload",
   "workload.rights": "result subject? ticket? workload private? salt?",
+  "subjects.recreated": "collection subjects",
 };
 
 /** The members that a split entry of each kind has in its private part. */

@@ -279,7 +279,8 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped", "recovery.settled"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped", "recovery.settled",
+  "subjects.recreated"];
 
 export class Reporter {
   private entries = 0;

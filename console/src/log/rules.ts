@@ -217,6 +217,7 @@ export class Rules {
       case "record.corrected":
       case "record.removed":
       case "subjects.listed":
+      case "subjects.recreated":
         return true;
       // WorkloadRules checks the party of these.
       case "workload.started":
@@ -248,7 +249,7 @@ export class Rules {
     if (entry.how === "mail" && !plan.mailSignIn) return "sign-in";
     if (kind === "order.given" || kind === "session.opened") return this.knowsEntries ? this.staff.judge(entry, plan) : undefined;
     if (kind === "hold.placed") return judgeHold(plan, entry);
-    if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);
+    if (kind === "deposited" || kind.startsWith("subjects.") || kind.startsWith("record.")) return judgeDeposit(plan, entry);
     if (kind === "workload.rights") return this.rights.judge(entry, plan, this.knowsEntries);
     if (kind.startsWith("workload.")) return this.workloads.judge(entry, plan);
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;

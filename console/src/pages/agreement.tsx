@@ -15,6 +15,7 @@ import { LinkTerms } from "../parts/link-terms";
 import { Legend, MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
+import { Waivers } from "../parts/waivers";
 import { may, useSession } from "../session/session";
 import { linkTo, type Open, replaceRoute, useRoute, useWords } from "../state";
 import { DataModel } from "./data-model";
@@ -54,6 +55,7 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
       {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {cell.endpoint?.kind === "staff" && <p>{t.admins.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {cell.administers && <p>{t.waivers.means.staff(plain(cell.administers))}</p>}
       {cell.endpoint?.kind === "origin" && <p>{t.workloads.browser.because(plain(cell.endpoint.address), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {(cell.endpoint?.kind === "destination" || cell.endpoint?.kind === "port") && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {lastDay && <p><LastDay until={lastDay} /></p>}
@@ -205,6 +207,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
         </>
       )}
       {plan.packs.length > 0 && <p>{t.agreement.packs} {plan.packs.map((pack) => <code key={pack}>{plain(pack)} </code>)}</p>}
+      <Waivers waivers={plan.waivers} />
       <h2>{t.partial.auditors}</h2>
       <p>{plan.auditors.length > 0 ? <>{list(plan.auditors.map(plain))}<small>{t.partial.split}</small></> : t.partial.linkable}</p>
       <h2>{t.agreement.change}</h2>

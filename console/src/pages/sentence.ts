@@ -166,6 +166,8 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
       return t.custody.says[entry.result === "passed" ? "passed" : "failed"](party);
     case "recovery.settled":
       return t.custody.says.settled(party);
+    case "subjects.recreated":
+      return t.erasures.recreated(party, number(entry.subjects ?? 0), plain(entry.collection ?? ""));
     case "handover.started":
       return t.custody.says.started(party, plain(entry.to ?? ""));
     case "handover.stopped":

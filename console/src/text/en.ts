@@ -10,6 +10,7 @@ import { clear, findings } from "./findings-en";
 import { mailSignIn } from "./mail-sign-in-en";
 import { parties } from "./parties-en";
 import { staff, staffRemedies } from "./staff-en";
+import { preview, waivers } from "./waivers-en";
 import { workloads } from "./workloads-en";
 
 /**
@@ -585,7 +586,7 @@ export const en = {
     "run.failed": "Sealed module failed", "agreement.adopted": "Agreement adopted", "order.given": "Order issued", "emergency.ended": "Emergency access ended", "ticket.asked": "Ticket requested", "ticket.ended": "Ticket ended", "subject.exported": "Personal data exported",
     "subject.restricted": "Use restricted", "subject.unrestricted": "Restriction lifted",
     "subject.objected": "Objection recorded", "subject.consented": "Consent recorded", "choice.withdrawn": "Choice withdrawn", "erasure.asked": "Erasure requested", "erasure.done": "Erased in the vault",
-    "hold.placed": "Legal hold placed", "notices.acknowledged": "Erasures confirmed", "notices.reported": "Erasure outcome claimed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "retention.swept": "Expired data deleted",
+    "hold.placed": "Legal hold placed", "notices.acknowledged": "Erasures confirmed", "notices.reported": "Erasure outcome claimed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "subjects.recreated": "Erased ids used again", "retention.swept": "Expired data deleted",
     "module.submitted": "Module submitted", "module.shown": "Module viewed", "module.released": "Module released", "module.withdrawn": "Module withdrawn",
     "module.log-read": "Module log read", "job.started": "Job started", "job.finished": "Job finished", "job.failed": "Job failed",
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
@@ -675,7 +676,7 @@ export const en = {
     "party.suspended": "releases to this party were suspended", "flow.suspended": "the flow was suspended",
     "module.suspended": "the flow’s sealed module was suspended",
     "subject.withheld": "the app had lost the account, and its id may be another person’s",
-    "recovery.unsettled": "the person was not in the backup from which the server was recovered",
+    "recovery.unsettled": "the server was restored from a backup, and may have lost the person’s requests",
     "subject.restricted": "the person had restricted the use of their data",
     "subject.objected": "the person had objected to that purpose", "subject.unconsented": "the person had not consented to that purpose", "vault.find.none": "the lookup found no match",
     "vault.find.taken": "another person already has that value",
@@ -763,6 +764,8 @@ export const en = {
 
   workloads,
   admins,
+  waivers,
+  preview,
   dataModel,
   files,
   custody,
@@ -874,6 +877,7 @@ export const en = {
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
         "browser-origin": "Can receive your IP address and any of the app’s data from browsers",
+        administrators: "Administers the app without approval, and can see your data",
         "workload-staff": "Can administer the app with approval, and then see your data",
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
@@ -1018,6 +1022,7 @@ export const en = {
       affects: "This affects stored data",
       text: "The new version removes or overwrites stored data. This cannot be undone:",
       kinds: {
+        snapshots: (_some: string, _held: string) => "all snapshots of this workload will be destroyed",
         expired: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "is", "are")} older than the new retention period, and will be removed`,
         orphaned: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "belongs", "belong")} to a parent that does not exist, and will be removed with any child records`,
         truncated: (some: string, held: string, count: number) => `${some} of ${n(held, "value")} ${s(count, "is", "are")} too long for the search index, so a search finds only the first words`,

@@ -17,11 +17,16 @@ export const erasures = {
     "Searched: the app’s database, for details such as e-mail addresses, and since Holdfast 0.7 for user names and ids. Not searched: free text, compressed or hashed data, unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
   reported: (party: string, outcome: string, count: string): string =>
     `${party} claimed the outcome “${outcome}” for ${count || "some"} ${count === "1" ? "erasure" : "erasures"}`,
+  recreated: (party: string, count: string, collection: string): string =>
+    `${party} used ${count} erased ${count === "1" ? "person’s id" : "people’s ids"} again, in “${collection}”`,
 
   receipt: {
     title: "Your deletion receipt",
     erased: (time: string): string => `The trustee deleted your records on ${time}.`,
     kept: "Some records were kept under a legal hold, as you were told at that time.",
+    remembered: (day: string): string =>
+      `Until ${day}, the trustee keeps a mark computed from your id, only so that an old copy of your data cannot bring you back.`,
+    unnotified: "Received your data, and was not told of this deletion. Ask it to delete its copy.",
     others: "Copies that others hold",
     looking: "Checking who has finished …",
     app: (party: string): string => `The app (${party})`,

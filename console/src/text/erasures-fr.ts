@@ -20,11 +20,16 @@ export const erasures: typeof english = {
     "La recherche porte sur la base de l’application : données telles que les adresses e-mail et, depuis Holdfast 0.7, noms d’utilisateur et identifiants. Elle ne couvre pas le texte libre, les données compressées ou hachées, les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
   reported: (party, outcome, count) =>
     `${party} a déclaré le résultat « ${outcome} » pour ${count || "des"} ${count === "1" ? "effacement" : "effacements"}`,
+  recreated: (party, count, collection) =>
+    `${party} a réutilisé ${count === "1" ? "l’identifiant d’une personne effacée" : `les identifiants de ${count} personnes effacées`} dans « ${collection} »`,
 
   receipt: {
     title: "Votre reçu de suppression",
     erased: (time) => `Le tiers de confiance a supprimé vos fiches le ${time}.`,
     kept: "Certaines fiches ont fait l’objet d’une conservation légale, comme indiqué à ce moment-là.",
+    remembered: (day) =>
+      `Jusqu’au ${day}, le tiers de confiance garde une marque calculée à partir de votre identifiant, dans le seul but qu’une ancienne copie de vos données ne puisse pas vous rétablir.`,
+    unnotified: "A reçu vos données et n’a pas été avisé de cette suppression. Demandez-lui de supprimer sa copie.",
     others: "Copies détenues par d’autres",
     looking: "Vérification de l’avancement …",
     app: (party) => `L’application (${party})`,

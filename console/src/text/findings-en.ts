@@ -100,6 +100,10 @@ export const findings = {
     "release.new": ["A sealed module was released", "Version {version} of “{name}” was approved to run."],
     "release.new:workload": ["A workload was released", "Version {version} of “{name}” was approved to run."],
     "agreement.adopted": ["The agreement was changed", "Version {version} was adopted."],
+    "agreement.undecided": [
+      "The agreement leaves protections undecided",
+      "Version {version} neither has nor waives some protections ({count}), so the next version must decide. The editor lists them.",
+    ],
     "agreement.ending": ["The agreement expires soon", "Its last day is {until}. After that, its flows refuse requests."],
     "agreement.ended": ["The agreement has expired", "Its last day was {until}. Its flows refuse requests until a new version is adopted."],
     "flow.ending": ["A flow expires soon", "The flow “{flow}” will refuse requests after {until}."],
@@ -165,7 +169,7 @@ export const findings = {
     "backup.overdue": ["Backups are overdue", "The trustee is late in taking a checked backup or deleting an old one."],
     "recovery.unsettled": [
       "A recovery is not settled",
-      "Flows withhold everybody who was not in the recovered backup, until the trustee repeats their requests and settles the recovery.",
+      "After a restore, flows withhold everybody whose requests may be lost, until the trustee repeats those and settles the recovery.",
     ],
     "refusals.burst": ["Many requests were refused", "The server refused {count} requests from {party}. The last was on {last}, because {reason}."],
     "limit.near": ["A limit is nearly reached", "The limit for {limit} is {text}. Used: {spent} of {amount}.[ It resets on {renews}.]"],

@@ -97,6 +97,10 @@ export const findings: typeof english = {
     "release.new": ["Un programme scellé a été approuvé", "L’exécution de la version {version} de « {name} » a été autorisée."],
     "release.new:workload": ["Une version d’un service a été approuvée", "L’exécution de la version {version} de « {name} » a été autorisée."],
     "agreement.adopted": ["L’accord a été modifié", "La version {version} a été adoptée."],
+    "agreement.undecided": [
+      "L’accord ne tranche pas certaines protections",
+      "La version {version} ne prévoit ni n’écarte certaines protections ({count}). La prochaine version doit trancher ; l’éditeur les énumère.",
+    ],
     "agreement.ending": ["L’accord expire bientôt", "Son dernier jour est le {until}. Ses flux refuseront ensuite les demandes."],
     "agreement.ended": [
       "L’accord a expiré",
@@ -174,7 +178,7 @@ export const findings: typeof english = {
     ],
     "recovery.unsettled": [
       "Une reprise n’est pas réglée",
-      "Les flux excluent les personnes absentes de la sauvegarde, jusqu’à ce que le tiers de confiance répète leurs demandes et règle la reprise.",
+      "Après une restauration, les flux excluent les personnes dont des demandes ont pu être perdues, jusqu’à ce que le tiers de confiance les répète et règle la reprise.",
     ],
     "refusals.burst": [
       "De nombreuses demandes ont été refusées",

@@ -10,6 +10,7 @@ import { clear, findings } from "./findings-fr";
 import { mailSignIn } from "./mail-sign-in-fr";
 import { parties } from "./parties-fr";
 import { staff, staffRemedies } from "./staff-fr";
+import { preview, waivers } from "./waivers-fr";
 import { workloads } from "./workloads-fr";
 
 /** Le catalogue français. En français, 0 et 1 sont au singulier. */
@@ -577,7 +578,7 @@ const texts: Texts = {
     "run.failed": "Échec d’un programme scellé", "agreement.adopted": "Accord adopté", "order.given": "Ordre donné", "emergency.ended": "Urgence terminée", "ticket.asked": "Ticket demandé", "ticket.ended": "Ticket terminé", "subject.exported": "Propres données emportées",
     "subject.restricted": "Usage restreint", "subject.unrestricted": "Restriction levée",
     "subject.objected": "Opposition à un usage", "subject.consented": "Consentement à un usage", "choice.withdrawn": "Choix retiré", "erasure.asked": "Effacement demandé", "erasure.done": "Effacé du coffre",
-    "hold.placed": "Conservation légale", "notices.acknowledged": "Effacements confirmés", "notices.reported": "Résultat d’effacement déclaré", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "retention.swept": "Vieilles données supprimées",
+    "hold.placed": "Conservation légale", "notices.acknowledged": "Effacements confirmés", "notices.reported": "Résultat d’effacement déclaré", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "subjects.recreated": "Identifiants effacés réutilisés", "retention.swept": "Vieilles données supprimées",
     "module.submitted": "Programme soumis", "module.shown": "Programme montré", "module.released": "Programme approuvé", "module.withdrawn": "Programme retiré",
     "module.log-read": "Journal d’un programme lu", "job.started": "Calcul commencé", "job.finished": "Calcul terminé", "job.failed": "Calcul échoué",
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
@@ -664,7 +665,7 @@ const texts: Texts = {
     "party.suspended": "tout ce qui va à cette partie était arrêté pour le moment", "flow.suspended": "le flux était arrêté pour le moment",
     "module.suspended": "le programme scellé du flux était arrêté pour le moment",
     "subject.withheld": "l’application avait perdu le compte, dont l’identifiant a pu être réattribué",
-    "recovery.unsettled": "la personne ne figurait pas dans la sauvegarde utilisée pour la reprise",
+    "recovery.unsettled": "le serveur a été restauré, et a pu perdre des demandes de la personne",
     "subject.restricted": "la personne avait restreint l’usage de ses données",
     "subject.objected": "la personne s’était opposée à cet usage", "subject.unconsented": "la personne n’avait pas consenti à cet usage", "vault.find.none": "personne n’a été trouvé par cette valeur",
     "vault.find.taken": "quelqu’un d’autre a déjà cette valeur",
@@ -751,6 +752,8 @@ const texts: Texts = {
 
   workloads,
   admins,
+  waivers,
+  preview,
   dataModel,
   files,
   custody,
@@ -860,6 +863,7 @@ const texts: Texts = {
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
         "browser-origin": "Peut recevoir des navigateurs votre adresse IP et toute donnée de l’application",
+        administrators: "Administre l’application sans approbation, et peut voir vos données",
         "workload-staff": "Peut administrer l’application sur approbation, et voir alors vos données",
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
@@ -1002,6 +1006,7 @@ const texts: Texts = {
       affects: "Ceci touche des données conservées",
       text: "La nouvelle version supprime ou remplace des données conservées. Cela ne peut pas être annulé :",
       kinds: {
+        snapshots: () => "tous les instantanés de ce service seront détruits",
         expired: (some, held, count) => `${some} sur ${n(held, "enregistrement")} ${s(count, "dépasse la nouvelle durée de conservation et sera supprimé", "dépassent la nouvelle durée de conservation et seront supprimés")}`,
         orphaned: (some, held, count) => `${some} sur ${n(held, "enregistrement")} ${s(count, "dépend d’un parent inexistant et sera supprimé avec ses enfants", "dépendent d’un parent inexistant et seront supprimés avec leurs enfants")}`,
         truncated: (some, held, count) => `${some} sur ${n(held, "valeur")} ${s(count, "est trop longue", "sont trop longues")} pour l’index, et une recherche ne trouve que les premiers mots`,

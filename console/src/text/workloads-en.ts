@@ -249,7 +249,8 @@ export const workloads = {
   release: {
     containers: "Containers",
     containersText:
-      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only. The statement is public.",
+      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only. The public log shows names, images and volumes, and a salted hash of the rest.",
+    outlineText: "Only the parties that sign or review releases see the settings of these containers.",
     settings: {
       image: "Image",
       command: "Command",

@@ -254,7 +254,8 @@ export const workloads: typeof english.workloads = {
   release: {
     containers: "Conteneurs",
     containersText:
-      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé. La déclaration est publique.",
+      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé. Le journal public montre les noms, les images et les volumes, et une empreinte salée du reste.",
+    outlineText: "Seules les parties qui signent ou examinent les versions voient les réglages de ces conteneurs.",
     settings: {
       image: "Image",
       command: "Commande",

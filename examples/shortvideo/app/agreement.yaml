@@ -111,7 +111,7 @@ collections:
     key: id                                        # random: the followed person's id as a key would outlive them in backups
     keep: 5y
     fields:
-      followed: {type: subject, category: user.social, on-erasure: remove,
+      followed: {type: subject, category: user.social, on-erasure: remove, sees: all,
                  display-name: {en: Person followed, fr: Personne suivie}}
     indexes:
       followers: {by: [followed]}
@@ -123,7 +123,7 @@ collections:
     keep: 5y
     fields:
       conversation: {type: text,    category: user.content.private}
-      recipient:    {type: subject, category: user.content.private, on-erasure: remove}
+      recipient:    {type: subject, category: user.content.private, on-erasure: remove, sees: all}
       text:         {type: text,    category: user.content.private}
       at:           {type: time,    category: user.content.private}
     indexes:
@@ -134,7 +134,7 @@ collections:
     key: conversation
     keep: 5y
     fields:
-      recipient: {type: subject, category: user.content.private, on-erasure: remove}
+      recipient: {type: subject, category: user.content.private, on-erasure: remove, sees: all}
       text:      {type: text,    category: user.content.private}
       at:        {type: time,    category: user.content.private}
     indexes:
@@ -184,6 +184,7 @@ flows:
     to: app-us
     use: essential.service
     basis: contract
+    erase-within: 7d
     gives: {profile: {handle: clear, name: clear, avatar: clear}}
     links: 1m                                      # a browser loads a picture at once
     finds: profile.handle
@@ -193,6 +194,7 @@ flows:
     to: app-us
     use: essential.service
     basis: contract
+    erase-within: 7d
     gives: {profile: {handle: clear, name: clear, avatar: clear}}
     links: 1m
     queries: [profile.by-name]
@@ -201,6 +203,7 @@ flows:
     to: app-us
     use: essential.service
     basis: contract
+    erase-within: 7d
     gives:
       posts:      {id: clear, video: clear, upload: clear, stream: clear, caption: clear, tags: clear, at: clear}
       comments:   {post: clear, text: clear, at: clear}
@@ -215,6 +218,7 @@ flows:
     to: app-us
     use: essential.service
     basis: contract
+    erase-within: 7d
     gives:
       messages:      {conversation: clear, text: clear, at: clear}
       last-messages: {recipient: clear, text: clear, at: clear}
@@ -224,6 +228,7 @@ flows:
     to: app-us
     use: essential.service.security
     basis: legal obligation
+    erase-within: 7d
     legal-hold: true
     gives: {reports: {id: clear, accused: clear, post: clear, handle: clear, caption: clear, reason: clear, status: clear, at: clear}}
     queries: [reports.by-id, reports.queue]

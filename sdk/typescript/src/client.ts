@@ -105,12 +105,19 @@ export interface Deposit {
   receipt?: number;
 }
 
-export interface DepositOptions extends CallOptions, Conditions {
+interface Recreation {
+  /** For a sign-up that may reuse the id of an erased person. Otherwise that id is refused. */
+  recreate?: boolean;
+}
+
+const recreation = ({ recreate }: Recreation): Record<string, string> => (recreate ? { "Holdfast-Recreate": "true" } : {});
+
+export interface DepositOptions extends CallOptions, Conditions, Recreation {
   /** Made anew for each call. Give your own, such as an order's number, to have a call of another process count as a retry. */
   idempotencyKey?: string;
 }
 
-export interface UploadOptions extends DepositOptions, FileLabels, StreamOptions {}
+export interface UploadOptions extends Omit<DepositOptions, keyof Recreation>, FileLabels, StreamOptions {}
 
 export interface Uploaded extends Deposit {
   size: number;
@@ -118,7 +125,7 @@ export interface Uploaded extends Deposit {
   sha256: string;
 }
 
-export interface ImportOptions extends CallOptions {
+export interface ImportOptions extends CallOptions, Recreation {
   /** Fields that a row does not have stay as they are held, and those with null go. Otherwise a row is the whole record. */
   merge?: boolean;
   /** Rows of people on whom nothing is held are passed over and told, so that nobody comes back who was erased. */
@@ -590,7 +597,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     const call: Call = {
       method: options.merge ? "PATCH" : "POST",
       path,
-      headers: { ...NDJSON_TYPE, "Idempotency-Key": options.idempotencyKey ?? randomUUID(), ...(options.ifExists && { "If-Match": "*" }) },
+      headers: { ...NDJSON_TYPE, "Idempotency-Key": options.idempotencyKey ?? randomUUID(), ...(options.ifExists && { "If-Match": "*" }), ...recreation(options) },
       body: (over) => lines.of(source, over),
       once: typeof rows !== "function" && !Array.isArray(rows),
     };
@@ -812,11 +819,11 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
 
   async #deposit(call: Call, options: DepositOptions): Promise<Deposit> {
     requireOptions("deposit", options);
-    return this.#json({ ...call, headers: { ...call.headers, ...writeHeaders(options) } }, options);
+    return this.#json({ ...call, headers: { ...call.headers, ...writeHeaders(options), ...recreation(options) } }, options);
   }
 
   async #writeAll(subject: string, writes: readonly UntypedWrite[], options: DepositOptions): Promise<Written> {
-    const headers = { ...JSON_TYPE, "Idempotency-Key": options.idempotencyKey ?? randomUUID() };
+    const headers = { ...JSON_TYPE, "Idempotency-Key": options.idempotencyKey ?? randomUUID(), ...recreation(options) };
     const call = { method: "POST", path: `/v1/subjects/${segment("subject", subject)}/writes`, headers, body: writesText(writes) };
     return writtenOf((await this.#transport.send(call, options)).body.toString());
   }

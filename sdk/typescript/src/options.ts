@@ -6,13 +6,13 @@ const CALL = ["signal", "timeoutMs", "retryForMs", "traceparent", "ticket"];
 
 /** The names of the options that each kind of call takes. */
 const OPTIONS = {
-  deposit: ["ifVersion", "ifNew", "ifExists", "idempotencyKey", ...CALL],
-  writes: ["idempotencyKey", ...CALL],
+  deposit: ["ifVersion", "ifNew", "ifExists", "recreate", "idempotencyKey", ...CALL],
+  writes: ["recreate", "idempotencyKey", ...CALL],
   writer: ["onOutcome", ...CALL],
   write: ["op", "collection", "key", "fields", "ifVersion", "ifNew", "ifExists"],
   query: ["order", "limit", "cursor", "range", "search", "links", ...CALL],
   queryAll: ["order", "limit", "pageSize", "cursor", "range", "search", "links", ...CALL],
-  import: ["merge", "ifExists", "idempotencyKey", ...CALL],
+  import: ["merge", "ifExists", "recreate", "idempotencyKey", ...CALL],
   records: ["newest", "pageSize", "after", "before", "since", "until", ...CALL],
   changes: ["cursor", "keepAlives", ...CALL],
   upload: ["name", "type", "size", "onProgress", "ifVersion", "ifNew", "ifExists", "idempotencyKey", ...CALL],

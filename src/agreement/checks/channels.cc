@@ -427,6 +427,7 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
     case ChannelKind::workload_staff:
+    case ChannelKind::administrators:
     case ChannelKind::workload_status:
       return carried_by_workload(plan, channel);
     case ChannelKind::receipts:  // A party knows whom it asked about, and `references` covers the other people.
@@ -542,6 +543,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "workload-audit";
     case ChannelKind::workload_staff:
       return "workload-staff";
+    case ChannelKind::administrators:
+      return "administrators";
     case ChannelKind::workload_logs:
       return "workload-logs";
     case ChannelKind::workload_status:
@@ -653,6 +656,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
     case ChannelKind::workload_staff:
+    case ChannelKind::administrators:
     case ChannelKind::workload_status:
       return describe_workload_channel(plan, channel);
     case ChannelKind::mirror:
@@ -699,6 +703,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::escrow:  // Fetches stop, but the keyholder keeps its copy.
       return true;
     case ChannelKind::missing_parent:
+    case ChannelKind::administrators:
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
     case ChannelKind::request_results:
@@ -763,6 +768,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
     case ChannelKind::workload_staff:
+    case ChannelKind::administrators:
     case ChannelKind::workload_status:
     case ChannelKind::missing_parent:
     case ChannelKind::parent_status:
@@ -812,6 +818,7 @@ std::string_view use_of(const Plan& plan, const Channel& channel) {
   if (channel.kind == ChannelKind::published_port) return workload.ports[channel.endpoint].use;
   if (channel.kind == ChannelKind::workload_logs && workload.logs) return workload.logs->use;
   if (channel.kind == ChannelKind::workload_staff && workload.staff) return workload.staff->use;
+  if (channel.kind == ChannelKind::administrators) return "essential.service.operations";
   return {};
 }
 

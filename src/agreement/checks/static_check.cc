@@ -135,6 +135,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::workload_audit:
     case Channel::Kind::workload_logs:
     case Channel::Kind::workload_staff:
+    case Channel::Kind::administrators:
     case Channel::Kind::workload_status:
     case Channel::Kind::references:
     case Channel::Kind::missing_parent:

@@ -7,6 +7,7 @@
 #include <set>
 #include <tuple>
 
+#include "agreement/checks/decisions.h"
 #include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
 #include "agreement/span.h"
@@ -96,9 +97,12 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
       for (const PartyIndex party : workload.staff->readers)
         add(Channel::Kind::workload_staff, party, workload.staff->line);
     }
-    for (std::size_t party = 0; workload.has_release_status && party < plan.parties.size(); ++party) {
-      if (plan.parties[party].role != Role::operator_) continue;
-      add(Channel::Kind::workload_status, static_cast<PartyIndex>(party), workload.line);
+    const Waiver* const waiver = find_waiver(plan, Waiver::Of::staff, workload.name);
+    for (std::size_t i = 0; i < plan.parties.size(); ++i) {
+      if (plan.parties[i].role != Role::operator_) continue;
+      const auto party = static_cast<PartyIndex>(i);
+      if (waiver) add(Channel::Kind::administrators, party, waiver->line);
+      if (workload.has_release_status) add(Channel::Kind::workload_status, party, workload.line);
     }
   }
 }
@@ -225,6 +229,10 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
         workload.staff && workload.staff->has_rights ? "can test whether an account's id is known, and " : "",
         workload.name);
   }
+  if (channel.kind == Channel::Kind::administrators) {
+    return fmt::format("administers workload '{}' without a ticket or a log entry, and can read anything that it holds",
+                       workload.name);
+  }
   if (channel.kind == Channel::Kind::workload_status) {
     return fmt::format(
         "learns whether and when each rollout of workload '{}' succeeds or fails, which the workload can influence",
@@ -239,11 +247,11 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
 }
 
 std::string with_advice(const Channel& channel, std::string finding) {
-  if (channel.kind != Channel::Kind::workload_staff) return finding;
+  if (channel.kind != Channel::Kind::workload_staff && channel.kind != Channel::Kind::administrators) return finding;
   if (!finding.ends_with('.')) finding += '.';
   return finding +
          " Under 'staff', name a party that may receive this data, such as the trustee or a support team at home. "
-         "Removing 'staff' would only leave the administrators unchecked";
+         "A waiver of 'staff' counts as giving it to the operator";
 }
 
 }  // namespace holdfast::agreement

@@ -100,6 +100,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_audit:
     case Kind::workload_logs:
     case Kind::workload_staff:
+    case Kind::administrators:
     case Kind::workload_status:
     case Kind::sign_in_mail:
     case Kind::mailed_code:

@@ -31,7 +31,8 @@ Field read_field(const Node::Member& member, Draft& draft) {
   Field field;
   field.name = member.key;
   field.line = member.at.line;
-  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure", "set", "display-name"}, findings);
+  const Terms terms(member.value, "a field",
+                    {"type", "category", "convert", "on-erasure", "sees", "set", "display-name"}, findings);
   field.display_name = read_display_name(terms, findings);
   const auto types = field_type_names();
   if (const Node* node = terms.required("type", one_of(types))) {

@@ -69,7 +69,21 @@ void read_delegable(const Terms& terms, Party& party, Findings& findings) {
     findings.add("agreement.delegation.key", node->at, "a party signs its delegations, so give this one a 'key'");
 }
 
-void read_party(const Node::Member& member, Draft& draft) {
+/// ISO 3166-1 leaves this code to its users, and Unicode's CLDR reads it as "unknown region".
+constexpr std::string_view kUnknownCountry = "ZZ";
+
+/// Empty after a finding. A draft leaves a country blank, and `stand_in` then takes its place.
+std::string read_own_country(const Node& node, std::string_view whose, std::string_view stand_in, Draft& draft) {
+  if (!node.is_blank()) {
+    const std::string* const country = country_of(node, draft);
+    return country ? *country : "";
+  }
+  draft.plan.blanks.push_back({"agreement.undecided", node.at.line, 1,
+                               fmt::format("the country of {} is blank; write its code, such as DE", whose)});
+  return std::string(stand_in);
+}
+
+void read_party(const Node::Member& member, std::string_view stand_in_country, Draft& draft) {
   Findings& findings = draft.findings;
   Party party;
   party.name = member.key;
@@ -96,7 +110,7 @@ void read_party(const Node::Member& member, Draft& draft) {
     }
   }
   if (const Node* node = terms.required("country", "the party's country code, such as US")) {
-    if (const std::string* country = country_of(*node, draft)) party.country = *country;
+    party.country = read_own_country(*node, "party " + agreement::quoted(party.name), stand_in_country, draft);
   }
   read_countries(terms.optional("controlled-by"), party.controlled_by, draft);
   read_countries(terms.optional("viewed-from"), party.viewed_from, draft);
@@ -154,11 +168,13 @@ void read_mirrored_by(const Node& node, Draft& draft) {
 
 }  // namespace
 
-void read_parties(const Node& node, Draft& draft) {
+void read_parties(const Node& node, const Node* subjects, Draft& draft) {
+  const Node::Member* const home = subjects ? subjects->find("country") : nullptr;
+  const std::string_view stand_in = home && is_country(home->value.text) ? home->value.text : kUnknownCountry;
   draft.parties.readable = node.kind == Node::Kind::map;
   each_named(node, "party", kPartiesMax, draft.findings, [&](const Node::Member& member) {
     draft.parties.add(member.key);
-    read_party(member, draft);
+    read_party(member, stand_in, draft);
   });
   if (!draft.parties.readable) return;
   read_operated_by(node, draft);
@@ -173,10 +189,17 @@ void read_parties(const Node& node, Draft& draft) {
 }
 
 void read_subjects(const Node& node, Draft& draft) {
-  const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category", "mirrored-by", "mail-sign-in"},
-                    draft.findings);
+  const Terms terms(
+      node, "subjects",
+      {"country", "region", "served-by", "id-category", "mirrored-by", "mail-sign-in", "remember-erased"},
+      draft.findings);
   if (const Node* country = terms.required("country", "the subjects' country code, such as US")) {
-    if (const std::string* text = country_of(*country, draft)) draft.plan.subjects_country = *text;
+    draft.plan.subjects_country = read_own_country(*country, "the subjects", kUnknownCountry, draft);
+  }
+  if (const Node* time = terms.optional("remember-erased"); time && text_of(*time, "a duration", draft.findings)) {
+    const auto span = parse_duration(time->text);
+    if (!span) add_expected("agreement.duration.malformed", *time, "a duration such as 90d or 2y", draft.findings);
+    draft.plan.remember_erased = span.value_or(kRememberErased);
   }
   read_home(terms.optional("region"), draft);
   if (const Node* ids = terms.optional("id-category")) {

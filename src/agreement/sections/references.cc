@@ -73,6 +73,13 @@ std::vector<FieldIndex> hidden_references(const Plan& plan, const Flow& flow, Co
 }
 
 void read_on_erasure(const Terms& terms, Field& field, Findings& findings) {
+  if (const Node* const sees = terms.optional("sees")) {
+    field.sees_all = field.is_reference() && sees->text == "all";
+    if (!field.sees_all) {
+      findings.add("agreement.term.type", sees->at,
+                   "only a field of type subject can have 'sees: all'; to show its person less, use 'withhold'");
+    }
+  }
   if (!field.is_reference()) {
     if (const Node* misplaced = terms.optional("on-erasure")) {
       findings.add("agreement.reference.erasure", misplaced->at,

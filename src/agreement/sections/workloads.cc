@@ -264,7 +264,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
     add_expected("agreement.workload.status", *status, "the word operator", draft.findings);
   out.has_release_status = out.is_kubernetes || status != nullptr;
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
-  if (const Node* node = terms.optional("staff")) read_staff_access(*node, out, draft);
+  if (const Node* node = terms.optional("staff"); node && !node->is_blank()) read_staff_access(*node, out, draft);
   if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);
   if (const Node* node = terms.optional("destinations")) {

@@ -83,7 +83,8 @@ struct Draft {
 
 // The parts of the language, a file each. `root` or `node` is what stands under the part's key.
 void read_taxonomies(const Node& root, Draft& draft);
-void read_parties(const Node& node, Draft& draft);
+/// `subjects` is that section, if the document has it. Its country stands in for a party's blank one.
+void read_parties(const Node& node, const Node* subjects, Draft& draft);
 /// What parties have to do with each other, once all are known: `owners` and `shares-with`.
 void read_relations(const Node& parties, Draft& draft);
 /// Fills every party's `countries`.
@@ -126,6 +127,8 @@ void read_aggregate(const Node& node, Flow& flow, Draft& draft);
 void resolve_products(const Node& flows, Draft& draft);
 void read_under(const Node& node, Draft& draft);
 void read_prohibitions(const Node& node, Draft& draft);
+/// Everything that a waiver can name must have been read.
+void read_waivers(const Node& node, Draft& draft);
 void read_changes(const Node& node, Draft& draft);
 
 /// Holds every prohibition against everything that the flows let out: what can be broken becomes a finding, bulk

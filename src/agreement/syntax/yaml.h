@@ -25,6 +25,8 @@ struct Node {
 
   /// Null when there is no such key.
   const Member* find(std::string_view key) const;
+  /// True for "" and for no value, as a draft writes what only a person knows.
+  bool is_blank() const { return kind == Kind::null || (kind == Kind::scalar && text.empty()); }
 };
 
 struct Node::Member {

@@ -373,6 +373,8 @@ class Page {
     const std::set<std::string> possible = possible_transfers(report_, report_.period.from);
     out["has_possible_transfers"] = !possible.empty();
     out["possible_transfers"] = json::value_from(possible);
+    out["has_waivers"] = !report_.exposure.waivers.empty();
+    out["waivers"] = json::value_from(report_.exposure.waivers);
     if (!possible.empty() || !report_.exposure.custodians.empty()) {
       tiles.back() =
           json::object{{"value", reached_abroad.count() > 0 ? "≥ " + with_commas(reached_abroad.count()) : "?"},
@@ -671,6 +673,7 @@ class Page {
                                     : doing.kind == "escrow.fetched"    ? "Backup sent to escrow"
                                     : doing.kind == "escrow.rehearsed"  ? "Recovery rehearsed"
                                     : doing.kind == "recovery.settled"  ? "Recovery settled"
+                                    : doing.kind == "subjects.recreated" ? "Erased ids used again"
                                     : doing.kind == "workload.saved"    ? "Snapshot"
                                     : doing.kind == "workload.restored" ? "Snapshot restored"
                                     : doing.kind == "workload.tested"   ? "Snapshot tested"

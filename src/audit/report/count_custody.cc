@@ -6,6 +6,7 @@
 #include "audit/report/counter.h"
 #include "audit/report/staff.h"
 #include "base/json_access.h"
+#include "base/plain.h"
 #include "ledger/findings/findings.h"
 #include "ledger/governance/custody_json.h"
 
@@ -45,7 +46,13 @@ void Counter::count(const Heard& heard, const evidence::EscrowRehearsed& rehears
 }
 
 void Counter::count(const Heard& heard, const evidence::RecoverySettled&) {
-  upkeep(heard, fmt::format("{} decided on the rights that a recovery could not match to people", heard.entry.party));
+  upkeep(heard, fmt::format("{} accepted what a recovery lost, or could not match to people", heard.entry.party));
+}
+
+void Counter::count(const Heard& heard, const evidence::SubjectsRecreated& recreated) {
+  upkeep(heard, fmt::format("{} used {} again, in {}", heard.entry.party,
+                            counted(recreated.subjects, "erased person's id", "erased people's ids"),
+                            recreated.collection));
 }
 
 void Counter::add_custody(const ledger::Ledger& ledger, UnixMillis at) {

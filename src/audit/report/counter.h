@@ -97,6 +97,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadTested& tested);
   void count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed);
   void count(const Heard& heard, const evidence::RecoverySettled&);
+  void count(const Heard& heard, const evidence::SubjectsRecreated& recreated);
   void count(const Heard& heard, const evidence::SignInMailed& mailed);
   void count(const Heard& heard, const evidence::HandoverStarted& started);
   void count(const Heard& heard, const evidence::HandoverStopped& stopped);

@@ -508,6 +508,7 @@ std::string to_json(const Report& report) {
   out["attention"] = report.attention;
   if (const auto possible = possible_transfers(report, report.period.from); !possible.empty())
     out["possible_transfers"] = json::value_from(possible);
+  if (!report.exposure.waivers.empty()) out["waivers"] = json::value_from(report.exposure.waivers);
   if (report.has_workloads()) out["workloads"] = workloads_json(report);
   if (json::array uncounted = uncounted_administrators_json(report); !uncounted.empty())
     out["uncounted_administrators"] = std::move(uncounted);

@@ -233,7 +233,11 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
 
 Memory Run::next_memory(const Auditor& auditor) const {
   Memory out = auditor.memory(note);
-  out.ledger = auditor.state().snapshot();
+  if (options.resumes) {
+    out.ledger = auditor.state().snapshot();
+  } else {
+    out.parties = {};  // No later run takes it for a state to resume from.
+  }
   out.place = place_of(options.log);
   if (!memory || crosses_gap) return out;
   out.elsewhere = memory->elsewhere;
@@ -270,7 +274,7 @@ Result<void> Run::audit() {
   Auditor auditor(options, source, keys, report);
   HF_CHECK(check_history(auditor));
   if (report.verdict == Verdict::inconsistent) return {};
-  if (memory && !forgotten && !crosses_gap && memory->parties == parties_digest(options.parties)) {
+  if (options.resumes && memory && !forgotten && !crosses_gap && memory->parties == parties_digest(options.parties)) {
     if (auto resumed = auditor.resume(*memory); !resumed) {
       if (resumed.error().code == Code::unavailable) return resumed;
       auditor.find(resumed.error().slug, {}, resumed.error().what);
@@ -278,7 +282,9 @@ Result<void> Run::audit() {
     }
   }
   HF_CHECK(check_entries(auditor));
-  if (report.findings_total > 0 || options.state_file.empty() || options.keep_state) return {};
+  // A history with a violation must not vanish either.
+  const bool is_worth_keeping = options.resumes ? report.findings_total == 0 : report.verdict != Verdict::inconsistent;
+  if (!is_worth_keeping || options.state_file.empty() || options.keep_state) return {};
   // The former state is the only proof of what the lost history was.
   if (crosses_gap) HF_CHECK(memory->save(options.state_file + ".before-gap-" + std::to_string(gaps.back().from)));
   return next_memory(auditor).save(options.state_file);

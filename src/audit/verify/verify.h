@@ -56,6 +56,7 @@ struct Options {
   std::optional<VerifierKey> log_key;  ///< else the one that the agreement pins
   std::string state_file;              ///< what earlier runs trusted; empty: from the beginning, remembering nothing
   bool keep_state = false;             ///< holds the log to state_file, and leaves that as it is
+  bool resumes = true;                 ///< false: checks every entry, and state_file keeps only the checkpoint
   std::string forget;                  ///< a place: what state_file saw there was a restored copy, and no longer counts
   std::vector<std::string> also;       ///< other views of the log: checkpoint files, directories, URLs
   unsigned threads = 0;                ///< 0: as many as suit the source

@@ -31,6 +31,14 @@ Result<void> complete_from_profile(EvidenceSource& source) {
               "keys; give each key with --party");
 }
 
+/// A copy of the log, or a rehearsal's server, is expected to lag behind what the profile has seen.
+bool is_log_of_profile(const EvidenceSource& source) {
+  const auto profile = read_profile(WorkDir(source.auditor.dir));
+  if (!profile || !*profile) return false;
+  const auto server = find_server(source.auditor);
+  return server && (source.log == *server + "/log" || source.log == *server + "/log/");
+}
+
 }  // namespace
 
 void add_evidence_source(CLI::App& command, EvidenceSource& source) {
@@ -39,6 +47,8 @@ void add_evidence_source(CLI::App& command, EvidenceSource& source) {
                      "with the keys of the first agreement that you signed)");
   add_evidence_keys(command, source);
   add_evidence_auditor(command, source);
+  command.add_flag("--keep-state", source.keeps_state,
+                   "Check the log against what was verified before, but do not remember it, as for a restore rehearsal");
   command.parse_complete_callback([&source] {
     if (const auto done = source.log.empty() ? complete_from_profile(source) : Result<void>(); !done) {
       throw CLI::ValidationError(done.error().text());
@@ -78,6 +88,11 @@ Result<verify::Options> to_verify(const EvidenceSource& source) {
     wanted.log_key = std::move(key);
   }
   wanted.threads = source.threads;
+  wanted.keep_state = source.keeps_state;
+  if (is_log_of_profile(source)) {
+    wanted.state_file = WorkDir(source.auditor.dir).verified_state();
+    wanted.resumes = false;
+  }
   wanted.http.ca_file = source.ca;
   ClientOptions auditor = source.auditor;
   auditor.ca = source.ca;

@@ -17,6 +17,7 @@ struct EvidenceSource {
   std::string log, log_key, ca;
   std::vector<std::string> parties;
   unsigned threads = 0;
+  bool keeps_state = false;
   ClientOptions auditor;
 };
 /// LOG, --party, --log-key, --ca, --threads, and the options of an auditor.

@@ -161,7 +161,6 @@ Result<std::string> read_number(std::string_view cell, bool whole, const Writing
   if (last == ' ') return join(*parts, signs + 1);
   // One number of a column says how all are written: where a comma is the decimal sign, 1.234 is another number.
   const bool usual = writing.commas_between && !whole;
-  if (usual && signs == 1 && last == '.') return join(*parts, 1);
   if (with_decimals && thousands) return ambiguous_number();
   const bool says_comma = with_decimals ? last == ',' : last == '.';
   if (usual && says_comma) return ambiguous_number();

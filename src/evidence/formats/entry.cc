@@ -73,7 +73,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "sign-in.mailed",
                                                                              "workload.tested",
                                                                              "workload.accessed",
-                                                                             "workload.rights"};
+                                                                             "workload.rights",
+                                                                             "subjects.recreated"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -758,6 +759,15 @@ void members(Json& json, E& entry, T& event) {
   middle(json, entry);
   json("party", entry.party);
   json("result", event.result);
+}
+
+template <class Json, class E, Is<SubjectsRecreated> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("collection", event.collection);
+  middle(json, entry);
+  json("party", entry.party);
+  json("subjects", event.subjects);
 }
 
 template <class T>

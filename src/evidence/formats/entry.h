@@ -410,7 +410,12 @@ struct EscrowRehearsed {  // "escrow.rehearsed": a party says that it has tested
   std::uint64_t backup = 0;
   std::string result;  ///< "passed" or "failed"
 };
-/// "recovery.settled": the trustee has decided on the rights that a recovery could not match to people.
+/// "subjects.recreated": a depositor uses the ids of erased people again.
+struct SubjectsRecreated {
+  std::string collection;
+  std::uint64_t subjects = 0;
+};
+/// "recovery.settled": the trustee has accepted what a recovery lost, or could not match to people.
 struct RecoverySettled {};
 struct Successor {
   Hash document;        ///< of the signed version that names it, which is the blob agreement/<hex>
@@ -434,7 +439,8 @@ using EventKinds =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights>;
+                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights,
+                 SubjectsRecreated>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

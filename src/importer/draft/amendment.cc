@@ -31,13 +31,17 @@ class DocumentEditor {
     return text_;
   }
 
-  std::string add_workload_term(const std::string& name, const std::string& term, bool is_comment) {
+  std::string add_staff_term(const std::string& name, const std::string& value) {
     const Node::Member* const workload = section("workloads").find(name);
     if (!workload || workload->value.members.empty()) return text_;
+    if (const Node::Member* const blank = workload->value.find("staff")) {
+      const std::size_t after_colon = text_.find(':', offset_of(blank->at)) + 1;
+      const std::size_t end = blank->value.in_quotes ? offset_of(blank->value.at) + 2 : after_colon;
+      return text_.replace(after_colon, end - after_colon, " " + value);
+    }
     const agreement::Position first = workload->value.members.front().at;
-    if (is_in_brackets(workload->value)) return is_comment ? text_ : text_.insert(offset_of(first), term + ", ");
-    return text_.insert(offset_of(first),
-                        fmt::format("{}{}\n{}", is_comment ? "# " : "", term, std::string(first.column - 1, ' ')));
+    const std::string end = is_in_brackets(workload->value) ? ", " : "\n" + std::string(first.column - 1, ' ');
+    return text_.insert(offset_of(first), "staff: " + value + end);
   }
 
  private:
@@ -123,9 +127,8 @@ Result<std::string> amend_document(std::string document, const Amendment& amendm
   return DocumentEditor(std::move(document)).amend(amendment);
 }
 
-std::string with_workload_term(std::string document, const std::string& workload, const std::string& term,
-                               bool is_comment) {
-  return DocumentEditor(std::move(document)).add_workload_term(workload, term, is_comment);
+std::string with_staff_term(std::string document, const std::string& workload, const std::string& value) {
+  return DocumentEditor(std::move(document)).add_staff_term(workload, value);
 }
 
 }  // namespace holdfast::importer::draft

@@ -17,8 +17,7 @@ struct Amendment {
 /// cannot be extended.
 Result<std::string> amend_document(std::string document, const Amendment& amendment);
 
-/// Puts `term`, which is one line, first in a workload. A workload in braces has no room for a comment, and gets none.
-std::string with_workload_term(std::string document, const std::string& workload, const std::string& term,
-                               bool is_comment);
+/// Gives a workload the term `staff` with this value, which is one line. It takes the place of a blank one.
+std::string with_staff_term(std::string document, const std::string& workload, const std::string& value);
 
 }  // namespace holdfast::importer::draft

@@ -26,11 +26,17 @@ TEST(Amendment, ExtendsTermsInBraces) {
 
 TEST(Amendment, AddsATermToAWorkloadInEitherLayout) {
   const std::string document = "workloads:\n  a: {runs-as: x}\n  b:\n    # Ours\n    runs-as: y\n";
-  EXPECT_EQ(with_workload_term(document, "b", "staff: 1", true),
-            "workloads:\n  a: {runs-as: x}\n  b:\n    # Ours\n    # staff: 1\n    runs-as: y\n");
-  EXPECT_EQ(with_workload_term(document, "a", "staff: 1", false),
+  EXPECT_EQ(with_staff_term(document, "b", "1"),
+            "workloads:\n  a: {runs-as: x}\n  b:\n    # Ours\n    staff: 1\n    runs-as: y\n");
+  EXPECT_EQ(with_staff_term(document, "a", "1"),
             "workloads:\n  a: {staff: 1, runs-as: x}\n  b:\n    # Ours\n    runs-as: y\n");
-  EXPECT_EQ(with_workload_term(document, "a", "staff: 1", true), document);
+}
+
+TEST(Amendment, FillsABlankStaffTerm) {
+  for (const std::string blank : {" \"\"", " ''", ""}) {
+    EXPECT_EQ(with_staff_term("workloads:\n  a:\n    staff:" + blank + "  # ours\n    runs-as: x\n", "a", "1"),
+              "workloads:\n  a:\n    staff: 1  # ours\n    runs-as: x\n");
+  }
 }
 
 }  // namespace

@@ -28,8 +28,10 @@ std::string in_quotes(std::string_view text) {
   return out + '"';
 }
 
-/// Norway's code is a truth value to other YAML readers.
-std::string country_code(const std::string& country) { return country == "NO" ? in_quotes(country) : country; }
+/// Norway's code is a truth value to other YAML readers. A country that nobody has stated stays blank.
+std::string country_code(const std::string& country) {
+  return country == "NO" || country.empty() ? in_quotes(country) : country;
+}
 
 /// Lines whose comments begin in one column.
 class CommentedLines {
@@ -118,6 +120,11 @@ std::string reason_of_key(const SourceTable& table, const ProposedKey& key) {
                      key.category.reason);
 }
 
+/// Of a record without a key, a person whose reference is blanked sees only that reference anyway.
+bool hides_from_referenced(const ProposedCollection& collection) {
+  return collection.hides_from_referenced && collection.key;
+}
+
 void write_fields(std::string& out, const SourceTable& table, const ProposedCollection& collection) {
   out += "    fields:\n";
   CommentedLines lines;
@@ -126,8 +133,10 @@ void write_fields(std::string& out, const SourceTable& table, const ProposedColl
     std::string why = fmt::format("{}{}", field.category.is_sure() ? "" : "UNSURE: ", field.category.reason);
     if (!field.is_reference() && !column.type_reason.empty()) why += "; " + column.type_reason;
     if (column.name != field.name) why += "; column " + column.name;
-    const std::string erasure =
+    std::string erasure =
         field.is_reference() ? fmt::format(", on-erasure: {}", agreement::to_string(field.on_erasure)) : "";
+    const bool sees_record = collection.key || field.on_erasure != agreement::OnErasure::blank;
+    if (field.is_reference() && sees_record && !hides_from_referenced(collection)) erasure += ", sees: all";
     lines.add(fmt::format("      {}: {{type: {}, category: {}{}}}", field.name, agreement::to_string(field.type),
                           field.category.name, erasure),
               why);
@@ -165,8 +174,7 @@ void write_withholdings(std::string& out, const ProposedCollection& collection) 
   for (const ProposedField& field : collection.fields) {
     (field.is_reference() ? references : is_secret(field.category.name) ? secrets : others).push_back(field.name);
   }
-  // Of a record without a key, a person whose reference is blanked sees only that reference anyway.
-  const bool hides = collection.hides_from_referenced && collection.key && !references.empty();
+  const bool hides = hides_from_referenced(collection) && !references.empty();
   if (secrets.empty() && !hides) return;
   out += "    withhold:\n";
   if (!secrets.empty())
@@ -197,8 +205,10 @@ std::string given_in_clear(const Proposal& proposal, const std::function<bool(co
 
 void write_flows(std::string& out, const Source& source, const Proposal& proposal, const Answers& answers) {
   const auto add = [&](std::string_view name, std::string_view why, std::string_view terms, const std::string& gives) {
-    if (!gives.empty())
-      out += fmt::format("  # {}\n  {}:\n    to: {}\n{}    gives:\n{}", why, name, answers.depositor, terms, gives);
+    if (gives.empty()) return;
+    out += fmt::format("  # {}\n  {}:\n    to: {}\n{}", why, name, answers.depositor, terms);
+    out += "    erase-within: 30d  # It gets a notice of each erasure, and has this long to delete its copies.\n";
+    out += "    gives:\n" + gives;
   };
   const std::string ordinary = given_in_clear(proposal, [](const Category& each) {
     return each.is_sure() && !is_secret(each.name) && !is_sensitive(each.name);
@@ -255,7 +265,7 @@ void write_rules(std::string& out, const Answers& answers) {
 const DraftParty& Answers::party_with(Role role) const { return *std::ranges::find(parties, role, &DraftParty::role); }
 
 bool Answers::is_abroad(const DraftParty& party) const {
-  return party.country != country && !(is_in_eea(country) && is_in_eea(party.country));
+  return !party.country.empty() && party.country != country && !(is_in_eea(country) && is_in_eea(party.country));
 }
 
 const DraftParty& Answers::app_host() const {

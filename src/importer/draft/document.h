@@ -18,7 +18,8 @@ inline constexpr std::string_view kServiceFlow = "service";
 struct DraftParty {
   std::string name;
   agreement::Role role = agreement::Role::recipient;
-  std::string country{}, legal_name{}, contact{};
+  std::string country{};  ///< empty: nobody has stated it
+  std::string legal_name{}, contact{};
 };
 
 /// What the data cannot tell. Names, countries and `keep` are valid in an agreement.

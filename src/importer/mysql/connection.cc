@@ -11,6 +11,7 @@
 // It needs the declarations of mysql.h.
 #include <mariadb_rpl.h>
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/file.h"
 #include "importer/mysql/errors.h"
@@ -167,9 +168,7 @@ void set_options(MYSQL* handle, const Url& url) {
   mysql_optionsv(handle, MYSQL_OPT_SSL_ENFORCE, &uses_tls);
   mysql_optionsv(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
   if (uses_tls == 0) return;
-  // Unless an authority is named, libmariadb 3.4 also accepts a self-signed certificate. The image of a confined mirror
-  // has only this file of the folder.
-  constexpr const char* kSystemAuthorities = "/etc/ssl/certs/ca-certificates.crt";
+  // Unless an authority is named, libmariadb 3.4 also accepts a self-signed certificate.
   if (verifies != 0)
     mysql_optionsv(handle, MYSQL_OPT_SSL_CA, url.ca_file.empty() ? kSystemAuthorities : url.ca_file.c_str());
   else
@@ -201,7 +200,10 @@ Result<Connection> Connection::open(const std::string& text) {
                              ? mysql_get_ssl_cipher(handle) == nullptr
                              : handle->server_capabilities != 0 && (handle->server_capabilities & CLIENT_SSL) == 0;
   if (url.tls >= TlsMode::required && lacks_tls)
-    return connect_error(0, "the server offers no TLS, which the URL requires", out.display_);
+    return connect_error(0,
+                         "the server offers no TLS, which the URL or a database on another host requires. Turn it on, "
+                         "or add ssl-mode=disabled to the URL if the network is private",
+                         out.display_);
   if (!is_connected) return connect_error(mysql_errno(handle), mysql_error(handle), out.display_);
   keep_alive(mysql_get_socket(handle));
   HF_CHECK(out.set_up_session());

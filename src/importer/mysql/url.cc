@@ -10,6 +10,7 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/plain.h"
+#include "importer/postgres/local_host.h"
 
 namespace holdfast::importer::mysql {
 namespace {
@@ -63,6 +64,12 @@ bool set_parameter(const std::string& name, const std::string& value, std::optio
   return false;
 }
 
+/// MySQL Reference Manual, "Command Options for Encrypted Connections": --ssl-ca implies verification.
+TlsMode default_tls_mode(const Url& url) {
+  const bool is_local = !url.socket.empty() || is_local_database(url.host);
+  return is_local && url.ca_file.empty() ? TlsMode::preferred : TlsMode::verified;
+}
+
 std::string address_of(const Url& url) {
   const bool is_ipv6 = url.host.find(':') != std::string::npos;
   return fmt::format("{}://{}{}{}{}/{}", url.scheme, percent_encode(url.user), url.user.empty() ? "" : "@",
@@ -83,7 +90,7 @@ std::string Url::without_password() const {
     if (member != &Url::user && !(this->*member).empty())
       out += fmt::format("{}{}={}", std::exchange(separator, '&'), name, percent_encode(this->*member));
   }
-  if (tls == (ca_file.empty() ? TlsMode::preferred : TlsMode::verified)) return out;
+  if (tls == default_tls_mode(*this)) return out;
   const auto* const mode = std::ranges::find(kTlsModes, tls, &std::pair<std::string_view, TlsMode>::second);
   return fmt::format("{}{}ssl-mode={}", out, separator, mode->first);
 }
@@ -108,8 +115,7 @@ Result<Url> parse_url(std::string_view text) {
     const std::string name = with_hyphens(parameter.key.decode());
     if (!set_parameter(name, parameter.value.decode(), tls, out)) return malformed_url();
   }
-  // MySQL Reference Manual, "Command Options for Encrypted Connections": --ssl-ca implies verification.
-  out.tls = tls.value_or(out.ca_file.empty() ? TlsMode::preferred : TlsMode::verified);
+  out.tls = tls.value_or(default_tls_mode(out));
   if (!out.database.empty()) return out;
   return fail(Code::invalid, "cli.mysql.url", "", "the URL names no database; expected mysql://USER@HOST/DATABASE");
 }

@@ -3,10 +3,16 @@
 #include <fmt/format.h>
 #include <libpq-fe.h>
 #include <poll.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <sstream>
 
+#include "base/address.h"
 #include "base/plain.h"
+#include "importer/postgres/local_host.h"
 
 namespace holdfast::importer::postgres {
 namespace {
@@ -89,6 +95,29 @@ std::vector<Row> rows_of(const PGresult* result) {
   return rows;
 }
 
+/// The parameters that make libpq verify a database on another host, unless the caller has chosen a mode. libpq's own
+/// default, "prefer", falls back to plain text and checks no certificate (PostgreSQL manual, "SSL Support").
+Parameters default_tls(const Parameters& given) {
+  std::map<std::string, std::string, std::less<>> known;
+  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> defaults(PQconndefaults(), PQconninfoFree);
+  for (const PQconninfoOption* each = defaults.get(); each != nullptr && each->keyword != nullptr; ++each) {
+    if (each->val != nullptr) known[each->keyword] = each->val;
+  }
+  if (known["sslmode"] == "prefer" && std::getenv("PGSSLMODE") == nullptr) known.erase("sslmode");
+  for (const auto& [keyword, value] : given) known[keyword] = value;
+  if (known.contains("sslmode")) return {};
+  // libpq reads the service file only when it connects, so the host of a service in the URL is not known here.
+  bool is_local = std::ranges::count(given, "service", &Parameters::value_type::first) == 0;
+  std::istringstream hosts(known["hostaddr"].empty() ? known["host"] : known["hostaddr"]);
+  for (std::string host; std::getline(hosts, host, ',');) is_local = is_local && is_local_database(host);
+  if (is_local) return {};
+  Parameters out{{"sslmode", "verify-full"}};
+  const char* const home = std::getenv("HOME");
+  const bool has_own_authority = home != nullptr && ::access((std::string(home) + "/.postgresql/root.crt").c_str(), F_OK) == 0;
+  if (known["sslrootcert"].empty() && !has_own_authority) out.emplace_back("sslrootcert", kSystemAuthorities);
+  return out;
+}
+
 }  // namespace
 
 std::string quote_identifier(std::string_view name) {
@@ -105,6 +134,8 @@ Result<Connection> Connection::open(const std::string& url, const Parameters& fu
                  {"keepalives_interval", "10"},
                  {"keepalives_count", "3"}};
   if (std::getenv("PGCONNECT_TIMEOUT") == nullptr) all.emplace_back("connect_timeout", "15");
+  const Parameters tls = default_tls(given);
+  all.insert(all.end(), tls.begin(), tls.end());
   all.insert(all.end(), given.begin(), given.end());
   all.insert(all.end(), further.begin(), further.end());
   all.emplace_back("client_encoding", "UTF8");
@@ -123,7 +154,13 @@ Result<Connection> Connection::open(const std::string& url, const Parameters& fu
       return fail(Code::unauthenticated, "cli.postgres.login", display,
                   message + "; check the user, and give its password in PGPASSWORD or ~/.pgpass");
     }
-    return fail(Code::unavailable, "cli.postgres.connect", display, "cannot connect to the database: " + message);
+    const bool is_about_tls = message.find("SSL") != std::string::npos || message.find("certificate") != std::string::npos;
+    return fail(Code::unavailable, "cli.postgres.connect", display,
+                "cannot connect to the database: " + message +
+                    (tls.empty() || !is_about_tls
+                         ? ""
+                         : ". A database on another host needs verified TLS: add sslrootcert=FILE with its authority to "
+                           "the URL, or sslmode=disable if the network is private"));
   }
   // A notice that a function raises could quote a row.
   PQsetNoticeProcessor(

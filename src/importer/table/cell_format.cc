@@ -13,7 +13,6 @@
 namespace holdfast::importer {
 namespace {
 
-constexpr std::size_t kSpreadsheetDigits = 15;
 /// These stand for 0 and # in a mask. XML cannot contain them, so no literal does.
 constexpr char kForcedDigit = '\x01', kOptionalDigit = '\x02';
 

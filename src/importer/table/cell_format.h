@@ -9,6 +9,9 @@
 
 namespace holdfast::importer {
 
+/// A spreadsheet rounds a number to this many digits.
+inline constexpr std::size_t kSpreadsheetDigits = 15;
+
 /// The number of a worksheet's cell, as a text field gets it and as a typed field does.
 struct NumberCell {
   std::string shown;

@@ -121,6 +121,15 @@ class TableRows {
   bool below_header_ = false;
 };
 
+/// The row is the end of `body`, from `begin` on. It is removed again if it would overwrite an earlier row.
+std::vector<Error> take_back_if_repeated(RepeatedIds& repeated, std::string_view id, std::uint64_t row,
+                                         std::string& body, std::size_t begin) {
+  const Result<void> added = repeated.add(id, std::string_view(body).substr(begin), row);
+  if (added) return {};
+  body.resize(begin);
+  return {added.error()};
+}
+
 /// One pass over the values of a JSON file. `take` returns false to stop, and gets no text for a line that is too long.
 Result<void> scan_json(PreviewedText& text, bool is_preview,
                        const std::function<bool(std::string_view, std::uint64_t)>& take) {
@@ -177,6 +186,7 @@ Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Co
   Chunker chunker(Chunk::Format::csv, take);
   ReadSummary summary;
   Ids ids;
+  RepeatedIds repeated;
   const bool looks = !table->previews_all();
   auto read = table->read([&](TableRow& row) {
     if (!rows.take(row)) return !rows.failed();
@@ -185,7 +195,10 @@ Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Co
     Chunk& chunk = chunker.chunk();
     chunk.file_bytes = table->read_bytes();
     if (chunk.body.empty()) chunk.body = mapper.header();
-    const std::vector<Error> faults = mapper.append(row, chunk.body);
+    const std::size_t begin = chunk.body.size();
+    std::vector<Error> faults = mapper.append(row, chunk.body);
+    if (faults.empty() && !collection.key && !options.last_wins)
+      faults = take_back_if_repeated(repeated, mapper.subject_of(row), row.number, chunk.body, begin);
     chunker.end_row(row.number, faults);
     if (faults.empty()) ids.add(mapper.subject_of(row), row.number);
     if (faults.empty() && looks) mapper.note_doubts(row);
@@ -227,6 +240,7 @@ Result<ReadSummary> read_ndjson_chunks(const std::string& path, const agreement:
 
   Chunker chunker(Chunk::Format::ndjson, take);
   JsonLook look(collection);
+  RepeatedIds repeated;
   ReadSummary summary;
   auto read = scan_json(text, false, [&](std::string_view value, std::uint64_t place) {
     ++summary.rows;
@@ -234,9 +248,11 @@ Result<ReadSummary> read_ndjson_chunks(const std::string& path, const agreement:
     Chunk& chunk = chunker.chunk();
     chunk.file_bytes = text.read_bytes();
     const std::size_t begin = chunk.body.size();
-    const std::vector<Error> faults = value.empty() ? std::vector{row_too_large()} : mapper.append(value, chunk.body);
+    std::vector<Error> faults = value.empty() ? std::vector{row_too_large()} : mapper.append(value, chunk.body);
+    const std::string id = faults.empty() ? look.look(std::string_view(chunk.body).substr(begin), place) : "";
+    if (!id.empty() && !collection.key && !options.last_wins)
+      faults = take_back_if_repeated(repeated, id, place, chunk.body, begin);
     chunker.end_row(place, faults);
-    if (faults.empty()) look.look(std::string_view(chunk.body).substr(begin), place);
     return chunker.flush_if_full();
   });
   if (!read) summary.broken = std::move(read).error();

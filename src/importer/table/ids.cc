@@ -24,6 +24,17 @@ void HiddenCharacters::add_note(std::vector<std::string>& notes) const {
                   counted(ids_, "id has", "ids have"), first_row_));
 }
 
+Result<void> RepeatedIds::add(std::string_view id, std::string_view content, std::uint64_t row) {
+  const std::hash<std::string_view> hash;
+  const First own{hash(content), row};
+  const First& first = by_id_.try_emplace(hash(disclosure::visible_id(id)), own).first->second;
+  if (first.content == own.content) return {};
+  return fail(Code::invalid, "cli.import.repeated", "subject",
+              fmt::format("row {} has the same id, and other values. If they are two people, correct the id. If the "
+                          "file is a change log, use --last-wins",
+                          first.row));
+}
+
 void Ids::add(std::string_view id, std::uint64_t row) {
   const std::hash<std::string> hash;
   const std::string plain = disclosure::visible_id(id);

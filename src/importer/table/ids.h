@@ -1,10 +1,13 @@
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "base/result.h"
 
 namespace holdfast::importer {
 
@@ -16,6 +19,19 @@ class HiddenCharacters {
 
  private:
   std::uint64_t ids_ = 0, first_row_ = 0;
+};
+
+/// Finds a row that would overwrite an earlier row of the same file. Two people who share an id would be merged.
+class RepeatedIds {
+ public:
+  /// invalid "cli.import.repeated" if an earlier row has this id and another `content`.
+  Result<void> add(std::string_view id, std::string_view content, std::uint64_t row);
+
+ private:
+  struct First {
+    std::uint64_t content, row;
+  };
+  boost::unordered_flat_map<std::uint64_t, First> by_id_;  ///< by hashes
 };
 
 /// The ids of a file, to find those that differ by the case of letters alone: two subjects to whoever keeps them, and

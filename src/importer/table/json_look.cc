@@ -12,11 +12,11 @@ JsonLook::JsonLook(const agreement::Collection& collection) {
   }
 }
 
-void JsonLook::look(std::string_view value, std::uint64_t row) {
+std::string JsonLook::look(std::string_view value, std::uint64_t row) {
   boost::system::error_code wrong;
   const boost::json::value parsed = boost::json::parse({value.data(), value.size()}, wrong);
   const boost::json::object* const object = wrong ? nullptr : parsed.if_object();
-  if (!object) return;
+  if (!object) return "";
   const auto text = [object](std::string_view name) {
     const boost::json::value* const found = object->if_contains({name.data(), name.size()});
     const boost::json::string* const said = found ? found->if_string() : nullptr;
@@ -28,6 +28,8 @@ void JsonLook::look(std::string_view value, std::uint64_t row) {
     // What is no day the server refuses.
     if (days_from_date(day) && !days_.have(day)) ++oddities_.births[field];
   }
+  const boost::json::value* const id = object->if_contains("subject");
+  return id != nullptr && id->is_number() ? boost::json::serialize(*id) : std::string(text("subject"));
 }
 
 }  // namespace holdfast::importer

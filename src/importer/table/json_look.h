@@ -17,7 +17,8 @@ class JsonLook {
  public:
   explicit JsonLook(const agreement::Collection& collection);
   /// One that is no JSON is told of by the server.
-  void look(std::string_view value, std::uint64_t row);
+  /// Returns the row's subject; empty if it has none.
+  std::string look(std::string_view value, std::uint64_t row);
 
   const Oddities& oddities() const { return oddities_; }
   Ids::Alike alike() { return ids_.alike(); }

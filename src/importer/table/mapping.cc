@@ -13,6 +13,7 @@
 #include "disclosure/value.h"
 #include "disclosure/written/durations.h"
 #include "disclosure/written/lists.h"
+#include "importer/table/cell_format.h"
 
 namespace holdfast::importer {
 namespace {
@@ -107,6 +108,15 @@ Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::
 constexpr std::size_t kRecordBytesMax = 1u << 20;
 constexpr std::size_t kVersionBytesMax = 4;  ///< "12.0" may be one
 
+/// One more digit than a spreadsheet keeps is too often a zero by chance.
+bool is_long_number(std::string_view text) {
+  return text.size() > kSpreadsheetDigits + 1 && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+}
+
+bool ends_in_rounded_digits(std::string_view number) {
+  return number.find_first_not_of('0', kSpreadsheetDigits) == std::string_view::npos;
+}
+
 Error total() {
   return {Code::invalid, "cli.import.total", "",
           "this row looks like a table's total or a note; if it is a subject, import it from a separate file"};
@@ -174,6 +184,7 @@ Result<RowMapper> RowMapper::create(const agreement::Collection& collection, con
   mapper.width_ = header.size();
   mapper.writing_ = options.writing;
   mapper.keep_apostrophes_ = options.keep_apostrophes;
+  mapper.has_literal_ids_ = options.has_literal_ids;
   HF_TRY(const std::size_t subject, find_subject_column(collection, header, options.subject));
   mapper.targets_.push_back(
       {.column = subject, .reader = {"subject", FieldType::text, options.writing}, .required = true});
@@ -217,6 +228,8 @@ void RowMapper::look(const TableRow& row) {
   if (row.cells.size() < width_) return;
   for (Target& target : targets_) {
     target.guards.look(row.cells[target.column]);
+    if (const std::string_view id = cell_of(target, row); target.required && is_long_number(id))
+      target.has_exact_long_id = target.has_exact_long_id || !ends_in_rounded_digits(id);
     target.reader.look(cell_of(target, row), typed_of(target, row), row.number);
   }
 }
@@ -302,10 +315,7 @@ std::vector<Error> RowMapper::append(const TableRow& row, std::string& out) {
     Target& target = targets_[i];
     const std::string& value = values_[i];
     if (i > 0) out.push_back(',');
-    // The decimals of 00:01:30.250 are certain, although it becomes 90.250s.
-    const bool is_clock = target.reader.type() == FieldType::duration &&
-                          written::read_clock_or_period(disclosure::trimmed(cell_of(target, row)));
-    note_oddity(target, value, typed_of(target, row).kind == TypedCell::Kind::text && !is_clock);
+    note_oddity(target, value);
     note_cell(target, row);
     if (target.reader.is_number() && !value.empty() && target.sum) {
       const auto more = millionths(value);
@@ -362,6 +372,17 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
                 "a spreadsheet rounded this number, so different ids or keys may have become equal; take it from the "
                 "table's original source");
   }
+  const bool may_be_version = &target != &targets_.front() && shown.size() <= kVersionBytesMax;
+  const char* const damage =
+      (is_fraction_id(shown) && !may_be_version) || (has_thousands(shown) && shown.find(',') != std::string::npos)
+          ? "this id or key is formatted as a number, as in 1001.0 or 1,001, so it would differ from the app's 1001"
+      : is_long_number(shown) && !target.has_exact_long_id && ends_in_rounded_digits(shown)
+          ? "every long id or key has only zeros after its 15th digit, so a spreadsheet may have made different ones equal"
+          : nullptr;
+  if (damage != nullptr && !has_literal_ids_) {
+    return fail(Code::invalid, "cli.import.rounded", "",
+                fmt::format("{}. Export the column again as text, or use --literal-ids if it is meant so", damage));
+  }
   if (is_formula_error(shown) || shown == "undefined" || shown == "[object Object]") {
     return fail(Code::invalid, "cli.import.formula", "",
                 "the cell holds an error value from a formula or a program, not an id or key; many rows could have the "
@@ -373,7 +394,7 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
 
 /// Of a number that is kept as a text.
 void RowMapper::note_number(const Target& target, std::string_view value) {
-  constexpr std::size_t kept = 15;
+  constexpr std::size_t kept = kSpreadsheetDigits;
   if (value.size() < kept + 2 && !(target.zip && (value.size() == 4 || value.size() == 5))) return;
   if (!std::ranges::all_of(value, is_digit)) return;
   NumberForms& forms = oddities_.numbers[target.reader.name()];
@@ -449,7 +470,7 @@ void RowMapper::note_cell(Target& target, const TableRow& row) {
   if (target.reader.type() == FieldType::text_list) note_list(target, cell);
 }
 
-void RowMapper::note_oddity(const Target& target, std::string_view value, bool is_text) {
+void RowMapper::note_oddity(const Target& target, std::string_view value) {
   if (value.empty()) return;
   if (target.required || target.reader.type() == FieldType::text) note_number(target, value);
   if (target.required || target.reader.type() == FieldType::subject) {
@@ -464,9 +485,6 @@ void RowMapper::note_oddity(const Target& target, std::string_view value, bool i
     if (is_fraction_id(value) && value.size() > kVersionBytesMax) ++oddities_.fractions[target.reader.name()];
   } else if (target.birth && days_from_date(value) && !births_.have(value)) {  // what is no day is refused
     ++oddities_.births[target.reader.name()];
-  } else if (is_text && target.reader.writing().decimal.empty() && target.reader.writing().column.decimal() == '\0' &&
-             written::has_two_numeric_readings(target.reader.type(), value)) {
-    ++oddities_.decimals[target.reader.name()];
   }
 }
 

@@ -35,7 +35,6 @@ struct Oddities {
   std::map<std::string, std::uint64_t> spaced;       ///< texts with spaces around them
   std::map<std::string, std::uint64_t> births;       ///< days on which nobody who lives was born
   std::map<std::string, std::uint64_t> fractions;    ///< ids and texts such as 1001.0, which pandas makes of 1001
-  std::map<std::string, std::uint64_t> decimals;     ///< 1.200, read as 1.2 where no other value shows the sign
   std::map<std::string, std::uint64_t> formulas;     ///< see is_formula_error
   std::map<std::string, std::uint64_t> misread;      ///< see is_misread_text
   std::map<std::string, std::uint64_t> days;         ///< see is_day_of_spreadsheet
@@ -106,6 +105,7 @@ class RowMapper {
     bool required = false;  ///< the subject and the key
     bool birth = false;     ///< a date of birth
     bool zip = false;       ///< a postal code
+    bool has_exact_long_id = false;  ///< a number of over 16 digits shows that no spreadsheet has rounded the column
     FormulaGuards guards = {};
     std::uint64_t unguarded = 0;          ///< cells that were handed on without their guard
     std::optional<std::int64_t> sum = 0;  ///< of the rows so far, in millionths; nothing: it fits in none
@@ -120,7 +120,7 @@ class RowMapper {
   bool is_sum(const TableRow& row) const;
   std::vector<Error> faults_of(const TableRow& row) const;
   void note_cell(Target& target, const TableRow& row);
-  void note_oddity(const Target& target, std::string_view value, bool is_text);
+  void note_oddity(const Target& target, std::string_view value);
   void note_number(const Target& target, std::string_view value);
   void note_name(const Target& target, std::string_view value);
   void note_list(const Target& target, std::string_view cell);
@@ -132,7 +132,7 @@ class RowMapper {
   std::vector<std::string> values_;  ///< of the row that is being read; its memory is used again
   Oddities oddities_;
   BirthDays births_;
-  bool any_row_ = false, keep_apostrophes_ = false;
+  bool any_row_ = false, keep_apostrophes_ = false, has_literal_ids_ = false;
   std::uint64_t ids_ = 0, words_ = 0;  ///< of the rows so far, and those that are letters alone
   std::string last_id_;
 };

@@ -23,6 +23,8 @@ struct MappingOptions {
   std::string encoding;              ///< as TextFile takes it
   std::string sheet;                 ///< a worksheet's name, or its number from 1; empty: the one that fits
   bool keep_apostrophes = false;     ///< see FormulaGuards
+  bool has_literal_ids = false;      ///< ids such as 1001.0 are meant as they are written
+  bool last_wins = false;            ///< a later row of a subject replaces an earlier one, as in a change log
   Writing writing;
 };
 

@@ -96,7 +96,7 @@ void add_conditions(Collector& out) {
       continue;
     }
     out.add("recovery.unsettled", Severity::warning, each, out.trustee(),
-            "Flows withhold everybody who was not in the recovered backup, until the trustee repeats their requests "
+            "After a restore, flows withhold everybody whose requests may be lost, until the trustee repeats those "
             "and runs 'holdfast store settle'.",
             {});
   }

@@ -3,6 +3,7 @@
 
 #include "agreement/agreement.h"
 #include "agreement/checks/channels.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/party_names.h"
 #include "agreement/sections/emergency.h"
 #include "agreement/signing/powers.h"
@@ -150,6 +151,17 @@ void add_adoptions(Collector& out) {
   }
 }
 
+void add_undecided(Collector& out) {
+  const std::size_t count = agreement::list_undecided(out.plan).size();
+  if (count == 0) return;
+  const std::string version = std::to_string(out.plan.version);
+  out.add("agreement.undecided", Severity::warning, single(version, {0, out.ledger.adoptions().back().at}),
+          out.signers(out.plan.change_agreement),
+          "Version {version} of the agreement neither has nor waives {count protection}, so the next version must "
+          "decide; 'holdfast agreement check' lists what is open.",
+          {{"version", version}, {"count", std::to_string(count)}});
+}
+
 /// `flow` is empty for the agreement's own end.
 void add_end(Collector& out, const std::string& flow, const std::optional<agreement::Until>& until) {
   if (!until || out.now < until->ends() - kEndNoticeMs) return;
@@ -207,6 +219,7 @@ void collect_governance(Collector& out) {
   add_suspensions(out);
   add_delegations(out);
   add_adoptions(out);
+  add_undecided(out);
   add_end(out, "", out.plan.until);
   for (const agreement::Flow& flow : out.plan.flows) add_end(out, flow.name, flow.until);
   for (const auto& each : out.ledger.submitted_modules()) add_submission(out, each.second);

@@ -17,7 +17,8 @@ void Erasures::approve(Leaving leaving, std::string_view pause) {
   if (count == 0) return;
   state_.run("DELETE FROM approvals WHERE at < ?", {now() - kHour});
   const bool is_burst = count + state_.value("SELECT sum(count) FROM approvals WHERE stage = ?", {stage}).number >
-                        mapping_.erasures_per_hour;
+                            mapping_.erasures_per_hour ||
+                        (leaving == Leaving::deleted && People(state_).is_majority_deleted());
   People(state_).hold_new(leaving, is_burst ? pause : "approved");
   if (!is_burst) state_.run("INSERT INTO approvals VALUES (?, ?, ?)", {stage, now(), count});
 }

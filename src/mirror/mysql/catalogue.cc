@@ -13,7 +13,7 @@ namespace {
 
 /// A table's name must be a constant, or MariaDB opens every table of the database.
 constexpr const char* kTableQuery = R"(
-  SELECT table_name, table_type, create_time FROM information_schema.tables
+  SELECT table_name, table_type, create_time, engine FROM information_schema.tables
   WHERE table_schema = DATABASE() AND table_name = $1)";
 
 constexpr const char* kColumnsQuery = R"(
@@ -85,32 +85,39 @@ Result<void> find_key(Connection& source, const std::string& name, Table& table)
 }
 
 /// InnoDB's name for a table is that of its file (MySQL Reference Manual, "Mapping of Identifiers to File Names").
-std::string file_name_of(std::string_view name) {
+/// MariaDB encodes letters outside ASCII by a table of its own, and MySQL 8 shows them decoded.
+Result<std::string> file_name_of(Connection& source, const std::string& name) {
+  if (std::ranges::all_of(name, is_in_plain_name)) return name;
+  if (source.mysql().is_mariadb()) {
+    HF_TRY(const auto rows, source.query("SELECT CONVERT(CAST(CONVERT($1 USING filename) AS BINARY) USING ascii)", {name}));
+    return rows.at(0).at(0).value_or("");
+  }
   std::string out;
   for (const char c : name) {
     const auto byte = static_cast<unsigned char>(c);
-    out += is_in_plain_name(byte) ? std::string(1, c) : fmt::format("@{:04x}", byte);
+    out += is_in_plain_name(byte) || byte > 127 ? std::string(1, c) : fmt::format("@{:04x}", byte);
   }
   return out;
 }
 
 /// InnoDB gives a table a new id when it is truncated, rebuilt or loaded again. Reading those needs PROCESS.
 Result<std::vector<Row>> read_innodb_ids(Connection& source) {
+  HF_TRY(const std::string folder, file_name_of(source, source.database()));
   auto rows = source.query(fmt::format("SELECT name, table_id FROM information_schema.{} "
                                        "WHERE LOCATE($1, name) = 1 OR LOCATE($2, name) = 1 ORDER BY 2",
                                        source.mysql().is_mariadb() ? "innodb_sys_tables" : "innodb_tables"),
-                           {source.database() + "/", file_name_of(source.database()) + "/"});
+                           {source.database() + "/", folder + "/"});
   if (!rows && importer::sql::is_denied(rows.error())) return std::vector<Row>();
   return rows;
 }
 
-std::string ids_of(std::span<const Row> innodb_ids, const std::string& name) {
+std::string ids_of(std::span<const Row> innodb_ids, const std::string& name, const std::string& file_name) {
   std::string out;
   for (const Row& row : innodb_ids) {
     const std::string path = row[0].value_or("");
     std::string file = path.substr(path.find('/') + 1);
     file.resize(std::min(ascii_lower(file).find("#p#"), file.size()));  // A partition has an id of its own.
-    if (file == name || file == file_name_of(name)) out += " " + row[1].value_or("");
+    if (file == name || file == file_name) out += " " + row[1].value_or("");
   }
   return out;
 }
@@ -120,7 +127,11 @@ Result<Table> read_table_with(Connection& source, const std::string& wanted, std
   out.engine = Engine::mysql;
   HF_TRY(const auto found, source.mysql().query_leniently(kTableQuery, {wanted}));
   if (found.empty()) return out;
-  const std::string name = found[0][0].value_or(""), ids = ids_of(innodb_ids, name);
+  const std::string name = found[0][0].value_or("");
+  HF_TRY(const std::string file_name, innodb_ids.empty() ? name : file_name_of(source, name));
+  const std::string ids = ids_of(innodb_ids, name, file_name);
+  // The other engines create the table's file again. InnoDB can keep the time of its creation through a TRUNCATE.
+  out.is_storage_known = !ids.empty() || (found[0][2] && found[0][3] != "InnoDB");
   out.name = qualified(source.database(), name);
   out.is_view = found[0][1] == "VIEW";
   out.storage = name + " " + (ids.empty() && !out.is_view ? found[0][2].value_or("") : ids);

@@ -38,6 +38,7 @@ struct Table {
   std::string partitions;  ///< the storage of the table and of each partition: a line each, which begins with the OID
   bool is_view = false;
   Engine engine = Engine::postgres;
+  bool is_storage_known = true;  ///< false: `storage` may stay the same through a TRUNCATE
 
   bool is_followed() const { return obstacle.empty() && !membership.empty() && !is_filtered; }
   bool operator==(const Table&) const = default;

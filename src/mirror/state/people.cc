@@ -1,5 +1,7 @@
 #include "mirror/state/people.h"
 
+#include <algorithm>
+
 namespace holdfast::mirror {
 
 std::string_view to_string(Leaving leaving) { return leaving == Leaving::deleted ? "deleted" : "requested"; }
@@ -59,6 +61,10 @@ void People::hold_as_missing(const std::string& id) {
 }
 
 void People::hold_all_as_missing(std::int64_t collection) {
+  state_.run(R"(
+    UPDATE removals SET hold = 'missing' WHERE (hold IS NULL OR hold = 'person') AND collection = ?1
+      AND subject IN (SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?1))",
+             {collection});
   state_.run("UPDATE people SET hold = 'missing' WHERE stage = 'deleted' AND hold IS NULL AND collection = ?",
              {collection});
 }
@@ -108,6 +114,17 @@ void People::retry_hooks() { state_.run("UPDATE people SET retry_at = 0 WHERE st
 void People::forget_hook_failures() { state_.run("UPDATE people SET problem = NULL WHERE stage = 'requested'"); }
 
 void People::pause_requests() { state_.run("UPDATE people SET hold = 'requests' WHERE stage = 'requested'"); }
+
+bool People::is_majority_deleted() {
+  constexpr const char* kDeleted = "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?";
+  constexpr const char* kLiving =
+      "SELECT count(*) FROM (SELECT 1 FROM people WHERE stage IS NULL AND collection = ? LIMIT ?)";
+  const auto tables = state_.texts("SELECT DISTINCT collection FROM people WHERE stage = 'deleted' AND hold IS NULL");
+  return std::ranges::any_of(tables, [this](const std::string& table) {
+    const std::int64_t collection = std::stoll(table), deleted = state_.value(kDeleted, {collection}).number;
+    return deleted >= 3 && deleted > state_.value(kLiving, {collection, deleted}).number;
+  });
+}
 
 void People::hold_new(Leaving leaving, std::string_view hold) {
   state_.run("UPDATE people SET hold = ? WHERE stage = ? AND hold IS NULL", {hold, to_string(leaving)});

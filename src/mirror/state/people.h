@@ -63,6 +63,8 @@ class People {
   void pause_requests();
 
   // ---- decisions
+  /// True if the deletions without a hold are at least three, and more than half of their table's people.
+  bool is_majority_deleted();
   /// Gives a hold to all who have none yet.
   void hold_new(Leaving leaving, std::string_view hold);
   void approve(Leaving leaving, std::string_view pause);

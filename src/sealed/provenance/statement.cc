@@ -15,6 +15,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kTextBytesMax = 4096, kFlagsMax = 256;
+constexpr std::string_view kOutlinePredicate = "urn:holdfast:workload:2";
 constexpr std::string_view kClusterPredicate = "urn:holdfast:kubernetes-workload:1";
 
 /// What is signed: DSSE's pre-authentication encoding, version 1.
@@ -58,14 +59,20 @@ Result<void> check(const ModuleStatement& statement) {
 
 std::string_view predicate_type_of(const ModuleStatement& statement) {
   if (!statement.workload) return kStatementPredicate;
+  if (statement.workload->settings) return kOutlinePredicate;
   return statement.workload->cluster ? kClusterPredicate : kWorkloadPredicate;
 }
 
-Result<WorkloadSpec> read_workload_predicate(StrictMembers& predicate, bool is_cluster) {
-  if (!is_cluster) {
+Result<WorkloadSpec> read_workload_predicate(StrictMembers& predicate, std::string_view type) {
+  if (type != kClusterPredicate) {
+    const auto settings = type == kOutlinePredicate ? std::optional(predicate.hash("settings")) : std::nullopt;
     const json::array* containers = predicate.list("containers");
     if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
-    return spec_from_json(*containers);
+    HF_TRY(WorkloadSpec spec, spec_from_json(*containers));
+    spec.settings = settings;
+    if (settings && spec != spec.outline())
+      return bad_statement("predicate.containers", "expected only each container's name, image, volumes and init");
+    return spec;
   }
   ClusterSpec out{predicate.hash("manifests"), {}};
   const json::array* images = predicate.list("images");
@@ -85,6 +92,11 @@ json::object predicate_of(const ModuleStatement& statement) {
     for (const Hash& image : cluster.images) images.emplace_back(image_digest_text(image));
     return {
         {"version", statement.version}, {"manifests", to_hex(cluster.manifests.view())}, {"images", std::move(images)}};
+  }
+  if (const auto& spec = statement.workload; spec && spec->settings) {
+    return {{"version", statement.version},
+            {"settings", to_hex(spec->settings->view())},
+            {"containers", spec_to_json(spec->outline())}};
   }
   if (statement.workload) return {{"version", statement.version}, {"containers", spec_to_json(*statement.workload)}};
   return {{"version", statement.version},
@@ -138,7 +150,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   const std::string predicate_type = top.text("predicateType");
   const bool types = top.text("_type") == "https://in-toto.io/Statement/v1" &&
                      (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate ||
-                      predicate_type == kClusterPredicate);
+                      predicate_type == kOutlinePredicate || predicate_type == kClusterPredicate);
   const json::array* subjects = top.list("subject");
   StrictMembers predicate(top.at("predicate"));
   if (!types || !top.done() || subjects->size() != 1) {
@@ -154,7 +166,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   out.version = version <= std::numeric_limits<std::uint32_t>::max() ? static_cast<std::uint32_t>(version) : 0;
   if (predicate_type != kStatementPredicate) {
     const json::array* volumes = predicate.has("volumes") ? predicate.list("volumes") : nullptr;
-    HF_TRY(WorkloadSpec spec, read_workload_predicate(predicate, predicate_type == kClusterPredicate));
+    HF_TRY(WorkloadSpec spec, read_workload_predicate(predicate, predicate_type));
     HF_TRY(spec.volumes, volumes_from_json(volumes ? *volumes : json::array()));
     out.workload = std::move(spec);
     HF_CHECK(check(out));
@@ -179,6 +191,33 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   return out;
 }
 
+std::string hide_settings(WorkloadSpec& spec, std::string_view workload, const SigningKey& key) {
+  spec.settings.reset();
+  // An Ed25519 signature is deterministic (RFC 8032, 5.1.6), and nobody else can compute it.
+  const Hash salt = sha256(key.sign(Bytes("holdfast salt of settings\n").append(spec.hash(workload).view())));
+  std::string document = json::serialize(json::object{{"salt", to_hex(salt.view())}, {"containers", spec_to_json(spec)}});
+  spec.settings = sha256(document);
+  return document;
+}
+
+Result<void> reveal_settings(ModuleStatement& statement, std::string_view document) {
+  const auto parsed = parse_shallow_json(document);
+  StrictMembers members(parsed ? &*parsed : nullptr);
+  members.hash("salt");
+  const json::array* const containers = members.list("containers");
+  if (!statement.workload || statement.workload->settings != sha256(document) || !members.done())
+    return bad_statement("settings", "these are not the settings that the statement names; fetch or submit it again");
+  HF_TRY(WorkloadSpec whole, spec_from_json(*containers));
+  statement.workload->containers = std::move(whole.containers);
+  return check(statement);
+}
+
+Result<ModuleStatement> Envelope::statement() const {
+  HF_TRY(ModuleStatement out, parse_statement(payload));
+  if (!settings.empty()) HF_CHECK(reveal_settings(out, settings));
+  return out;
+}
+
 Result<Envelope> Envelope::parse(std::string_view text) {
   if (text.size() > kEnvelopeBytesMax) return bad_envelope("the envelope has more than 1 MiB");
   const auto document = parse_shallow_json(text);
@@ -186,13 +225,14 @@ Result<Envelope> Envelope::parse(std::string_view text) {
   StrictMembers top(&*document);
   const std::string type = top.text("payloadType"), payload = top.text("payload");
   const json::array* signatures = top.list("signatures");
+  std::string settings = top.has("settings") ? top.text("settings") : "";
   if (!top.good()) return bad_envelope("expected {payloadType, payload, signatures}");
   if (type != kStatementMediaType)
     return bad_envelope(fmt::format("expected the payload type {}", kStatementMediaType));
   auto raw = from_any_base64(payload);
   if (!raw) return bad_envelope("the payload is not base64 (RFC 4648)");
   if (signatures->size() > kEnvelopeSignaturesMax) return bad_envelope("more than 64 signatures");
-  Envelope out{std::move(*raw), {}};
+  Envelope out{std::move(*raw), {}, std::move(settings)};
   for (const json::value& each : *signatures) {
     StrictMembers members(&each);
     std::string key_id = members.has("keyid") && !members.at("keyid")->is_null() ? members.text("keyid") : "";
@@ -216,9 +256,11 @@ std::string Envelope::encode() const {
   for (const EnvelopeSignature& each : signatures) {
     list.push_back(json::object{{"keyid", each.key_id}, {"sig", to_base64(each.signature)}});
   }
-  return json::serialize(json::object{{"payloadType", std::string(kStatementMediaType)},
-                                      {"payload", to_base64(payload)},
-                                      {"signatures", std::move(list)}});
+  json::object out{{"payloadType", std::string(kStatementMediaType)},
+                   {"payload", to_base64(payload)},
+                   {"signatures", std::move(list)}};
+  if (!settings.empty()) out["settings"] = settings;
+  return json::serialize(out);
 }
 
 void Envelope::name_signers(std::span<const VerifierKey> keys) {

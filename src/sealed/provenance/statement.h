@@ -42,6 +42,13 @@ Result<std::string> to_json(const ModuleStatement& statement);
 /// Errors: as to_json, and for any JSON that is not such a statement. Members that it does not know are an error.
 Result<ModuleStatement> parse_statement(std::string_view json);
 
+/// Returns the document that keeps the containers' settings out of the public log, and sets `spec.settings` to its
+/// hash. The salt derives from `key`, so that the same party's same settings stay the same release.
+std::string hide_settings(WorkloadSpec& spec, std::string_view workload, const SigningKey& key);
+/// Replaces the outline of a statement's containers by the whole containers in `document`.
+/// Errors: invalid "sealed.statement.malformed", unless it is the document that the statement names.
+Result<void> reveal_settings(ModuleStatement& statement, std::string_view document);
+
 /// "name+hhhhhhhh": a verifier key's text without its last part.
 std::string key_id_of(const VerifierKey& key);
 
@@ -55,7 +62,11 @@ struct EnvelopeSignature {
 struct Envelope {
   std::string payload;  ///< the statement's exact bytes
   std::vector<EnvelopeSignature> signatures;
+  /// The document of hide_settings, in a signer's copy. The server removes it from the envelope that it publishes.
+  std::string settings{};
 
+  /// The statement, with the whole containers if the envelope has their settings.
+  Result<ModuleStatement> statement() const;
   /// As other tools write it too: with members of their own, which are passed over, without key ids, and in either
   /// base64. Errors: invalid "sealed.envelope.malformed" (bounds above, media type). Signatures are not checked.
   static Result<Envelope> parse(std::string_view json);

@@ -355,7 +355,19 @@ std::vector<std::string> WorkloadSpec::unsaved_volumes() const {
   return {names.begin(), names.end()};
 }
 
+WorkloadSpec WorkloadSpec::outline() const {
+  WorkloadSpec out = *this;
+  for (ContainerSpec& each : out.containers)
+    each = {.name = each.name, .image = each.image, .volumes = each.volumes, .has_init = each.has_init};
+  return out;
+}
+
 Hash WorkloadSpec::hash(std::string_view workload) const {
+  if (settings) {
+    WorkloadSpec published = outline();
+    published.settings.reset();
+    return sha256(Bytes("holdfast workload 2\n").append(published.hash(workload).view()).append(settings->view()));
+  }
   Bytes encoded = cluster ? "holdfast kubernetes workload 1\n" : "holdfast workload 1\n";
   const auto put_list = [&encoded](const std::vector<std::string>& list) {
     put_varint(encoded, list.size());

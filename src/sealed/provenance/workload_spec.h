@@ -112,8 +112,13 @@ struct WorkloadSpec {
   std::vector<ContainerSpec> containers;  ///< empty for a cluster
   std::optional<ClusterSpec> cluster{};
   std::vector<VolumeSpec> volumes{};  ///< in the order in which they are saved
+  /// The SHA-256 of a salted document with the whole containers, which is not public (statement.h). Releases for a
+  /// cluster, and those from before 0.8.0, have none.
+  std::optional<Hash> settings{};
   bool operator==(const WorkloadSpec&) const = default;
 
+  /// What the public log shows of a release with `settings`: each container's name, image, volumes and `init`.
+  WorkloadSpec outline() const;
   std::vector<Hash> images() const;
   /// The volumes that no snapshot contains. A cluster's release that lists none gives "all claims".
   std::vector<std::string> unsaved_volumes() const;

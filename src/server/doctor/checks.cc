@@ -127,8 +127,8 @@ std::vector<Check> check_metrics(const std::string& metrics, const std::string& 
   check_server_keys(metrics, out);
   if (statistic_in(metrics, "recovery_unsettled") > 0) {
     out.push_back(
-        {"recovery", Grade::bad, "flows withhold everybody who is not in the recovered backup",
-         "repeat the requests that 'holdfast status --as TRUSTEE' lists, then run 'holdfast store settle --as "
+        {"recovery", Grade::bad, "after a restore, the server withholds everybody, or those who are not in the backup",
+         "repeat the lost requests, as 'holdfast status --as TRUSTEE' advises, then run 'holdfast store settle --as "
          "TRUSTEE'"});
   }
   if (const double missing = statistic_in(metrics, "uploaded_files_missing"); missing > 0)

@@ -42,21 +42,19 @@ backups::Health backup_health_in(const std::string& metrics) {
           .is_overdue = statistic_in(metrics, "backup_overdue") > 0,
           .is_unpruned = statistic_in(metrics, "backup_unpruned") > 0,
           .has_failed = statistic_in(metrics, "backup_failed") > 0,
-          .shares_disk = statistic_in(metrics, "backup_shares_disk") > 0};
+          .shares_disk = statistic_in(metrics, "backup_shares_disk") > 0,
+          .is_expected = statistic_in(metrics, "backup_expected") > 0};
 }
 
 Check check_backups(const backups::Health& health) {
   std::string found;
-  if (health.checked_age_ms)
-    found = "the last checked one is " + backup_age_text(*health.checked_age_ms) +
-            (health.shares_disk ? ", on the store's own disk" : "");
+  if (health.checked_age_ms) found = "the last checked one is " + backup_age_text(*health.checked_age_ms);
   if (health.age_ms && health.age_ms != health.checked_age_ms)
-    found += std::string(found.empty() ? "" : "; ") + "the last manual one is " + backup_age_text(*health.age_ms) +
-             ", unchecked";
-  if (found.empty()) found = "none is on record";
+    found += std::string(found.empty() ? "" : "; ") + "the last manual one is " + backup_age_text(*health.age_ms);
+  found = found.empty() ? "none is on record" : found + (health.shares_disk ? ", on the store's own disk" : "");
   if (health.is_overdue || health.has_failed) {
     return {
-        "backup", health.is_overdue ? Grade::bad : Grade::warning,
+        "backup", health.is_overdue || !health.age_ms || health.shares_disk ? Grade::bad : Grade::warning,
         (health.is_overdue ? "overdue: " : "the timer's last run failed: ") + found,
         "'holdfast backup --rotate' takes one or gives the cause; also check 'systemctl status holdfast-backup.timer'"};
   }
@@ -64,9 +62,11 @@ Check check_backups(const backups::Health& health) {
     return {"backup", Grade::bad, "an expired backup can still undo erasures; " + found,
             "run 'holdfast backup --rotate', then delete what 'holdfast status --as TRUSTEE' still shows as unpruned"};
   }
-  if (health.age_ms && *health.age_ms <= backups::kDefaultKeepMs) return {"backup", Grade::good, found, ""};
-  return {"backup", Grade::warning, found,
-          "systemctl enable --now holdfast-backup.timer; if it is enabled: systemctl status holdfast-backup.service"};
+  if (health.age_ms && *health.age_ms <= backups::kDefaultKeepMs && !health.shares_disk)
+    return {"backup", Grade::good, found, ""};
+  return {"backup", health.is_expected ? Grade::bad : Grade::warning, found,
+          "name two folders on other disks under 'backups' in holdfast.yaml, restart the server, and run 'holdfast "
+          "backup --rotate'. If you back up by other means, write 'timer: off' there"};
 }
 
 std::string backup_note(const backups::Health& health, UnixMillis snapshot_age_ms) {

@@ -16,6 +16,7 @@
 #include <set>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/errors.h"
 #include "base/build_kind.h"
 #include "base/clock.h"
@@ -222,6 +223,10 @@ void Doctor::examine_root_keys() {
                pkcs11::is_token_error(roots.error()) ? kTokenMend : "restore an undamaged copy");
   }
   root_keys_ = *std::move(roots);
+  if (std::error_code unknown; std::filesystem::exists(keys::uncopied_mark(config_.root_keys), unknown)) {
+    return bad("root keys", "no copy of the rotated key is confirmed, and new backups cannot be opened without it",
+               "copy " + config_.root_keys + " off this machine, and run: holdfast key rotate-root --confirm-copy COPY");
+  }
   const keys::ServerReport report = root_keys_->report();
   if (report.root_uri.empty()) return good("root keys", config_.root_keys);
   const std::string found = config_.root_keys + ", wrapped by " + report.root_uri;
@@ -647,6 +652,9 @@ bool Doctor::examine_server() {
   }
   const auto plan = read_published_plan(client, *url, config_.rules);
   if (plan) examine_custody(*plan);
+  const auto undecided = plan ? list_undecided(*plan, server::packs_in(config_.rules)) : std::vector<agreement::Finding>();
+  for (const agreement::Finding& each : undecided)
+    warn("to decide", fmt::format("line {} of the agreement: {}", each.line, each.message), "decide it in the next version");
   examine_mail(plan.get());
   const auto ready = client.get(*url + "/readyz");
   if (ready && ready->ok()) return examine_agreement(metrics ? metrics->body : ""), true;

@@ -151,6 +151,7 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
   trustee::TrusteeOptions trustee_options;
   trustee_options.software = "holdfast " HOLDFAST_VERSION;
   trustee_options.packs = server::packs_in(config.rules);
+  trustee_options.is_trial = config.is_trial;
   trustee_options.sealed = sealed_options(config, terminal);
   trustee_options.running = &running;
   trustee_options.backups = backup_settings_of(config);

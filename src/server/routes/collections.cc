@@ -31,6 +31,7 @@ Task<void> write_record(Service& service, Exchange& exchange) {
   write.collection = exchange.parameter(0);
   if (!exchange.parameter(2).empty()) write.key = exchange.parameter(2);
   HF_CO_TRY(write.precondition, precondition_of(exchange));
+  HF_CO_TRY(write.recreates, wants_recreation(exchange));
   HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
   if (kOp != Op::remove) {
     HF_CO_TRY(write.json, co_await exchange.body());
@@ -48,6 +49,8 @@ Task<void> write_several(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
   HF_CO_TRY(const std::string body, co_await exchange.body());
   HF_CO_TRY(std::vector<trustee::Write> writes, parse_writes(body));
+  HF_CO_TRY(const bool recreates, wants_recreation(exchange));
+  if (!writes.empty()) writes.front().recreates = recreates;
   HF_CO_TRY(trustee::Deposit deposit, co_await service.trustee.writes().write(exchange.caller(), exchange.parameter(0),
                                                                               std::move(writes), std::move(key)));
   deposit.further.emplace(deposit.further.begin(), deposit.outcome, deposit.version);
@@ -168,7 +171,8 @@ Task<void> import_body(Service& service, Exchange& exchange, bool merge) {
   if (!erased.empty() && (erased != "blank" || sync == trustee::Sync::off))
     co_return fail(Code::invalid, "request.references", "Holdfast-Erased-References",
                    "expected blank, together with Holdfast-Sync");
-  const trustee::ImportTerms terms{merge, as_written, whom, sync, references, !erased.empty()};
+  HF_CO_TRY(const bool recreates, wants_recreation(exchange));
+  const trustee::ImportTerms terms{merge, as_written, whom, sync, references, !erased.empty(), recreates};
   HF_CO_TRY(std::unique_ptr<trustee::Import> import,
             service.trustee.writes().import(exchange.caller(), exchange.parameter(0), format, std::move(key), terms));
   while (true) {

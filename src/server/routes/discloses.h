@@ -9,6 +9,11 @@ namespace holdfast::server {
 
 using Via = agreement::Channel::Kind;
 
+/// True for the channels that show the log's private parts, and no stored data.
+constexpr bool is_audit(Via channel) {
+  return channel == Via::audit || channel == Via::receipts || channel == Via::workload_audit;
+}
+
 /// The channels by which a route's responses can tell something about a person. It has no default constructor, so a
 /// route that declares neither channels nor `Discloses::nothing()` does not compile.
 class Discloses {

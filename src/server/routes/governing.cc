@@ -60,7 +60,9 @@ Task<void> status(Service& service, Exchange& exchange) {
 }
 
 Task<void> rotate_root_key(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::uint64_t count, co_await service.trustee.upkeep().rotate_root_key(exchange.caller()));
+  const bool discards_old = exchange.field("Holdfast-Confirm") == "data-loss";
+  HF_CO_TRY(const std::uint64_t count,
+            co_await service.trustee.upkeep().rotate_root_key(exchange.caller(), discards_old));
   exchange.answer(200, kJson, fmt::format("{{\"subjects\":{}}}\n", count));
   co_return Result<void>{};
 }

@@ -132,6 +132,12 @@ Task<void> call_guarded(Service& service, const Operation& operation, Exchange& 
   return only_reads ? operation.handler(service, exchange) : call_changing(service, operation, exchange);
 }
 
+Result<bool> wants_recreation(const Exchange& exchange) {
+  const std::string_view given = exchange.field("Holdfast-Recreate");
+  if (given.empty() || given == "true") return !given.empty();
+  return fail(Code::invalid, "request.malformed", "Holdfast-Recreate", "expected true; otherwise omit this header");
+}
+
 trustee::Whom whom_of(const Exchange& exchange) {
   return exchange.is_conditional() ? trustee::Whom::held : trustee::Whom::anybody;
 }

@@ -15,6 +15,8 @@ Task<void> call_guarded(Service& service, const Operation& operation, Exchange& 
 
 /// For a target without an ETag, where call_guarded lets only "If-Match: *" through: it brings nobody into custody.
 trustee::Whom whom_of(const Exchange& exchange);
+/// True for "Holdfast-Recreate: true", with which a write may use the id of an erased person.
+Result<bool> wants_recreation(const Exchange& exchange);
 
 /// invalid "request.idempotency_key".
 Result<std::optional<std::string>> idempotency_key(const Exchange& exchange);

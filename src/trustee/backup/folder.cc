@@ -101,7 +101,7 @@ Result<void> Folder::require_room(std::span<const fs::path> sources) const {
   std::uint64_t bytes = 0;
   for (const fs::path& source : sources) {
     // Within one mount, a backup consists mostly of hard links.
-    if (shares_disk_with(source) && describe(source).stx_mnt_id == describe(path_).stx_mnt_id) continue;
+    if (share_a_disk(path_, source) && describe(source).stx_mnt_id == describe(path_).stx_mnt_id) continue;
     visit_files(source,
                 [&](const fs::path&, const struct stat& about) { bytes += static_cast<std::uint64_t>(about.st_size); });
   }
@@ -115,8 +115,8 @@ Result<void> Folder::require_room(std::span<const fs::path> sources) const {
                   size_text(bytes), size_text(space.available)));
 }
 
-bool Folder::shares_disk_with(const fs::path& other) const {
-  const struct statx here = describe(path_), there = describe(other);
+bool share_a_disk(const fs::path& one, const fs::path& other) {
+  const struct statx here = describe(one), there = describe(other);
   return here.stx_dev_major == there.stx_dev_major && here.stx_dev_minor == there.stx_dev_minor;
 }
 

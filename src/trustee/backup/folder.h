@@ -25,7 +25,6 @@ class Folder {
   Result<std::vector<Part>> list() const;
   /// unavailable "backup.room" if a copy of `sources` would nearly fill the disk, which the store may share.
   Result<void> require_room(std::span<const std::filesystem::path> sources) const;
-  bool shares_disk_with(const std::filesystem::path& other) const;
   /// Labels the draft, and gives it its name. `part.path` is ignored.
   Result<void> publish(const Part& part) const;
   Result<void> discard_draft() const;
@@ -39,5 +38,8 @@ class Folder {
 Result<void> prune(const Part& part);
 /// Drops the copied files from the page cache, so that a check reads what the disk has.
 void drop_cached(const std::filesystem::path& folder);
+
+/// True if both are on one device, so that its failure takes both.
+bool share_a_disk(const std::filesystem::path& one, const std::filesystem::path& other);
 
 }  // namespace holdfast::backups

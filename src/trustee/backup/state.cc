@@ -18,6 +18,7 @@ constexpr std::size_t kStateNamesMax = 1000;
 
 constexpr std::pair<const char*, UnixMillis State::*> kStateTimes[] = {{"manual_at", &State::manual_at},
                                                                        {"first_run_at", &State::first_run_at},
+                                                                       {"expected_since", &State::expected_since},
                                                                        {"checked_at", &State::checked_at},
                                                                        {"oldest_at", &State::oldest_at},
                                                                        {"keep_ms", &State::keep_ms}};
@@ -35,13 +36,15 @@ Health State::health(UnixMillis now) const {
   };
   const UnixMillis interval = interval_for(keep_ms), allowed = interval + std::max(interval / 2, 2 * kTickMs);
   // A date in the future must not silence the alert until the clock reaches it.
-  const UnixMillis distance = std::abs(now - (checked_at != 0 ? checked_at : first_run_at));
+  const UnixMillis without_timer = expected_since == 0 ? 0 : std::max(expected_since, manual_at);
+  const UnixMillis since = first_run_at == 0 ? without_timer : checked_at != 0 ? checked_at : first_run_at;
   return {.age_ms = age_of(std::max(manual_at, checked_at)),
           .checked_age_ms = age_of(checked_at),
-          .is_overdue = first_run_at != 0 && distance > allowed,
+          .is_overdue = since != 0 && std::abs(now - since) > allowed,
           .is_unpruned = oldest_at != 0 && now - oldest_at > std::max(keep_ms, 2 * kTickMs),
           .has_failed = !failure.empty(),
-          .shares_disk = shares_disk};
+          .shares_disk = shares_disk,
+          .is_expected = expected_since != 0};
 }
 
 Result<State> load_state(const storage::Store& store) {

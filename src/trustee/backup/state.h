@@ -11,22 +11,24 @@ namespace holdfast::backups {
 /// What the metrics and the doctor report.
 struct Health {
   std::optional<UnixMillis> age_ms{}, checked_age_ms{};  ///< of any backup, and of the timer's last good one
-  bool is_overdue = false;                               ///< The timer has run before, and has no recent good backup.
+  bool is_overdue = false;                               ///< The timer is on, and has no recent good backup.
   bool is_unpruned = false;                              ///< One of the timer's backups is older than its retention.
   bool has_failed = false;
   bool shares_disk = false;
+  bool is_expected = false;  ///< There is an agreement, and the timer is on.
 };
 
 /// A time of 0 means never.
 struct State {
   std::string series;
   UnixMillis manual_at = 0, first_run_at = 0, checked_at = 0, oldest_at = 0;
+  UnixMillis expected_since = 0;  ///< when an agreement was first in force while the timer was on
   UnixMillis keep_ms = kDefaultKeepMs;
   std::string records, keys;      ///< of the last good backup
   std::string oldest;             ///< the path of the backup from `oldest_at`
   std::string failure;            ///< of the timer's last run
   std::set<std::string> parents;  ///< the folders that are or were configured, and have backups
-  bool shares_disk = false;       ///< with the store
+  bool shares_disk = false;       ///< with the store; of the timer's backups, or without any, of the last manual one
 
   Health health(UnixMillis now) const;
   bool operator==(const State&) const = default;

@@ -69,6 +69,7 @@ Result<Prepared> prepare_handover(Trustee::Impl& self, const Note& version, cons
   auto signed_enough = agreement::check_succession(*active->plan, *next, version);
   if (!signed_enough && signed_enough.error().code == Code::corrupt) signed_enough.error().code = Code::refused;
   HF_CHECK(signed_enough);
+  HF_CHECK(self.check_decided(active->plan.get(), *next, version.text));
   if (agreement::new_gap(*active->plan, *next)) {
     return fail(Code::invalid, "handover.gap", "gap",
                 "a planned handover loses no entries; sign a version without 'gap'");

@@ -14,6 +14,7 @@ struct Consequence {
     expired,     ///< records that are older than a shorter `keep`
     orphaned,    ///< records whose parent is missing when the collection gains a `parent`
     removed,     ///< values that a conversion removes
+    snapshots,   ///< a workload's snapshots, when it or its term `snapshots` is gone; they are not counted
     replaced,    ///< values that a conversion replaces with what `else` says
     hidden,      ///< records of a collection that gains or loses its `key`, which no flow can read then
     tokens,      ///< values whose token changes

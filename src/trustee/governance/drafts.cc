@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "analysis/answer.h"
 #include "analysis/draft.h"
 #include "trustee/governance/consequences.h"
@@ -49,7 +50,12 @@ Task<std::string> Governance::check_draft(Caller caller, std::string text) {
     HF_CHECK(impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     const auto note = Note::parse(text);
-    const agreement::Checked checked = agreement::check(document_of(std::move(text)), packs);
+    const std::string document = document_of(std::move(text));
+    agreement::Checked checked = agreement::check(document, packs);
+    if (checked.plan && !impl_->check_decided(active->plan.get(), *checked.plan, document)) {
+      checked.findings = agreement::list_undecided(*checked.plan, packs);
+      checked.broken = std::exchange(checked.plan, nullptr);
+    }
     std::string out = analysis::draft_json(checked, active->plan);
     // What it makes of the values held is counted once all have signed who must: who could count by any draft would
     // learn who has what.

@@ -22,6 +22,7 @@
 #include "trustee/governance/governance.h"
 #include "trustee/governance/orders.h"
 #include "trustee/governance/unfit.h"
+#include "agreement/checks/decisions.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/key_monitor.h"
 #include "trustee/upkeep/recovered_rights.h"
@@ -67,6 +68,11 @@ Result<std::string> Trustee::Impl::find_pack(const agreement::PackReference& pac
   return fail(Code::not_found, "rules.missing", pack.name, "no rule packs are installed here");
 }
 
+Result<void> Trustee::Impl::check_decided(const agreement::Plan* in_force, const agreement::Plan& next,
+                                          std::string_view text) const {
+  return options.is_trial ? Result<void>() : agreement::check_decided(in_force, next, text, options.packs);
+}
+
 Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<Adoption> {
     if (caller.kind != Caller::Kind::party) {
@@ -106,6 +112,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
       impl_->refuse(caller, "adopt", {}, refusal);
       return tl::unexpected<Error>(judged.error());
     }
+    HF_CHECK(impl_->check_decided(now ? now->plan.get() : nullptr, *proposed, note.text));
     Consequences consequences;
     if (now) {
       HF_TRY(consequences, count_consequences(*impl_, *now->plan, *proposed));
@@ -135,6 +142,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
           impl_->own_name(),
           evidence::ServerStarted{impl_->options.binary, impl_->options.software, agreement::kRulesRevision}));
     }
+    impl_->role.leader().backups.expect();
     return Adoption{appended.index, consequences_json(consequences)};
   });
 }
@@ -184,6 +192,9 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   json::array warnings;
   for (const auto& objection : plan.objections) warnings.emplace_back(objection.finding.text());
   if (!warnings.empty()) out["warnings"] = std::move(warnings);
+  json::array undecided;
+  for (const auto& each : agreement::list_undecided(plan, impl_->options.packs)) undecided.emplace_back(each.text());
+  if (!undecided.empty()) out["undecided"] = std::move(undecided);
   out["log"] = json::object{
       {"origin", impl_->log().key().name()}, {"key", impl_->log().key().text()}, {"entries", impl_->log().size()}};
   if (!plan.witnesses.empty()) out["witnesses-needed"] = plan.witnesses.text();

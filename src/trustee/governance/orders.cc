@@ -13,6 +13,7 @@
 #include "trustee/custody/documents.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
+#include "trustee/upkeep/recovery.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
@@ -208,6 +209,8 @@ Result<void> Trustee::Impl::require_unsuspended(const Caller& caller, const char
   if (!open) refuse(caller, operation, {}, open.error());
   return open;
 }
+
+Result<void> Trustee::require_log_confirmed() const { return trustee::require_log_confirmed(*impl_); }
 
 Result<void> Trustee::require_open(const Caller& caller, agreement::Channel::Kind channel) {
   using Kind = agreement::Channel::Kind;

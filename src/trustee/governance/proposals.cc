@@ -332,6 +332,7 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
       return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is already in force");
     }
     HF_CHECK(agreement::check_next(in_force, *plan));
+    HF_CHECK(impl_->check_decided(adopted ? &in_force : nullptr, *plan, note.text));
     HF_TRY(note.signatures, good_signatures(note, in_force, *plan));
     const std::lock_guard lock(proposing_);
     if (adopted) HF_CHECK(drop_stale(impl_->store, in_force, packs));

@@ -111,6 +111,7 @@ Task<std::uint64_t> Modules::start_job(Caller caller, std::string flow_name) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
     HF_CHECK(impl_->require_trustee(caller, "job"));
     HF_TRY(const auto active, impl_->active());
+    HF_CHECK(require_log_confirmed(*impl_));
     auto started = [&]() -> Result<evidence::Appended> {
       HF_TRY(const auto index, find_job_flow(*active->plan, flow_name));
       const agreement::Flow& flow = active->plan->flows[index];

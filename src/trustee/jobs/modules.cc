@@ -31,6 +31,7 @@ std::string report_blob(const Hash& statement) { return "module-report/" + to_he
 struct Said {
   sealed::Envelope envelope;
   sealed::ModuleStatement statement;
+  std::string settings;  ///< that came with it; they are in `statement`, but not in `envelope` or `bytes`
   std::string bytes;  ///< the envelope in our spelling
   Hash hash;          ///< of `bytes`
 };
@@ -44,7 +45,8 @@ Result<Said> read_envelope(std::string_view text, const agreement::Plan& plan) {
   }
   out.envelope.name_signers(keys);
   std::erase_if(out.envelope.signatures, [](const auto& signature) { return signature.key_id.empty(); });
-  HF_TRY(out.statement, sealed::parse_statement(out.envelope.payload));
+  HF_TRY(out.statement, out.envelope.statement());
+  out.settings = std::exchange(out.envelope.settings, {});
   out.bytes = out.envelope.encode();
   out.hash = sha256(out.bytes);
   return out;
@@ -221,6 +223,11 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
         Code::refused, "workload.undeclared", statement.name,
         "the agreement in force declares no such workload under 'workloads'" + did_you_mean(statement.name, known));
   }
+  const std::optional<Hash> settings = statement.workload->settings;
+  if (settings && said.settings.empty()) {
+    return fail(Code::invalid, "sealed.envelope.malformed", "settings",
+                "the envelope lacks the settings that its statement names; submit it with 'holdfast workload submit'");
+  }
   for (const agreement::PublishedPort& port : active->plan->find_workload(statement.name)->ports) {
     if (statement.workload) HF_CHECK(sealed::check_port_is_served(*statement.workload, port.name));
   }
@@ -228,6 +235,8 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},
                           {report_blob(said.hash), "{}"}}));
+  if (settings && !self.module_files->get(*settings))
+    HF_CHECK(documents.put({self.module_files->sealed(*settings, said.settings)}));
   if (const sealed::ClusterSpec* const cluster = statement.cluster()) {
     const agreement::Workload& declared = *active->plan->find_workload(statement.name);
     HF_CHECK(ledger::check_runtime(declared, true));
@@ -387,6 +396,7 @@ Task<std::string> Modules::show_module(Caller caller, std::string hash_hex) {
     out["needs"] = quorum ? agreement::describe(plan, *quorum) : "nobody can release it";
     out["to_be_shown_to"] = json::value_from(agreement::names_of(plan, plan.release_seen_by(said.statement.name)));
     out["envelope"] = json::parse(*envelope);
+    HF_CHECK(describe_settings(*impl_, plan, viewer, said.statement, out));
     out["said"] = json::parse(said.envelope.payload);
     out["report"] = json::parse(*report);
     return json::serialize(out);

@@ -6,10 +6,13 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
+#include <set>
 
+#include "agreement/checks/decisions.h"
 #include "trustee/impl.h"
 #include "trustee/rights/rights.h"
 #include "vault/keys/cipher.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -20,10 +23,13 @@ constexpr std::string_view kTokenPurpose = "erasure tokens";
 constexpr std::size_t kPseudonymStartBytes = 8;
 constexpr std::size_t kJoinedTokensMax = 32;
 
+/// The bits of a token's flags. A token from before 0.8.0 belongs to an erasure that left no mark.
+constexpr std::uint8_t kHasHold = 1, kHasMark = 2;
+
 struct TokenContent {
   std::uint64_t done = 0;
   Bytes pseudonym_start;  ///< A restored log can have another erasure at the same index.
-  bool has_hold = false;
+  std::uint8_t flags = 0;
   std::string mirror;  ///< at the time of the erasure
 };
 
@@ -31,7 +37,8 @@ std::string seal_token(const vault::Vault& vault, const Erasure& erasure, const 
                        std::string_view mirror) {
   Bytes plain;
   put_u64(plain, erasure.done);
-  plain.append(subject.view().substr(0, kPseudonymStartBytes)).append(1, erasure.kept.empty() ? '\0' : '\1');
+  plain.append(subject.view().substr(0, kPseudonymStartBytes));
+  plain += static_cast<char>(kHasMark | (erasure.kept.empty() ? 0 : kHasHold));
   plain += mirror;
   const Hash mac = hmac_sha256(vault.derive_secret("nonces of erasure tokens").view(), plain);
   Bytes sealed(mac.view().substr(0, vault::kNonceBytes));
@@ -52,7 +59,7 @@ Result<std::vector<TokenContent>> open_tokens(const vault::Vault& vault, std::st
                   "this is not the token of an erasure on this server; check that it is complete");
     }
     ByteReader in(plain);
-    out.push_back({in.u64(), Bytes(in.take(kPseudonymStartBytes)), in.u8() != 0, Bytes(in.take(in.left()))});
+    out.push_back({in.u64(), Bytes(in.take(kPseudonymStartBytes)), in.u8(), Bytes(in.take(in.left()))});
     start += token.size() + 1;
   }
   return out;
@@ -107,12 +114,35 @@ json::object recipient_progress_json(const ledger::NoticeProgress& progress, std
   return out;
 }
 
+/// Adds the parties that received the person through a flow without `erase-within`.
+Result<void> add_recipients_without_notice(const Trustee::Impl& self, const Declared& declared, const Pseudonym& who,
+                                           std::set<std::string>& out) {
+  std::set<std::pair<std::uint32_t, std::string>> flows;
+  for (const auto& [version, plan] : declared.plans) {
+    for (auto& each : list_unprotected(*plan, agreement::Waiver::Of::erase_within))
+      flows.emplace(version, std::move(each.target));
+  }
+  if (flows.empty()) return {};
+  return self.role.leader().subject_index->search(who, [&](std::uint64_t, ByteView record) {
+    const auto entry = evidence::Entry::decode(record);
+    const auto* const release = entry ? std::get_if<evidence::Released>(&entry->event) : nullptr;
+    if (release && release->subject == who && flows.contains({entry->agreement, release->flow})) out.insert(release->to);
+  });
+}
+
 Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::vector<TokenContent>& tokens) {
+  const auto declared = self.declared();
+  if (declared->unread) return tl::unexpected<Error>(*declared->unread);
+  std::set<std::string> unnotified;
+  UnixMillis refused_until = 0;
   std::map<std::string, ledger::NoticeProgress> by_party;
   UnixMillis erased = 0;
   for (const TokenContent& token : tokens) {
     HF_TRY(const evidence::Entry entry, logged_erasure(self.log(), token.done, token.pseudonym_start));
     erased = std::max(erased, entry.at);
+    if (const auto plan = declared->plans.find(entry.agreement); (token.flags & kHasMark) != 0 && plan != declared->plans.end())
+      refused_until = std::max(refused_until, vault::end_of_mark(entry.at, plan->second->remember_erased) - 1);
+    HF_CHECK(add_recipients_without_notice(self, *declared, *entry.subject(), unnotified));
     const auto notified = self.state->ledger([&](const ledger::Ledger& ledger) {
       return ledger.notices().progress(token.done, *entry.subject(), token.mirror);
     });
@@ -124,9 +154,14 @@ Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::
   json::array recipients;
   for (const auto& [party, each] : by_party)
     recipients.push_back(recipient_progress_json(each, tokens.front().mirror, self.clock.now()));
-  return json::serialize(json::object{{"erased", receipt_day(erased)},
-                                      {"legal_hold", std::ranges::any_of(tokens, &TokenContent::has_hold)},
-                                      {"recipients", std::move(recipients)}});
+  const auto has_hold = [](const TokenContent& token) { return (token.flags & kHasHold) != 0; };
+  json::object out{{"erased", receipt_day(erased)},
+                   {"legal_hold", std::ranges::any_of(tokens, has_hold)},
+                   {"recipients", std::move(recipients)}};
+  std::erase_if(unnotified, [&](const std::string& party) { return by_party.contains(party); });
+  if (!unnotified.empty()) out["unnotified"] = json::value_from(unnotified);
+  if (refused_until != 0) out["id_refused_until"] = receipt_day(refused_until);
+  return json::serialize(out);
 }
 
 }  // namespace

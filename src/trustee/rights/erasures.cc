@@ -191,7 +191,7 @@ class Together {
           self_.state->ledger([&](const ledger::Ledger& l) { return l.erasing(each.erasure.pseudonym); });
       if (is_logged || !is_bare(each)) continue;
       if (!std::exchange(has_waited, true)) self_.vault->wait_for_commits();
-      each.is_known = !is_bare(each);
+      each.is_known = each.erasure.leaves_mark = !is_bare(each);
     }
   }
 
@@ -203,7 +203,7 @@ class Together {
     for (std::size_t i = 0; i < leaving_.size(); ++i) {
       const Pseudonym& who = leaving_[i].erasure.pseudonym;
       if (self_.state->ledger([&](const ledger::Ledger& l) { return l.erased(who); })) {
-        leaving_[i].is_known = true;
+        leaving_[i].is_known = leaving_[i].erasure.leaves_mark = true;
         continue;
       }
       if (!leaving_[i].is_known) continue;
@@ -235,8 +235,8 @@ class Together {
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
     auto kept = place_holds(self_, erasures);
-    const auto finished =
-        kept ? self_.vault->lifecycle().finish_erasures(erasures) : tl::unexpected<Error>(kept.error());
+    const auto finished = kept ? self_.vault->lifecycle().finish_erasures(erasures, self_.remember_erased())
+                               : tl::unexpected<Error>(kept.error());
     if (!finished) return keep_good([&](std::size_t) { return &finished.error(); });
     self_.maintain_records();
     for (std::size_t i = 0; i < leaving_.size(); ++i) leaving_[i].receipts.kept = std::move((*kept)[i]);
@@ -327,6 +327,11 @@ std::vector<Result<Erasure>> Trustee::Impl::erase_together(std::span<const Asked
   return Together(*this, asked).run();
 }
 
+std::chrono::seconds Trustee::Impl::remember_erased() const {
+  const auto now = state->active();
+  return now ? now->plan->remember_erased : agreement::kRememberErased;
+}
+
 Trustee::Impl::Said Trustee::Impl::erasure_done(const Pseudonym& who, std::string_view cause) const {
   evidence::ErasureDone done{who};
   if (const auto now = state->active(); now && now->plan->mirrored_by && !cause.empty()) done.cause = cause;
@@ -359,7 +364,7 @@ Result<void> Trustee::Impl::finish_erasures() {
   if (begun.empty() && logged.empty()) return {};
   HF_TRY(const bool is_recovering, is_restored(store));
   HF_CHECK(place_holds(*this, begun));
-  HF_CHECK(vault->lifecycle().finish_erasures(begun));
+  HF_CHECK(vault->lifecycle().finish_erasures(begun, remember_erased()));
   maintain_records();
   std::vector<Said> said;
   said.reserve(logged.size());

@@ -2,8 +2,10 @@
 #include <boost/json.hpp>
 #include <map>
 
+#include "agreement/checks/decisions.h"
 #include "analysis/abroad.h"
 #include "base/json.h"
+#include "base/json_access.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/governance/document.h"
 #include "trustee/read/exit.h"
@@ -58,6 +60,21 @@ json::object describe_restore(const Trustee::Impl& self, const Declared& declare
           {"detail", "The service was restored from a backup, so earlier releases may be missing from this export."},
           {"countries", json::value_from(exposure.release_countries)},
           {"links", !exposure.linking_flows.empty()}};
+}
+
+/// The waivers that concern the person. One of `erase-within` does so only if its flow has released them.
+json::array list_waivers(const agreement::Plan& plan, const SubjectHistory& history) {
+  json::array out;
+  for (const agreement::Waiver& waiver : plan.waivers) {
+    const auto is_its_flow = [&waiver](const json::value& each) { return json_string(each, "flow") == waiver.target; };
+    if (waiver.of == agreement::Waiver::Of::erase_within && std::ranges::none_of(history.recipients, is_its_flow))
+      continue;
+    out.push_back(json::object{{"of", to_string(waiver.of)},
+                               {"for", waiver.target},
+                               {"means", consequence_of(waiver)},
+                               {"reason", waiver.reason}});
+  }
+  return out;
 }
 
 }  // namespace
@@ -118,6 +135,8 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, E
       out.payload += ",\"missing-file-count\":" + std::to_string(count);
     if (const json::object restore = describe_restore(*impl_, *declared, custody); !restore.empty())
       out.payload += ",\"restored\":" + json::serialize(restore);
+    if (const json::array waivers = list_waivers(plan, history); !waivers.empty())
+      out.payload += ",\"waivers\":" + json::serialize(waivers);
     out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
     out.payload += "," + records + ",\"recipients\":" + json::serialize(history.recipients);
     out.payload += ",\"channels\":" + json::serialize(channels);

@@ -180,6 +180,8 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
     out["address"] = workload.destinations[channel.endpoint].address();
   } else if (channel.kind == agreement::Channel::Kind::workload_logs) {
     out["name"] = "logs";
+  } else if (channel.kind == agreement::Channel::Kind::administrators) {
+    out["name"] = "administrators";
   } else if (channel.kind == agreement::Channel::Kind::workload_staff) {
     out["name"] = "staff";
   } else {

@@ -8,7 +8,7 @@
 #include "trustee/backup/folder.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/backups.h"
-#include "trustee/upkeep/whole.h"
+#include "trustee/upkeep/backup_check.h"
 #include "vault/files/completeness.h"
 #include "vault/files/decryption.h"
 #include "vault/files/snapshot_shelf.h"
@@ -38,10 +38,10 @@ class Backups::Rotation {
   Result<void> discard_drafts() const;
   Result<void> take(const Listing& before);
   Result<void> check(const Path& records, const Path& keys);
-  Result<std::size_t> check_snapshots(const vault::SnapshotShelf& shelf);
   Result<void> require_snapshots(const std::vector<vault::SnapshotHeader>& before) const;
   Result<void> prune(bool has_new);
   Result<void> note_folders();
+  Result<void> destroy_unneeded_root_keys(const Listing& found, const std::set<std::string>& parents) const;
 
   Backups& owner_;
   const std::atomic<bool>& stop_;
@@ -111,17 +111,6 @@ Result<void> Backups::Rotation::discard_drafts() const {
   return {};
 }
 
-Result<std::size_t> Backups::Rotation::check_snapshots(const vault::SnapshotShelf& shelf) {
-  HF_TRY(const auto snapshots, shelf.list());
-  std::set<StoredFileId> checked;
-  for (const vault::SnapshotHeader& each : snapshots) {
-    HF_CHECK(may_continue());
-    HF_CHECK(shelf.check(each, checked, yield_now_and_then));
-    checked_snapshots_.insert(each.id);
-  }
-  return snapshots.size();
-}
-
 /// A shelf skips snapshots that it cannot open, so those that the store had throughout the run are looked up.
 Result<void> Backups::Rotation::require_snapshots(const std::vector<vault::SnapshotHeader>& before) const {
   HF_TRY(const auto after, vault::SnapshotShelf(self_.store, *self_.vault).list());
@@ -135,18 +124,12 @@ Result<void> Backups::Rotation::require_snapshots(const std::vector<vault::Snaps
 }
 
 Result<void> Backups::Rotation::check(const Path& records, const Path& keys) {
-  HF_CHECK(may_continue());
-  for (const Path& folder : {records, keys}) backups::drop_cached(folder);
-  HF_TRY(const auto store, options_.open(records, keys));
-  HF_TRY(const std::uint64_t entries, examine_whole(*store, self_.log().key()));
-  HF_CHECK(vault::check_completeness(*store, "The backup lacks them."));
-  HF_TRY(const auto copy, vault::Vault::create(*store, self_.roots, self_.clock));
-  // Records without a key are no fault: the keys are copied first, and people join in between.
-  HF_TRY(const auto read,
-         vault::decrypt_records(*store, *copy, [&](const vault::Subject&, bool) { return may_continue(); }));
-  HF_TRY(const std::size_t snapshots, check_snapshots(vault::SnapshotShelf(*store, *copy)));
-  report_["checked"] = {
-      {"entries", entries}, {"records", read.records}, {"files", read.files}, {"snapshots", snapshots}};
+  HF_TRY(CheckedBackup checked, check_backup(self_, records, keys, [this] { return may_continue(); }));
+  report_["checked"] = {{"entries", checked.entries},
+                        {"records", checked.records},
+                        {"files", checked.files},
+                        {"snapshots", checked.snapshots.size()}};
+  checked_snapshots_ = std::move(checked.snapshots);
   return {};
 }
 
@@ -206,7 +189,8 @@ Result<void> Backups::Rotation::note_folders() {
   const backups::Part good = found.good.value_or(backups::Part());
   const backups::Part oldest =
       found.all.empty() ? backups::Part() : std::ranges::min(found.all, {}, &backups::Part::at);
-  const bool shares_disk = records_.shares_disk_with(options_.data);
+  const bool shares_disk = backups::share_a_disk(records_.path(), options_.data) ||
+                           backups::share_a_disk(keys_.path(), options_.data);
   owner_.change([&](backups::State& state) {
     state.checked_at = good.at;
     state.records = good.path;
@@ -218,6 +202,20 @@ Result<void> Backups::Rotation::note_folders() {
   });
   report_["directory"] = good.path.string();
   report_["keys_directory"] = keys_of(good).string();
+  return destroy_unneeded_root_keys(found, parents);
+}
+
+/// A retired root key ends with the last backup whose label names it. Nothing shows when a manual backup is deleted,
+/// or what a folder holds that is out of reach, so then the keys stay.
+Result<void> Backups::Rotation::destroy_unneeded_root_keys(const Listing& found,
+                                                           const std::set<std::string>& parents) const {
+  if (!found.good || state_.manual_at != 0 || !std::ranges::includes(parents, state_.parents)) return {};
+  for (const vault::RootKeyId& id : self_.roots.retired_ids()) {
+    const auto needs_it = [name = to_hex(id.view())](const backups::Part& each) {
+      return each.epoch.find(name) != std::string::npos;
+    };
+    if (std::ranges::none_of(found.all, needs_it)) HF_CHECK(self_.roots.destroy_retired(id));
+  }
   return {};
 }
 

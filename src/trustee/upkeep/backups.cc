@@ -5,7 +5,9 @@
 
 #include "agreement/span.h"
 #include "ledger/governance/conditions.h"
+#include "trustee/backup/folder.h"
 #include "trustee/impl.h"
+#include "trustee/upkeep/backup_check.h"
 #include "vault/files/completeness.h"
 #include "vault/index/lookup_index.h"
 #include "vault/keys/key_maintenance.h"
@@ -36,9 +38,15 @@ Result<void> Backups::load() {
   if (saved_.series != series()) return {};
   state_ = saved_;
   if (self_.options.backups.has_timer) return {};
-  state_.first_run_at = state_.oldest_at = 0;
+  state_.first_run_at = state_.oldest_at = state_.expected_since = 0;
   state_.failure.clear();
   return {};
+}
+
+void Backups::expect() {
+  if (!self_.options.backups.has_timer || self_.options.is_trial || !self_.clock.known()) return;
+  const UnixMillis now = self_.clock.now();
+  change([now](backups::State& state) { state.expected_since = state.expected_since != 0 ? state.expected_since : now; });
 }
 
 backups::State Backups::state() const {
@@ -87,13 +95,21 @@ Result<void> Backups::take_manual(const std::string& directory, const std::strin
   // one lost file must not leave the records without a backup.
   HF_CHECK(
       vault::check_completeness(self_.store, "The backup was written and can be restored, but it lacks these files."));
-  change([&](backups::State& state) { state.manual_at = begun; });
+  if (auto checked = check_backup(self_, directory, keys_directory, [] { return Result<void>(); }); !checked) {
+    checked.error().what = "the backup was written, but failed its check: " + checked.error().what;
+    return tl::unexpected(std::move(checked).error());
+  }
+  const bool shares_disk = backups::share_a_disk(directory, self_.options.backups.data);
+  change([&](backups::State& state) {
+    state.manual_at = begun;
+    if (state.checked_at == 0) state.shares_disk = shares_disk;
+  });
   return {};
 }
 
 void Backups::add_status(boost::json::object& out, bool is_trustee) const {
   const backups::State current = state();
-  if (current.series.empty()) return;
+  if (current.manual_at == 0 && current.first_run_at == 0) return;
   const backups::Health health = current.health(self_.clock.now());
   boost::json::object& shown = out["backup"].emplace_object();
   if (current.manual_at != 0) shown["manual"] = to_rfc3339(current.manual_at);
@@ -115,6 +131,7 @@ void Backups::add_statistics(std::vector<std::pair<std::string, std::uint64_t>>&
   if (health.age_ms) out.emplace_back("backup_age_seconds", *health.age_ms / 1000);
   if (health.checked_age_ms) out.emplace_back("backup_checked_age_seconds", *health.checked_age_ms / 1000);
   out.emplace_back("backup_overdue", health.is_overdue ? 1 : 0);
+  out.emplace_back("backup_expected", health.is_expected ? 1 : 0);
   out.emplace_back("backup_unpruned", health.is_unpruned ? 1 : 0);
   out.emplace_back("backup_failed", health.has_failed ? 1 : 0);
   out.emplace_back("backup_shares_disk", health.shares_disk ? 1 : 0);

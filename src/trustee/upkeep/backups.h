@@ -15,6 +15,9 @@ class Backups {
 
   /// Requires an agreement.
   Result<void> load();
+  /// From now on, a missing backup becomes overdue, unless the timer is off. Requires an agreement.
+  void expect();
+  /// Copies the store, and checks the copy.
   Result<void> take_manual(const std::string& directory, const std::string& keys_directory);
   /// One run of the timer. Returns JSON (`backup` in docs/openapi.yaml). `stop` ends a check early.
   Result<std::string> rotate(bool only_if_due, const std::atomic<bool>& stop);

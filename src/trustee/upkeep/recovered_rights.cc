@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/plain.h"
 #include "trustee/impl.h"
+#include "trustee/upkeep/recovery.h"
 #include "trustee/upkeep/upkeep.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
@@ -173,12 +174,16 @@ Result<void> require_not_withheld(const Trustee::Impl& self, const Pseudonym& su
               "rights that it cannot match to people; the trustee must repeat those and run 'holdfast store settle'");
 }
 
-bool is_recovery_unsettled(const Trustee::Impl& self) { return self.vault->lifecycle().newcomers_note().has_value(); }
+bool is_recovery_unsettled(const Trustee::Impl& self) {
+  return self.is_log_unconfirmed || self.vault->lifecycle().newcomers_note().has_value();
+}
 
 void add_recovery_json(boost::json::object& status, const Trustee::Impl& self, bool is_for_trustee) {
   const UnmatchedEntries unmatched = UnmatchedEntries::of(self);
-  if (unmatched.count == 0) return;
-  boost::json::object out{{"unmatched", unmatched.count}, {"advice", unmatched.advice()}};
+  const Result<void> confirmed = require_log_confirmed(self);
+  if (unmatched.count == 0 && confirmed) return;
+  boost::json::object out{{"unmatched", unmatched.count},
+                          {"advice", confirmed ? unmatched.advice() : confirmed.error().what}};
   if (is_for_trustee) out["entries"] = boost::json::value_from(unmatched.oldest);
   status["recovery"] = std::move(out);
 }
@@ -205,6 +210,8 @@ Task<std::optional<std::uint64_t>> Upkeep::settle_recovery(Caller caller) {
     if (!is_recovery_unsettled(*impl_)) return std::optional<std::uint64_t>();
     HF_TRY(const auto appended, impl_->append_now(caller.name, evidence::RecoverySettled{}));
     HF_CHECK(impl_->vault->lifecycle().accept_newcomers());
+    HF_CHECK(set_log_unconfirmed(impl_->store, false));
+    impl_->is_log_unconfirmed = false;
     impl_->changes.invalidate();  // Followers of changes were not told about the withheld people.
     return std::optional(appended.index);
   });

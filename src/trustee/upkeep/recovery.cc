@@ -7,12 +7,15 @@
 #include "base/hash.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/recovered_rights.h"
+#include "vault/keys/key_maintenance.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
 
 constexpr const char* kRestoreMark = "restore/pending";
+constexpr const char* kLogUnconfirmed = "restore/log-unconfirmed";
+constexpr const char* kKeysAreCurrent = "restore/keys-are-current";
 constexpr const char* kFirstReusedIndex = "restore/first-reused-index";
 constexpr std::size_t kRecoveredTogether = 8192;
 
@@ -83,9 +86,12 @@ Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
   for (std::size_t i = 0; i < erased.size(); i += kRecoveredTogether) {
     HF_CHECK(record_erasures(self, std::span(erased).subspan(i, std::min(kRecoveredTogether, erased.size() - i))));
   }
+  // People whose keys were merely lost must be imported again, so they get no mark.
+  HF_TRY(const auto were_erased, self.store.get_blob(kKeysAreCurrent));
   for (std::size_t i = 0; i < orphans.size(); i += kRecoveredTogether) {
     HF_CHECK(self.vault->lifecycle().finish_erasures(
-        std::span(orphans).subspan(i, std::min(kRecoveredTogether, orphans.size() - i))));
+        std::span(orphans).subspan(i, std::min(kRecoveredTogether, orphans.size() - i)),
+        were_erased ? self.remember_erased() : std::chrono::seconds()));
   }
   self.maintain_records();
   return orphans.size();
@@ -99,6 +105,33 @@ Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> f
   return store.put_blobs({&mark, 1});
 }
 
+Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed) {
+  const storage::Blob mark{kLogUnconfirmed, "1"};
+  return is_unconfirmed ? store.put_blobs({&mark, 1}) : store.delete_blobs({&mark.name, 1});
+}
+
+Result<void> load_log_confirmation(Trustee::Impl& self) {
+  HF_TRY(const auto mark, self.store.get_blob(kLogUnconfirmed));
+  if (!mark) return {};
+  if (!self.state->active() || self.state->ledger([](const ledger::Ledger& l) { return l.custody().checks_rollback; }))
+    return set_log_unconfirmed(self.store, false);
+  self.is_log_unconfirmed = true;
+  if (self.options.notice) self.options.notice({"recovery.unsettled", require_log_confirmed(self).error().what, true});
+  return {};
+}
+
+Result<void> require_log_confirmed(const Trustee::Impl& self) {
+  if (!self.is_log_unconfirmed) return {};
+  return fail(Code::refused, "recovery.unsettled", "",
+              "the server was restored from a backup, and releases nothing, because it may have forgotten erasures, "
+              "restrictions and suspensions. The trustee must repeat those, and then run 'holdfast store settle'");
+}
+
+Result<void> note_keys_are_current(storage::Store& store) {
+  const storage::Blob mark{kKeysAreCurrent, "1"};
+  return store.put_blobs({&mark, 1});
+}
+
 Result<bool> is_restored(const storage::Store& store) {
   HF_TRY(const auto mark, store.get_blob(kRestoreMark));
   return mark.has_value();
@@ -109,6 +142,7 @@ Result<void> recover_from_restore(Trustee::Impl& self) {
   if (!is_marked) return {};
   HF_CHECK(note_reused_indices(self));
   if (self.state->active()) {
+    HF_CHECK(self.vault->keys().rewrap_retired());
     HF_CHECK(self.vault->lifecycle().note_restore());
     HF_TRY(const std::size_t ended, end_temporary_access(self));
     HF_TRY(const std::size_t removed, complete_lost_erasures(self));
@@ -120,8 +154,8 @@ Result<void> recover_from_restore(Trustee::Impl& self) {
                        ended, removed)});
     }
   }
-  const std::string mark = kRestoreMark;
-  return self.store.delete_blobs({&mark, 1});
+  const std::vector<std::string> marks{kKeysAreCurrent, kRestoreMark};
+  return self.store.delete_blobs(marks);
 }
 
 Result<std::optional<std::uint64_t>> first_reused_index(const storage::Store& store) {

@@ -11,6 +11,16 @@ namespace holdfast::trustee {
 /// Marks a store that no server has open as rolled back. If its log is completed from a copy, `first_newer_entry` is
 /// the first entry that the records may lack.
 Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> first_newer_entry = {});
+/// Records whether the log may lack entries from after the backup, such as erasures and suspensions. While it may, the
+/// server releases nothing. Appending a newer copy, a declared gap, the witnesses and `store settle` end that.
+Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed);
+/// Reads that state at a start. Witnesses have already confirmed the log, if the agreement has them check it.
+Result<void> load_log_confirmation(Trustee::Impl& self);
+/// refused "recovery.unsettled".
+Result<void> require_log_confirmed(const Trustee::Impl& self);
+
+/// Records that the keys are no older than the records, so that records without a key belong to erased people.
+Result<void> note_keys_are_current(storage::Store& store);
 /// True from mark_restored until recover_from_restore has finished.
 Result<bool> is_restored(const storage::Store& store);
 

@@ -100,7 +100,7 @@ Result<void> Sweeper::sweep() {
     if (self_.stopping) return {};
   } while (after);
   if (failed) return tl::unexpected<Error>(*std::move(failed));
-  return {};
+  return self_.vault->lifecycle().drop_ended_marks();
 }
 
 void Sweeper::run() {

@@ -5,12 +5,15 @@
 
 namespace holdfast::trustee {
 
-Task<std::uint64_t> Upkeep::rotate_root_key(Caller caller) {
+Task<std::uint64_t> Upkeep::rotate_root_key(Caller caller, bool discards_old) {
   co_return co_await await_long_job(impl_->long_jobs, [&]() -> Result<std::uint64_t> {
     HF_CHECK(impl_->require_trustee(caller, "rotate"));
     HF_TRY(const vault::Rotation done, impl_->vault->keys().rotate_root_key());
     HF_CHECK(impl_->append_now(caller.name,
                                evidence::RootKeyRotated{to_hex(done.from.view()), to_hex(done.to.view()), done.keys}));
+    for (const vault::RootKeyId& id : impl_->roots.retired_ids()) {
+      if (discards_old) HF_CHECK(impl_->roots.destroy_retired(id));
+    }
     return done.keys;
   });
 }

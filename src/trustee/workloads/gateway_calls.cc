@@ -8,6 +8,7 @@
 #include "ledger/modules/workloads.h"
 #include "sealed/provenance/workload_spec.h"
 #include "trustee/read/exit.h"
+#include "trustee/upkeep/recovery.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/snapshots.h"
 #include "trustee/workloads/staff_passes.h"
@@ -81,7 +82,8 @@ void close_for_earlier_gateways(json::object& port) {
 }
 
 Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
-                               const Workloads::PolicyRequest& request, UnixMillis now) {
+                               const Workloads::PolicyRequest& request, UnixMillis now,
+                               const Result<void>& may_release) {
   HF_CHECK(check_machine(ledger.workloads(), id, request.machine));
   const Result<const agreement::Workload*> current = ledger.current_workload(id.workload, id.index);
   const bool is_superseded =
@@ -93,7 +95,7 @@ Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::In
       !is_in_grace(ledger, id, request.serving, now)) {
     return fail(Code::refused, "workload.release", id.workload, "another release of this workload is in force");
   }
-  json::object out = describe_endpoints(ledger, *ledger.plan()->find_workload(id.workload), now);
+  json::object out = describe_endpoints(ledger, *ledger.plan()->find_workload(id.workload), now, may_release);
   out["agreement"] = ledger.plan()->version;
   for (json::value& port : out["ports"].as_array()) close_for_earlier_gateways(port.as_object());
   if (!is_superseded) return out;
@@ -256,7 +258,7 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
     const std::uint64_t changes = count_changes();
     const UnixMillis now = impl_->clock.now();
     const auto read = [&](const ledger::Ledger& ledger) {
-      Result<json::object> out = policy_of(ledger, id, request, now);
+      Result<json::object> out = policy_of(ledger, id, request, now, require_log_confirmed(*impl_));
       if (out) (*out)["snapshot"] = snapshots_->demand(ledger, id.index, request.serving, now);
       if (out) add_staff_passes(ledger, id.workload, *out, now);
       return out;

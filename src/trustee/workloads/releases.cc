@@ -127,6 +127,20 @@ Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan
   return {};
 }
 
+Result<void> describe_settings(const Trustee::Impl& self, const agreement::Plan& plan, agreement::PartyIndex party,
+                               const sealed::ModuleStatement& statement, boost::json::object& out) {
+  if (!statement.workload || !reads_manifests(plan, party, statement.name)) return {};
+  if (const auto& settings = statement.workload->settings) {
+    HF_TRY(out["envelope"].as_object()["settings"], self.module_files->get(*settings));
+  }
+  // A damaged release must not prevent the one that replaces it.
+  const std::optional<Hash> last = last_released_statement(self, statement.name);
+  const auto before = last ? load_statement(self, *last).value_or(sealed::ModuleStatement()) : sealed::ModuleStatement();
+  if (!before.workload || !before.workload->settings) return {};
+  if (const auto document = self.module_files->get(*before.workload->settings)) out["settings_in_force"] = *document;
+  return {};
+}
+
 Task<std::string> Workloads::manifests(Caller caller, std::string workload, std::string hash_hex, bool is_proposed) {
   const auto load = [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
@@ -144,6 +158,8 @@ Task<std::string> Workloads::manifests(Caller caller, std::string workload, std:
       HF_TRY(const auto statement, load_statement(*impl_, *submitted));
       // Submitting withdrawn manifests again must not keep their pods admitted.
       HF_TRY(const auto was_released, impl_->store.get_blob(predecessor_name(statement)));
+      if (statement.workload && statement.workload->settings)
+        return impl_->module_files->get(*statement.workload->settings);
       if (statement.cluster() && (is_in_force || was_released || is_proposed))
         return impl_->module_files->get(statement.cluster()->manifests);
     }

@@ -32,4 +32,8 @@ Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan
 /// The statement that was last released under this name, also if it was withdrawn since.
 std::optional<Hash> last_released_statement(const Trustee::Impl& self, const std::string& name);
 
+/// For a signer of a release under runc: adds its settings to `out["envelope"]`, and those of the release in force.
+Result<void> describe_settings(const Trustee::Impl& self, const agreement::Plan& plan, agreement::PartyIndex party,
+                               const sealed::ModuleStatement& statement, boost::json::object& out);
+
 }  // namespace holdfast::trustee

@@ -24,6 +24,6 @@ Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evid
 
 /// The workload's `destinations` and `ports`, each with whether it is open at `now`.
 boost::json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload,
-                                       UnixMillis now);
+                                       UnixMillis now, const Result<void>& may_release);
 
 }  // namespace holdfast::trustee

@@ -6,6 +6,7 @@
 #include "base/json_strict.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
+#include "trustee/upkeep/recovery.h"
 #include "trustee/workloads/releases.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/snapshots.h"
@@ -107,8 +108,9 @@ json::array describe_proposals(const ledger::Ledger& ledger, const std::string& 
   return out;
 }
 
-json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
-  json::object out = describe_endpoints(ledger, workload, now);
+json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now,
+                               const Result<void>& may_release) {
+  json::object out = describe_endpoints(ledger, workload, now, may_release);
   out["workload"] = workload.name;
   out["release_status"] = workload.has_release_status;
   out["proposals"] = describe_proposals(ledger, workload.name);
@@ -158,18 +160,20 @@ json::object describe_activity(const ledger::Workloads& state, const agreement::
 
 }  // namespace
 
-json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
+json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now,
+                                const Result<void>& may_release) {
   const agreement::Plan& plan = *ledger.plan();
   json::array destinations, ports;
   for (const agreement::Destination& each : workload.destinations) {
     destinations.push_back(describe_destination(plan, each));
-    add_endpoint_state(destinations.back().as_object(), ledger.may_send(workload, each.party, now));
+    add_endpoint_state(destinations.back().as_object(),
+                       may_release ? ledger.may_send(workload, each.party, now) : may_release);
   }
   for (const agreement::PublishedPort& each : workload.ports) {
     ports.push_back(describe_port(plan, each));
     if (each.https)
       ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, each.is_staff, now);
-    add_endpoint_state(ports.back().as_object(), ledger.may_serve(workload, each, now));
+    add_endpoint_state(ports.back().as_object(), may_release ? ledger.may_serve(workload, each, now) : may_release);
   }
   return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
           {"dns", workload.answers_all_names ? "answer-all" : "agreed-only"},
@@ -243,7 +247,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
             reads_manifests(*active->plan, party, workload.name))
           instances.back().as_object()["prepared"] = contact ? contact->prepared : json::object();
       }
-      all.push_back(describe_workload(ledger, workload, now));
+      all.push_back(describe_workload(ledger, workload, now, require_log_confirmed(*impl_)));
       all.back().as_object()["instances"] = std::move(instances);
     }
   });

@@ -112,6 +112,7 @@ struct DepositRequest {
   std::string key;  ///< the idempotency key with its party; empty if there is none
   std::vector<RecordWrite> writes;
   Hash digest;  ///< what a retry must repeat
+  bool recreates = false;
 };
 
 /// Of several writes, says which one failed.
@@ -173,7 +174,13 @@ Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest&
   }
   if (opened || !vault::is_unknown(opened.error())) co_return opened;
   if (if_unknown) co_return of_write(*if_unknown, 0, request.writes.size());
-  co_return co_await await_job(self.jobs, [&] { return self.vault->open_or_create(request.subject); });
+  const auto create = [&]() -> Result<vault::Subject> {
+    const LockerId locker = self.vault->locker_of(request.subject);
+    if (request.recreates)
+      HF_CHECK(allow_recreation(self, request.party, request.writes.front().collection().name, {&locker, 1}));
+    return self.vault->open_or_create(request.subject);
+  };
+  co_return co_await await_job(self.jobs, create);
 }
 
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
@@ -268,7 +275,8 @@ Task<Deposit> Writes::write(Caller caller, std::string subject, std::vector<Writ
   }
   SubjectTurns::Turn turn;
   for (int tries = 0;; ++tries) {
-    HF_CO_TRY(const DepositRequest request, check_writes(*impl_, caller, subject, writes, idempotency_key));
+    HF_CO_TRY(DepositRequest request, check_writes(*impl_, caller, subject, writes, idempotency_key));
+    request.recreates = writes.front().recreates;
     SubjectTurns& writers = impl_->role.leader().writers;
     const LockerId locker = impl_->vault->locker_of(subject);
     if (!turn) turn = writers.try_take(locker);

@@ -19,6 +19,18 @@ Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view sub
               "again, use a new key");
 }
 
+Result<void> allow_recreation(Trustee::Impl& self, const std::string& party, const std::string& collection,
+                              std::span<const LockerId> lockers) {
+  HF_TRY(const std::vector<bool> is_marked, self.vault->lifecycle().are_marked(lockers));
+  std::vector<LockerId> marked;
+  for (std::size_t i = 0; i < lockers.size(); ++i) {
+    if (is_marked[i]) marked.push_back(lockers[i]);
+  }
+  if (marked.empty()) return {};
+  HF_CHECK(self.append_now(party, evidence::SubjectsRecreated{collection, marked.size()}));
+  return self.vault->lifecycle().remove_marks(marked);
+}
+
 tl::unexpected<Error> erasure_requested() {
   return fail(Code::conflict, "subject.erased", "subject", "the subject's erasure has been requested");
 }

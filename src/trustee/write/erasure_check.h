@@ -37,6 +37,10 @@ class ErasureCheck {
   std::vector<std::uint64_t> since_;
 };
 
+/// Lets the erased ones among `lockers` be created again, at the request of a depositor, and logs how many they are.
+Result<void> allow_recreation(Trustee::Impl& self, const std::string& party, const std::string& collection,
+                              std::span<const LockerId> lockers);
+
 /// conflict "subject.erased".
 tl::unexpected<Error> erasure_requested();
 

@@ -107,6 +107,7 @@ class ImportStream final : public Import {
     received_.add(party_).add("\n").add(collection_.name).add(format == ImportFormat::csv ? "\ncsv\n" : "\nndjson\n");
     if (terms_.merge) received_.add("merge\n");
     if (terms_.whom == Whom::held) received_.add("held\n");
+    if (terms_.recreates) received_.add("recreate\n");
     if (terms_.as_written) received_.add("as written\n");
     const auto row = [this](ingest::IncomingRow&& incoming) { hold(incoming); };
     const auto problem = [this](std::uint64_t line, const Error& error) { reject(line, error); };
@@ -250,6 +251,7 @@ class ImportStream final : public Import {
     std::vector<Group> groups = grouped(order);
     HF_CHECK(leave_out_erased(groups));
     if (terms_.whom == Whom::held || terms_.sync == Sync::mirror) HF_CHECK(leave_out_unknown(groups));
+    if (terms_.recreates) HF_CHECK(recreate(groups));
     HF_TRY(const bool is_deferred, defer(groups));
     if (is_deferred) groups.clear();
     const bool declares = terms_.references == ReferenceStep::declare;
@@ -324,6 +326,13 @@ class ImportStream final : public Import {
       if (results[i]) count({.without_values = drafted[i]->rows.size(), .refused = {}});
     }
     return {};
+  }
+
+  Result<void> recreate(std::span<const Group> groups) {
+    std::vector<LockerId> lockers;
+    lockers.reserve(groups.size());
+    for (const Group& group : groups) lockers.push_back(group.locker);
+    return allow_recreation(self_, party_, collection_.name, lockers);
   }
 
   ErasureCheck erasure_check(std::span<const Group> groups) const {

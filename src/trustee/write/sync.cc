@@ -26,13 +26,13 @@ class PendingErasures {
   }
 
   /// `known` is the last pseudonym that the mirror had, or null if it has never had one.
-  Result<bool> may_concern(const vault::Subject& subject, const boost::json::value& known) const {
+  Result<bool> may_concern(const LockerId& locker, const boost::json::value& known) const {
     if (pending_.empty()) return false;
     if (known.is_string()) {
       const auto pseudonym = Pseudonym::from(from_base64url(known.get_string()).value_or(""));
       return pseudonym && pending_.contains(*pseudonym);
     }
-    HF_TRY(const auto erasure, self_.vault->lifecycle().last_erasure(subject.locker()));
+    HF_TRY(const auto erasure, self_.vault->lifecycle().last_erasure(locker));
     return erasure.has_value();
   }
 
@@ -90,6 +90,25 @@ Result<std::string> written_since(Trustee::Impl& self, const agreement::Plan& pl
   return boost::json::serialize(boost::json::object{{"written", boost::json::array(names.begin(), names.end())}});
 }
 
+/// The mirror asks for an erased id only once it has decided that the app gave it to a new account. It cannot have
+/// decided that while the erasure's notice waits. Returns true if any id may be used again.
+Result<bool> recreate_returned(Trustee::Impl& self, const std::string& mirror, const std::string& collection,
+                               const boost::json::object& people, std::span<const Result<vault::Subject>> subjects) {
+  std::optional<PendingErasures> pending;
+  std::vector<LockerId> returned;
+  auto subject = subjects.begin();
+  for (const auto& person : people) {
+    if (const auto& opened = *subject++; opened || !vault::is_marked_as_erased(opened.error())) continue;
+    if (!pending) pending.emplace(self, mirror);
+    const LockerId locker = self.vault->locker_of(person.key());
+    HF_TRY(const bool is_pending, pending->may_concern(locker, person.value()));
+    if (!is_pending) returned.push_back(locker);
+  }
+  if (returned.empty()) return false;
+  HF_CHECK(allow_recreation(self, mirror, collection, returned));
+  return true;
+}
+
 Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& caller, const std::string& collection,
                                           const std::string& request) {
   HF_TRY(const auto active, self.active());
@@ -106,7 +125,9 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   if (!people) return past_erasures(self, caller.name, parsed.get_array());
   std::vector<std::string_view> ids;
   for (const auto& person : *people) ids.push_back(person.key());
-  const auto subjects = self.vault->open_or_create(ids);
+  auto subjects = self.vault->open_or_create(ids);
+  HF_TRY(const bool has_recreated, recreate_returned(self, caller.name, collection, *people, subjects));
+  if (has_recreated) subjects = self.vault->open_or_create(ids);
   // An erasure is logged before its key is destroyed, so this sees every one that has made room for a new key.
   const PendingErasures pending(self, caller.name);
   auto next = subjects.begin();
@@ -114,7 +135,7 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
     const Result<vault::Subject>& subject = *next++;
     if (!subject && is_transient(subject.error())) return tl::unexpected<Error>(subject.error());
     HF_TRY(const bool is_refused,
-           subject && !subject->is_hold() ? pending.may_concern(*subject, person.value()) : true);
+           subject && !subject->is_hold() ? pending.may_concern(subject->locker(), person.value()) : true);
     person.value() = nullptr;
     if (!is_refused) person.value() = to_base64url(subject->pseudonym().view());
   }

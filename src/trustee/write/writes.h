@@ -61,6 +61,7 @@ struct Write {
   std::string json;                ///< an object of fields
   Precondition precondition{};
   std::optional<Attachment> attachment{};
+  bool recreates = false;  ///< its subject may have been erased; only a request's first write can say so
 };
 inline constexpr std::size_t kWritesMax = 100;  ///< of one request
 
@@ -141,6 +142,7 @@ struct ImportTerms {
   Sync sync = Sync::off;
   ReferenceStep references = ReferenceStep::none;
   bool blanks_erased = false;  ///< a `blank` reference to somebody who is not held counts as no value
+  bool recreates = false;      ///< it creates subjects who were erased before it began
 };
 
 /// A stream of rows into one collection: NDJSON objects or CSV with a header, with the members `subject`, for an

@@ -34,8 +34,10 @@ class KeyMaintenance {
   // ---- rotation
   /// Makes a new root key (unless an earlier rotation was interrupted: then that one goes on), wraps every data key
   /// anew, and drops the old root key when nothing is left under it. Records are not touched; readers and writers go
-  /// on. One at a time; others wait. Backups made before need the old root key: keep the key file with them.
+  /// on. One at a time; others wait. The old root key is retired, so that earlier backups still open.
   Result<Rotation> rotate_root_key();
+  /// After a restore: wraps the data keys with the newest root key, so that no retired key is needed any more.
+  Result<void> rewrap_retired();
 
  private:
   Vault::Impl* impl_;

@@ -81,6 +81,25 @@ void LoadedRootKeys::replace_keys(std::vector<RootKey> keys) {
   keys_ = std::move(keys);
 }
 
+void LoadedRootKeys::add_retired(RootKey key) {
+  const std::unique_lock lock(mutex_);
+  if (std::ranges::count(retired_, key.id, &RootKey::id) > 0) return;
+  static_cast<void>(::mlock(&retired_.emplace_back(std::move(key)), sizeof(RootKey)));
+}
+
+void LoadedRootKeys::remove_retired(const RootKeyId& id) {
+  const std::unique_lock lock(mutex_);
+  retired_.remove_if([&id](const RootKey& each) { return each.id == id; });
+}
+
+std::vector<RootKeyId> LoadedRootKeys::retired_ids() const {
+  const std::shared_lock lock(mutex_);
+  std::vector<RootKeyId> out;
+  out.reserve(retired_.size());
+  for (const RootKey& one : retired_) out.push_back(one.id);
+  return out;
+}
+
 std::vector<RootKeyId> LoadedRootKeys::ids() const {
   const std::shared_lock lock(mutex_);
   std::vector<RootKeyId> out;
@@ -99,8 +118,13 @@ Result<Bytes> LoadedRootKeys::wrap(ByteView secret, ByteView context) const {
 Result<Bytes> LoadedRootKeys::unwrap(ByteView wrapped, ByteView context) const {
   HF_TRY(const RootKeyId id, wrapped_by(wrapped));
   const std::shared_lock lock(mutex_);
-  const auto found = std::find_if(keys_.begin(), keys_.end(), [&](const RootKey& one) { return one.id == id; });
-  if (found == keys_.end()) {
+  const auto find_in = [&id](const auto& keys) -> const RootKey* {
+    const auto one = std::ranges::find(keys, id, &RootKey::id);
+    return one == keys.end() ? nullptr : &*one;
+  };
+  const RootKey* found = find_in(keys_);
+  if (found == nullptr) found = find_in(retired_);
+  if (found == nullptr) {
     return fail(Code::corrupt, "vault.root_key.missing", "root key " + to_hex(id.view()),
                 "a key is wrapped by root key " + to_hex(id.view()) +
                     ", which is not in the key file; restore the key file that belongs to this data");

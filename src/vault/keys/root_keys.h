@@ -1,5 +1,6 @@
 #pragma once
 
+#include <list>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
@@ -49,6 +50,11 @@ class RootKeys {
   virtual Result<void> add_new() = 0;
   /// Forgets all but the newest. Only KeyMaintenance::rotate_root_key knows when nothing is left under the others.
   virtual Result<void> drop_old() = 0;
+
+  /// Keys that a rotation has dropped, and that still unwrap, because backups need them. They are not among ids().
+  virtual std::vector<RootKeyId> retired_ids() const { return {}; }
+  /// Destroys a retired key.
+  virtual Result<void> destroy_retired(const RootKeyId&) { return {}; }
 };
 
 /// Root keys in locked memory, which wrap with AES-256-GCM. A subclass stores them.
@@ -58,14 +64,18 @@ class LoadedRootKeys : public RootKeys {
   Result<Bytes> wrap(ByteView secret, ByteView context) const final;
   Result<Bytes> unwrap(ByteView wrapped, ByteView context) const final;
   std::vector<RootKey> copy_keys() const final;
+  std::vector<RootKeyId> retired_ids() const final;
 
  protected:
   /// `keys`: oldest first, and not empty.
   void replace_keys(std::vector<RootKey> keys);
+  void add_retired(RootKey key);
+  void remove_retired(const RootKeyId& id);
 
  private:
-  mutable std::shared_mutex mutex_;
+  mutable std::shared_mutex mutex_;  ///< guards both lists
   std::vector<RootKey> keys_;
+  std::list<RootKey> retired_;
 };
 
 /// Root keys in a file that no token protects (root_key_file.h). The server uses keys/stored_root_keys.h instead.

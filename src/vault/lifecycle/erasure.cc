@@ -92,7 +92,7 @@ Result<std::vector<Erasure>> Vault::Impl::stored_erasures() const {
               "the list of unfinished erasures is damaged; restore the keys from a backup");
 }
 
-Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures) {
+Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures, std::chrono::seconds remember) {
   const std::lock_guard one_at_a_time(impl_->finished.mutex);
   if (erasures.empty()) {
     // A crash may have interrupted the last step.
@@ -113,7 +113,7 @@ Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures) {
   HF_CHECK(impl_->wrapped_keys.shred(lockers));
   for (const LockerId& locker : lockers) impl_->keys.forget(locker);
   HF_CHECK(drop_hold_copies(impl_->store, lockers));
-  HF_CHECK(impl_->keep_erased(lockers, number));
+  HF_CHECK(impl_->keep_erased(lockers, number, impl_->marks_of(erasures, remember)));
   for (std::size_t i = 0; i < lockers.size(); i += kRemovedTogether) {
     HF_CHECK(impl_->store.remove(Shelf::records,
                                  std::span(lockers).subspan(i, std::min(kRemovedTogether, lockers.size() - i))));

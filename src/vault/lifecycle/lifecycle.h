@@ -46,7 +46,11 @@ struct Sweep {
 struct Erasure {
   LockerId locker;
   Pseudonym pseudonym;
+  bool leaves_mark = true;  ///< false for a key that belonged to nobody, as after a refused deposit
 };
+
+/// When the mark of a subject who was erased at `erased` ends: at the first midnight (UTC) after `remember`.
+UnixMillis end_of_mark(UnixMillis erased, std::chrono::seconds remember);
 
 /// Ends the life of records: retention, erasure and legal holds. Also reconciles a restored store.
 class Lifecycle {
@@ -72,8 +76,14 @@ class Lifecycle {
   std::vector<Erasure> unfinished_erasures() const;
   /// Shreds the keys, then removes the records, then forgets the erasure. On return, no file of the store lets anyone
   /// read those subjects. The cost follows their number. May be repeated after a failure. Call it off the serving
-  /// threads.
-  Result<void> finish_erasures(std::span<const Erasure> erasures);
+  /// threads. For `remember`, their ids are marked, and get no new key.
+  Result<void> finish_erasures(std::span<const Erasure> erasures, std::chrono::seconds remember = {});
+
+  // ---- the marks of erased ids: erased_marks.cc
+  Result<std::vector<bool>> are_marked(std::span<const LockerId> lockers) const;
+  /// Lets these ids be used again.
+  Result<void> remove_marks(std::span<const LockerId> lockers);
+  Result<void> drop_ended_marks();
 
   /// For erasures of people who are not there: as far as last_erasure() knows they were erased now, so that a batch
   /// that has rows of theirs on their way does not bring them. Who came meanwhile is found by opening once more.

@@ -210,9 +210,10 @@ Result<void> Lifecycle::note_erasures(std::span<const LockerId> lockers) {
   return {};
 }
 
-Result<void> Vault::Impl::keep_erased(std::span<const LockerId> lockers, std::uint64_t number) {
+Result<void> Vault::Impl::keep_erased(std::span<const LockerId> lockers, std::uint64_t number,
+                                      std::vector<storage::Item> marks) {
   HF_CHECK(raise_version_floor(lockers));
-  storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, {}, {}};
+  storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, std::move(marks), {}};
   change.puts.push_back({Bytes(kErasuresItem), encode_count(number)});
   std::vector<storage::LockerRead> reads;
   reads.reserve(lockers.size());

@@ -105,6 +105,7 @@ struct BackupsConfig {
 
 /// A working directory's `holdfast.yaml`.
 struct Config {
+  bool is_trial = false;     ///< `dev` started this server; no file sets it
   std::string origin;        ///< the log's name in its checkpoints: "log.example/evidence"
   std::string trust_domain;  ///< of the SPIFFE URIs in client certificates
   Endpoint listen;

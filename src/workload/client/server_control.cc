@@ -175,6 +175,10 @@ Result<sealed::ModuleStatement> ServerControl::fetch_statement_of(const boost::j
   HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
   HF_TRY(sealed::ModuleStatement out, sealed::parse_statement(envelope.payload));
+  if (out.workload && out.workload->settings) {
+    HF_TRY(const std::string settings, fetch_manifests(json_text(release, "hash")));
+    HF_CHECK(sealed::reveal_settings(out, settings));
+  }
   if (out.workload && to_hex(out.module.view()) == json_text(release, "hash")) return out;
   return fail(Code::refused, "workload.release", settings_.workload, "the release in force is not this workload's");
 }

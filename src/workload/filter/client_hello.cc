@@ -1,7 +1,10 @@
 #include "workload/filter/client_hello.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
+
+#include "base/ascii.h"
 
 namespace holdfast::workload {
 namespace {
@@ -69,7 +72,13 @@ ClientHello parse_client_hello(ByteView stream) {
 std::size_t StartTlsFinder::find(ByteView next) {
   for (std::size_t at = 0; at < next.size(); ++at) {
     if (at_line_start_ && next[at] == kHandshakeRecord) return at;
+    if (at_line_start_) verb_.clear();
     at_line_start_ = next[at] == '\n';
+    if (verb_.size() == 4 || (verb_.empty() && (at_line_start_ || next[at] == '\r'))) continue;
+    verb_ += ascii_lower(next.substr(at, 1));
+    constexpr std::array<std::string_view, 6> kBeforeTls{"ehlo", "helo", "star", "noop", "rset", "quit"};
+    has_plain_mail_ = has_plain_mail_ ||
+                      std::ranges::none_of(kBeforeTls, [this](std::string_view each) { return each.starts_with(verb_); });
   }
   return ByteView::npos;
 }

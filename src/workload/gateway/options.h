@@ -15,7 +15,7 @@
 namespace holdfast::workload {
 
 /// The name under which a workload reaches the vault, on port 443.
-inline constexpr const char* kVaultHost = "holdfast.internal";
+using holdfast::kVaultHost;
 
 struct VaultAccess {
   std::string host;  ///< of the Holdfast server

@@ -150,7 +150,15 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
     }
     connection->note_bytes(connection->inside);
     const ByteView bytes(buffer_.data(), static_cast<std::size_t>(size));
-    if (const std::size_t at = start_tls ? start_tls->find(bytes) : ByteView::npos; at != ByteView::npos) {
+    const std::size_t at = start_tls ? start_tls->find(bytes) : ByteView::npos;
+    if (start_tls && start_tls->has_plain_mail()) {
+      count_blocked("not-tls " + connection->endpoint->rule.name);
+      // RFC 3207, 4. The app's own log then shows the cause.
+      constexpr std::string_view kRefusal = "530 5.7.0 Must issue a STARTTLS command first\r\n";
+      static_cast<void>(::send(connection->inside.native_handle(), kRefusal.data(), kRefusal.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+      break;
+    }
+    if (at != ByteView::npos) {
       start_tls.reset();
       Bytes held(bytes.substr(0, at)), hello(bytes.substr(at));
       is_good = co_await check_server_name(*connection, hello);

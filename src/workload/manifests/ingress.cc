@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "base/address.h"
+#include "base/ascii.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "workload/manifests/fields.h"
@@ -46,6 +47,21 @@ std::string without_catch_all(const std::string& path) {
 /// A controller's snippet has the word in its value.
 bool has_rewrite(const json::value& ingress) {
   return json::serialize(field_at(ingress, "metadata.annotations")).find("rewrite") != std::string::npos;
+}
+
+/// True for an annotation with which a controller limits who reaches a route: by a password, a client certificate, an
+/// address list or a firewall. A snippet of its configuration has the directive in its value.
+bool is_access_control(const std::string& key, const std::string& value) {
+  const auto has_any = [](const std::string& text, std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(words, [&text](std::string_view word) { return text.find(word) != std::string::npos; });
+  };
+  const std::string name = ascii_lower(key.substr(key.rfind('/') + 1));
+  if (has_any(name, {"snippet"})) return has_any(value, {"auth_", "deny", "allow ", "satisfy", "return 40", "internal"});
+  if (name == "scheme") return value == "internal";
+  if (name.find("author") != std::string::npos && name.find("authoriz") == std::string::npos) return false;
+  return has_any(name, {"auth", "whitelist", "allowlist", "allow-list", "denylist", "deny-list", "blacklist",
+                        "source-range", "inbound-cidrs", "security-groups", "satisfy", "jwt", "oidc", "middlewares",
+                        "plugins", "waf", "modsecurity", "private-ip"});
 }
 
 class IngressReader {
@@ -149,11 +165,14 @@ class IngressReader {
 
   void note_ignored(const json::value& ingress) {
     std::vector<std::string> annotations;
-    for (const auto& each : json_object(json_member(ingress, "metadata"), "annotations"))
+    for (const auto& each : json_object(json_member(ingress, "metadata"), "annotations")) {
       annotations.push_back(to_plain(each.key()));
+      if (is_access_control(annotations.back(), json_string(each.value())))
+        out_.access_controls.push_back(fmt::format("{}: {}", name_, annotations.back()));
+    }
     if (!annotations.empty()) {
       out_.warnings.push_back(fmt::format(
-          "{}: these annotations have no effect, so the app itself must do any rewriting or access control: {}", name_,
+          "{}: these annotations have no effect, so the app itself must do any rewriting: {}", name_,
           fmt::join(annotations, ", ")));
     }
     if (!json_items(json_member(ingress, "spec"), "tls").empty())

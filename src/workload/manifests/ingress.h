@@ -27,6 +27,7 @@ struct Ingresses {
   };
   std::vector<IngressRoute> routes;                      ///< No two have the same host, path and type.
   std::map<std::string, std::vector<Problem>> problems;  ///< by Ingress/NAME
+  std::vector<std::string> access_controls;              ///< "Ingress/NAME: ANNOTATION", which nothing would enforce
   std::vector<std::string> warnings;                     ///< about the parts that have no effect
 };
 

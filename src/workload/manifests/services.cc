@@ -112,7 +112,13 @@ Result<void> check_services(const ClusterRelease& release, const std::vector<Agr
     return fail(Code::invalid, "workload.manifest", "services." + to_plain(port.substr(0, 64)),
                 "the agreement publishes no port of this name");
   }
-  const std::vector<IngressRoute> routes = read_ingresses(release.objects).routes;
+  const Ingresses ingresses = read_ingresses(release.objects);
+  if (!ingresses.access_controls.empty()) {
+    return fail(Code::invalid, "workload.manifest", ingresses.access_controls.front(),
+                "Holdfast does not enforce this access control, so the route would be open to everybody. Omit the "
+                "Ingress, or serve it on a port 'to: staff' and remove the annotation");
+  }
+  const std::vector<IngressRoute>& routes = ingresses.routes;
   const auto is_routed = [&routes](const std::string& host) { return has_route(routes, host); };
   for (const AgreedPort& port : ports) {
     const bool may_use_routes = !port.https_hosts.empty() && !release.services.contains(port.name);

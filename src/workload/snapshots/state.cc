@@ -16,6 +16,7 @@ boost::json::value encode_release(const std::optional<sealed::WorkloadSpec>& spe
   if (!spec) return nullptr;
   boost::json::object out{{"containers", sealed::spec_to_json(*spec)},
                           {"volumes", sealed::volumes_to_json(spec->volumes)}};
+  if (spec->settings) out["settings"] = sealed::image_digest_text(*spec->settings);
   if (!spec->cluster) return out;
   out["manifests"] = sealed::image_digest_text(spec->cluster->manifests);
   boost::json::array& images = out["images"].emplace_array();
@@ -27,6 +28,7 @@ std::optional<sealed::WorkloadSpec> decode_release(const boost::json::value& sto
   if (!stored.is_object()) return {};
   sealed::WorkloadSpec out;
   if (auto containers = sealed::spec_from_json(json_items(stored, "containers"))) out = std::move(*containers);
+  out.settings = sealed::parse_image_digest(json_string(stored, "settings"));
   if (const auto manifests = sealed::parse_image_digest(json_string(stored, "manifests"))) {
     sealed::ClusterSpec& cluster = out.cluster.emplace(sealed::ClusterSpec{*manifests, {}});
     for (const auto& each : json_items(stored, "images"))

@@ -28,7 +28,7 @@ MORE_FLOWS = """flows:
          for-at-most: 4h, subjects-at-most: 20}
   rescue: {to: app-us, use: essential.service, gives: {members: {avatar: clear}}, links: 15m, limit: 9 subjects per day, by: emergency}
 """
-COPY_TO = "      copy-to: {type: subject, category: user.content.private, on-erasure: blank}\n"
+COPY_TO = "      copy-to: {type: subject, category: user.content.private, sees: all, on-erasure: blank}\n"
 
 
 def agreement(text: str) -> str:

@@ -26,7 +26,7 @@ def with_all_types(text):
     gives = ", ".join(f"{name}: clear" for name in TYPES)
     text = with_members(text)
     text = text.replace("flows:\n", "  notes:\n    from: [app-us]\n    key: id\n    keep: 5y\n    fields:\n"
-                                    "      about: {type: subject, category: user.social, on-erasure: blank}\n"
+                                    "      about: {type: subject, category: user.social, sees: all, on-erasure: blank}\n"
                                     "      body: {type: text, category: user.content.public}\nflows:\n")
     return text.replace("flows:\n", f"  typed:\n    from: [app-us]\n    keep: 5y\n    fields:\n{fields}flows:\n"
                                     f"  typed:\n    to: app-us\n    use: essential.service\n    gives: {{typed: {{{gives}}}}}\n")

@@ -15,7 +15,7 @@ COLLECTIONS = """\
     fields:
       name: {type: text, category: user.name}
       email: {type: text, category: user.contact.email}
-      partner: {type: subject, category: user.social, on-erasure: blank}
+      partner: {type: subject, category: user.social, sees: all, on-erasure: blank}
     indexes:
       by-email: {by: [email], unique: true}
   letters:
@@ -23,7 +23,7 @@ COLLECTIONS = """\
     key: id
     keep: 5y
     fields:
-      recipient: {type: subject, category: user.social, on-erasure: remove}
+      recipient: {type: subject, category: user.social, sees: all, on-erasure: remove}
 flows:
   site:
     to: app-us

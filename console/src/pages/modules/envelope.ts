@@ -9,6 +9,8 @@ export interface Envelope {
   payloadType: string;
   payload: string;
   signatures: { keyid: string; sig: string }[];
+  /** The settings of a workload's containers, whose hash is in the statement. Only signers get them. */
+  settings?: string;
 }
 
 /** The statement, byte for byte as it is signed. */

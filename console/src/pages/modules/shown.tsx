@@ -14,6 +14,7 @@ import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
 import { Preparation } from "../workloads/preparation";
+import { readPredicate } from "../workloads/predicate";
 import { Release } from "../workloads/release";
 import { type Envelope, join, keepSigned, payloadText, sign, signersIn, withKept } from "./envelope";
 import { Withdrawal, type Withdrawn } from "./withdrawal";
@@ -40,6 +41,7 @@ export interface ShownModule extends Module, Manifests {
   needs: string;
   to_be_shown_to: string[];
   envelope: Envelope;
+  settings_in_force?: string;
   said: { predicate: { source: { root: string; files: number }; builder: string; compiler: string; flags: string[] } };
   report: {
     imports: string[]; exports: string[]; memory: { begins_bytes: number }; ready_ms: number; runs_good: boolean;
@@ -160,11 +162,11 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
       {shown.kind === "workload" && shown.state === "submitted" && <Preparation name={shown.module} hash={shown.hash} />}
-      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} isSubmitted={shown.state === "submitted"} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
+      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} settingsInForce={shown.settings_in_force} isSubmitted={shown.state === "submitted"} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (
         <>
-          {isSigner && (!cluster || cluster.manifests) && !signed.includes(who.party) && (
+          {isSigner && (!cluster || cluster.manifests) && !readPredicate(envelope).isOutline && !signed.includes(who.party) && (
             <>
               <h2>{t.sign}</h2>
               <p>{t.signText}</p>

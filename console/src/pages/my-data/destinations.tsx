@@ -29,6 +29,7 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
                     </p>
                     {one.channel === "workload-logs" && <p>{t.logs}</p>}
                     {one.channel === "workload-staff" && <p>{all.admins.mine.may}</p>}
+                    {one.channel === "administrators" && <p>{all.myData.channels.does.administrators}</p>}
                     {one.channel === "browser-origin" && <p>{t.origin}</p>}
                     {one.address && <code>{plain(one.address)}</code>}
                     {!one["in-force"] && <p class="soft small">{all.myData.channels.earlier}</p>}

@@ -20,6 +20,8 @@ interface Progress {
   erased: string;
   legal_hold: boolean;
   recipients: Recipient[];
+  unnotified?: string[];
+  id_refused_until?: string;
 }
 
 function RecipientRow({ party, app, finished, due, overdue, outcome }: Recipient): VNode {
@@ -50,6 +52,7 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
           {t.erased(day(`${value.erased}T12:00`))} {value.legal_hold && t.kept}
         </p>
       )}
+      {value?.id_refused_until && <p>{t.remembered(day(`${value.id_refused_until}T12:00`))}</p>}
       <h2>{t.others}</h2>
       {refusal && <RefusalPanel refusal={refusal} />}
       {!value && !refusal && <p role="status">{t.looking}</p>}
@@ -59,6 +62,13 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
           <ul class="rules" aria-live="polite">
             {value.recipients.map((one) => (
               <RecipientRow key={one.party} {...one} />
+            ))}
+            {value.unnotified?.map((party) => (
+              <li key={party}>
+                <b>{plain(party)}</b>
+                <br />
+                {t.unnotified}
+              </li>
             ))}
           </ul>
           <p class="soft">

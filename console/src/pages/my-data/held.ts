@@ -5,6 +5,7 @@ import { collectionNamed } from "../../agreement/data-model";
 import type { Role } from "../../agreement/party";
 import type { Plan } from "../../agreement/plan";
 import { markOf } from "../../agreement/sheet";
+import type { Waiver } from "../../agreement/waivers";
 import type { StaffAccess } from "../../log/staff-report";
 import type { Holder } from "../custody/history";
 
@@ -114,6 +115,7 @@ export interface Held {
   /** Releases before the last restore may be missing. They could reach these foreign countries, or by links any. */
   restored?: { at: string; countries: string[]; links: boolean };
   choices?: Choice[];
+  waivers?: (Pick<Waiver, "of" | "reason"> & { for: string })[];
   collections: Record<string, Collection>;
   /** Other people's records that reference this person. */
   "referenced-in"?: Record<string, Collection>;

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
 import { Busy, WithLog } from "../../parts/states";
+import { Waivers } from "../../parts/waivers";
 import { WithWho } from "../../parts/with-who";
 import { call, useCall, useSession, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
@@ -56,6 +57,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <OwnVerdict own={own} />
       <StaffDays access={held["staff-access"] ?? []} />
       <Destinations workloads={workloads} />
+      <Waivers waivers={held.waivers?.map((one) => ({ ...one, targets: one.for ? [one.for] : [] })) ?? []} />
       <Kinds held={held} plan={plan} />
       <MissingFiles held={held} />
       <Says held={held} plan={plan} again={again} />

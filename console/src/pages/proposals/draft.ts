@@ -21,8 +21,8 @@ export interface Converted {
 }
 /** One effect of a version on the data that is held; counted at the same time. */
 export interface Consequence {
-  kind: "expired" | "orphaned" | "removed" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared" | "truncated";
-  /** A collection, or a field: "profile.email". */
+  kind: "expired" | "orphaned" | "removed" | "snapshots" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared" | "truncated";
+  /** A collection, a workload, or a field: "profile.email". */
   name: string;
   count: number;
   held: number;
@@ -34,6 +34,8 @@ export interface Checked {
   findings: { code: string; line: number; column: number; detail: string; isOwn?: boolean }[];
   changes?: Change[];
   notes?: string[];
+  /** The consequences of the whole version, as lines in English. */
+  preview?: Record<"stored" | "recipients" | "abroad" | "destroyed" | "waivers", string[]>;
   converted?: Converted[];
   consequences?: Consequence[];
 }

@@ -20,6 +20,7 @@ import { Adopt, type Adopted } from "./adopt";
 import { Changes } from "./changes";
 import { Decline, Declines } from "./decline";
 import { checkDraft } from "./draft";
+import { Preview } from "./preview";
 import { fetchProposals, hasDeclined, undecidedOf, usePolledProposals } from "./proposal";
 import { Shifts } from "./shifts";
 
@@ -88,6 +89,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       <h2>{t.changes}</h2>
       {plan && <Shifts before={log.adoptions[0]!.plan} after={plan} />}
       <Changes checked={checked} show={(to, isOld) => (isOld ? void (location.hash = linkTo("agreement", { line: to })) : setLine(to))} />
+      <Preview sections={checked.preview} />
       <h2>{t.text}</h2>
       {print === id ? <p class="soft">{t.textMarked} {t.print} <code>{print}</code></p> : <p class="panel bad" role="alert">{t.otherText}</p>}
       <Document text={text} line={line} fresh={fresh} />

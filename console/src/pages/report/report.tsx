@@ -21,6 +21,7 @@ import { Gaps } from "../../parts/gaps";
 import { Restores } from "../../parts/restores";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
+import { Waivers } from "../../parts/waivers";
 import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
 import { kindOf, sentence } from "../sentence";
 import { ErasureOutcomes } from "../erasure-outcomes";
@@ -225,6 +226,7 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       <PossibleTransfers country={country} made={{ told, restores, gaps, holders, staffAccess }} since={since} until={until} plans={inPeriod} />
+      <Waivers waivers={inPeriod.flatMap(({ waivers }) => waivers)} />
       <Bars since={since} until={until} days={days} />
       <ErasureOutcomes log={log} />
 

@@ -6,7 +6,7 @@ interface SignedFile {
   mode?: number;
 }
 
-/** One container of a statement with the predicate urn:holdfast:workload:1. */
+/** One container of a release. */
 export interface Container {
   name: string;
   image: string;

@@ -5,17 +5,15 @@ import { ask } from "../../log/client";
 import { plain } from "../../parts/plain";
 import { callJson, useCall } from "../../session/session";
 import { useWords } from "../../state";
-import { type Envelope, payloadText } from "../modules/envelope";
+import type { Envelope } from "../modules/envelope";
 import { Changes } from "./changes";
 import { ClusterRelease } from "./cluster-release";
 import type { Cluster } from "./cluster-statement";
-import { compareStatements, type Predicate } from "./compare-statements";
+import { compareStatements } from "./compare-statements";
 import { type Container, optionsOf, type Setting, settingsOf } from "./container-settings";
+import { readPredicate, type ShownPredicate } from "./predicate";
 import { Assurances, Terms } from "./terms";
 import { Volumes } from "./volumes";
-
-/** Reads the bytes that a party signs, not the server's description of them. */
-const predicateOf = (envelope: Envelope): Predicate => (JSON.parse(payloadText(envelope)) as { predicate: Predicate }).predicate;
 
 /** These come from the image if the statement leaves them empty. */
 const FROM_IMAGE: Setting[] = ["command", "environment", "user", "workdir"];
@@ -69,16 +67,18 @@ function ContainerCard({ container, before }: { container: Container; before: Co
 }
 
 /** The workload's release in force. Nothing if there is none. */
-async function fetchInForce(name: string): Promise<{ version: number; predicate: Predicate } | undefined> {
+async function fetchInForce(name: string, settings: string | undefined): Promise<{ version: number; predicate: ShownPredicate } | undefined> {
   const { workloads } = await callJson<{ workloads: { workload: string; release?: { version: number; statement: string } }[] }>("v1/workloads");
   const release = workloads.find(({ workload }) => workload === name)?.release;
   if (!release) return undefined;
-  return { version: release.version, predicate: predicateOf(JSON.parse(await ask("statement", { hash: release.statement })) as Envelope) };
+  const envelope = JSON.parse(await ask("statement", { hash: release.statement })) as Envelope;
+  return { version: release.version, predicate: readPredicate(envelope, settings) };
 }
 
 interface Reviewed {
   name: string;
   envelope: Envelope;
+  settingsInForce: string | undefined;
   /** True if it waits for signatures. */
   isSubmitted: boolean;
   plan: Plan;
@@ -86,30 +86,38 @@ interface Reviewed {
 }
 
 /** What a party reviews before it signs a workload's release. The changes come first. */
-export function Release({ name, envelope, isSubmitted, plan, cluster }: Reviewed): VNode {
+export function Release({ name, envelope, settingsInForce, isSubmitted, plan, cluster }: Reviewed): VNode {
   const {
     workloads: { release: t, cluster: ofCluster },
     modules,
   } = useWords().t;
   const workload = plan.workloads.find((one) => one.name === name);
-  const predicate = predicateOf(envelope);
-  const { value: inForce, refusal } = useCall(async () => (isSubmitted ? fetchInForce(name) : undefined), [name, envelope.payload]);
+  const predicate = readPredicate(envelope);
+  const { value, refusal } = useCall(async () => (isSubmitted ? fetchInForce(name, settingsInForce) : undefined), [name, envelope.payload]);
+  // An outline lacks the settings, so a comparison with it would be wrong.
+  const inForce = predicate.isOutline || value?.predicate.isOutline ? undefined : value;
   // Only the server can compare a cluster's manifests.
   const since = cluster ? cluster.isIntact && cluster.compared_with : inForce?.version;
   const changes = [...(cluster?.changes ?? []), ...(inForce && inForce.version === since ? compareStatements(inForce.predicate, predicate) : [])];
   return (
     <>
-      {refusal && <p class="refused">{t.uncompared}</p>}
+      {(refusal || (value && !inForce)) && <p class="refused">{t.uncompared}</p>}
       {since && <Changes changes={changes} since={since} source={cluster ? ofCluster.changesText : t.changesText} />}
       {cluster ? (
         <ClusterRelease cluster={cluster} />
       ) : (
         <>
           <h2>{t.containers}</h2>
-          <p class="soft">{t.containersText}</p>
-          {predicate.containers?.map((container) => (
-            <ContainerCard key={container.name} container={container} before={inForce?.predicate.containers} />
-          ))}
+          <p class="soft">{predicate.isOutline ? t.outlineText : t.containersText}</p>
+          {predicate.containers?.map((container) =>
+            predicate.isOutline ? (
+              <p key={container.name}>
+                <b>{plain(container.name)}</b> <code>{plain(container.image)}</code>
+              </p>
+            ) : (
+              <ContainerCard key={container.name} container={container} before={inForce?.predicate.containers} />
+            ),
+          )}
         </>
       )}
       <Volumes envelope={envelope} />

@@ -295,6 +295,9 @@ def _seconds_query(seconds: Optional[int]) -> str:
     return "" if seconds is None else "?" + urllib.parse.urlencode({"seconds": seconds})
 
 
+RECREATE = {"Holdfast-Recreate": "true"}
+
+
 def _condition_headers(if_version: Union[Version, None, Unsaid], if_new: bool, if_exists: bool) -> Dict[str, str]:
     match, none_match = precondition_of(if_version, if_new, if_exists)
     return {name: value for name, value in (("If-Match", match), ("If-None-Match", none_match)) if value}
@@ -624,15 +627,16 @@ class Holdfast:
                 raise
 
     def put(self, collection: str, subject: str, record: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
-            if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
+            if_new: bool = False, if_exists: bool = False, recreate: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
         """Deposits the one record that a collection holds on a subject. It replaces the whole record that was there.
 
         if_version: only if the record still has this version; if_new: only if there is none yet; if_exists: only if there is one, so that
             nobody comes back who was erased meanwhile. Otherwise Conflict.
         idempotency_key: made anew for each call. Give your own, such as an order's number, to have a call of another
             process count as a retry.
+        recreate: for a sign-up that may reuse the id of an erased person. Otherwise that id gets Conflict.
         """
-        return self._deposit("PUT", _subject_path(collection, subject), record, idempotency_key, if_version, if_new, if_exists)
+        return self._deposit("PUT", _subject_path(collection, subject), record, idempotency_key, if_version, if_new, if_exists, recreate)
 
     def patch(self, collection: str, subject: str, changes: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
               if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
@@ -692,14 +696,15 @@ class Holdfast:
         return Writer(_write_line, send, on_outcome)
 
     def _deposit(self, method: str, path: str, record: Union[Record, Unsaid], idempotency_key: Optional[str],
-                 if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False) -> Deposit:
-        headers = _write_headers(idempotency_key, if_version, if_new, if_exists)
+                 if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False,
+                 recreate: bool = False) -> Deposit:
+        headers = {**_write_headers(idempotency_key, if_version, if_new, if_exists), **(RECREATE if recreate else {})}
         body = None if record is UNSAID else _record_json(record)
         if body is not None:
             headers.update(JSON_TYPE)
         return _made(Deposit, self._send(Call(method, path, headers, body)))
 
-    def import_rows(self, collection: str, rows: Rows, *, merge: bool = False, if_exists: bool = False,
+    def import_rows(self, collection: str, rows: Rows, *, merge: bool = False, if_exists: bool = False, recreate: bool = False,
                     idempotency_key: Optional[str] = None) -> ImportSummary:
         """Deposits any number of rows, as fast as they can be stored.
 
@@ -709,6 +714,7 @@ class Holdfast:
         merge: fields that a row does not have stay as they are held, and those with None go. Otherwise a row is the whole
             record.
         if_exists: rows of people on whom nothing is held are passed over and told, so that nobody comes back who was erased.
+        recreate: rows may reuse the ids of erased people. Otherwise they are rejected.
         """
         if not callable(rows):
             _require_several("rows", rows, (str, bytes, Mapping))
@@ -719,7 +725,8 @@ class Holdfast:
             _require_several("rows", source, (str, bytes, Mapping))
             return replay.checked(source, lambda row, number: _record_json(row, number) + b"\n")
 
-        headers = {**NDJSON_TYPE, "Idempotency-Key": str(idempotency_key or uuid.uuid4()), **({"If-Match": "*"} if if_exists else {})}
+        headers = {**NDJSON_TYPE, "Idempotency-Key": str(idempotency_key or uuid.uuid4()), **({"If-Match": "*"} if if_exists else {}),
+                   **(RECREATE if recreate else {})}
         call = Call("PATCH" if merge else "POST", f"/v1/collections/{_segment('collection', collection)}/import", headers,
                     lines, once=isinstance(rows, Iterator))
         summary = _made(ImportSummary, self._send(call))

@@ -9,7 +9,7 @@ import threading
 import weakref
 from collections import Counter
 from dataclasses import dataclass, field
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 from .errors import HoldfastError, Invalid, error_of, no_answer
 from .release import Version, version_in
@@ -112,6 +112,7 @@ class Writer:
                 cause = self._failure.code if isinstance(self._failure, HoldfastError) else type(self._failure).__name__
                 problems.append(f"{len(self.unconfirmed)} unconfirmed ({cause})")
         if problems:
+            _failed_pids.add(os.getpid())
             print(f"holdfast: writes were not flushed: {', '.join(problems)}. Call the writer's flush() to get the error.", file=sys.stderr)
 
     def _wait_for(self, condition: Callable[[], bool]) -> None:
@@ -169,17 +170,30 @@ class Writer:
 
 
 _writers: weakref.WeakSet[Writer] = weakref.WeakSet()
+_failed_pids: Set[int] = set()  # Processes that have lost writes without an exception. A forked child is not among them.
 
 
 @atexit.register  # Handlers run in reverse order, so an app's own handler can still flush.
 def _report_all() -> None:
     for writer in list(_writers):
         writer._report()
+    if os.getpid() in _failed_pids:
+        # A handler can change the exit code only by ending the process, so the remaining ones run first.
+        _failed_pids.clear()
+        atexit.unregister(_report_all)
+        if not _is_worker():
+            atexit._run_exitfuncs()
+        for stream in sys.stdout, sys.stderr:
+            stream.flush()
+        os._exit(1)
+
+
+def _is_worker() -> bool:
+    return "multiprocessing.util" in sys.modules and sys.modules["multiprocessing"].parent_process() is not None
 
 
 @functools.lru_cache(maxsize=None)
 def _hook_worker_exit(pid: int) -> None:
     """Runs once for each pid. A forked worker of `multiprocessing` skips `atexit`, but runs that module's finalisers."""
-    util = sys.modules.get("multiprocessing.util")
-    if util and sys.modules["multiprocessing"].parent_process():
-        util.Finalize(None, _report_all, exitpriority=-1)
+    if _is_worker():
+        sys.modules["multiprocessing.util"].Finalize(None, _report_all, exitpriority=-1)

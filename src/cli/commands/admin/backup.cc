@@ -49,7 +49,7 @@ Result<int> backup(const BackupOptions& options, bool as_json) {
     print_json(places);
     return exit_ok;
   }
-  print_line(fmt::format("records in {}, keys in {}, on the server's disk", absolute(options.directory),
+  print_line(fmt::format("backed up and checked: records in {}, keys in {}, on the server's disk", absolute(options.directory),
                          absolute(options.keys)));
   print_line(
       "Store the two separately, and delete old key backups promptly: together they can recover people who are erased "
@@ -76,8 +76,10 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
   while (!std::filesystem::exists(there, unknown) && there.has_relative_path()) there = there.parent_path();
   HF_CHECK(require_owner(there, "holdfast restore …"));
   HF_CHECK(storage::restore_rocksdb(absolute(options.directory), absolute(options.keys), absolute(options.to)));
-  HF_CHECK(mark_store(storage::open_rocksdb(absolute(options.to), {})));
-  if (storage::is_older_backup(options.keys + "/keys", options.directory + "/records").value_or(false)) {
+  const auto has_older_keys = storage::is_older_backup(options.keys + "/keys", options.directory + "/records");
+  HF_TRY(const std::string log_state,
+         mark_restored_backup(std::filesystem::weakly_canonical(options.to, unknown), has_older_keys == false));
+  if (has_older_keys.value_or(false)) {
     print_warning(
         "the keys are older than the records, or come from another backup of unknown age. If they are older, the first "
         "start removes everyone who was added between the two backups, including their objections, and records them as "
@@ -86,16 +88,12 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
   }
   HF_CHECK(check_restored(absolute(options.to)));
   if (as_json) {
-    print_json(json::object{{"restored", absolute(options.to)}});
+    print_json(json::object{{"restored", absolute(options.to)}, {"log", log_state}});
   } else {
     print_line(fmt::format(
-        "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml, and use the "
-        "root key file from the time of the backup. All changes after the backup are lost, including orders that "
-        "suspended a party or revoked a certificate. If somebody has a newer copy of the log, append it before the "
-        "first start: holdfast store mark-restored --log COPY. "
-        "See 'After a restore' in operate/backup.md for what to repeat. "
-        "Then delete the former store, which erasures do not reach.",
-        absolute(options.to)));
+        "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml. {} "
+        "See 'After a restore' in operate/backup.md. Then delete the former store, which erasures do not reach.",
+        absolute(options.to), log_state));
   }
   return exit_ok;
 }
@@ -183,7 +181,7 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
                             "with a recent backup, or --yes if there is none",
                             kept, told(losses)));
   }
-  HF_CHECK(mark_store(open_store(config, {.drop_damaged_tail = true})));
+  HF_CHECK(mark_store(open_store(config, {.drop_damaged_tail = true}), of_log));
   HF_TRY(const std::uint64_t entries, examine(config, log_key));
   if (as_json) {
     json::array dropped;
@@ -197,7 +195,7 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
       fmt::format("{}: the store opens again; the evidence has {}", config.data, counted(entries, "entry", "entries")));
   print_line(of_log ? "Everything written after the damage is lost. Anyone who has seen more entries than this will "
                       "correctly detect a rollback, so tell the parties. Import the lost deposits again, then repeat "
-                      "erasures, restrictions and choices."
+                      "erasures, restrictions and choices. The server releases nothing until 'holdfast store settle'."
                     : "Everything written after the damage is lost, but its evidence remains, so tell the parties. "
                       "Import all deposits since the last backup again, then repeat erasures.");
   return exit_ok;

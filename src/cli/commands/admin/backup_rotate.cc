@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "server/doctor/copies.h"
 #include "workdir/certificate_keeper.h"
 #include "workdir/profile.h"
 
@@ -17,17 +18,22 @@ namespace {
 
 namespace json = boost::json;
 
-/// The packaged unit cannot know the trustee's name, and only a directory with enrolment has it in a profile.
-Result<std::string> ask_trustee_name(const ClientOptions& options) {
-  constexpr std::string_view kLine = "\nholdfast_trustee_info{party=\"";
+Result<fetch::Response> read_own_metrics(const ClientOptions& options) {
   HF_TRY(const std::string server, find_server(options));
   fetch::HttpOptions http;
   http.ca_file = options.ca.empty() ? default_authority(WorkDir(options.dir), "") : options.ca;
-  HF_TRY(const fetch::Response metrics, fetch::HttpClient(http).get(server + "/metrics"));
+  HF_TRY(fetch::Response metrics, fetch::HttpClient(http).get(server + "/metrics"));
   if (!metrics.ok()) return tl::unexpected(error_of(metrics));
+  return metrics;
+}
+
+/// The packaged unit cannot know the trustee's name, and only a directory with enrolment has it in a profile.
+Result<std::string> ask_trustee_name(const ClientOptions& options) {
+  constexpr std::string_view kLine = "\nholdfast_trustee_info{party=\"";
+  HF_TRY(const fetch::Response metrics, read_own_metrics(options));
   const std::size_t at = metrics.body.find(kLine), name = at + kLine.size();
   if (at != std::string::npos) return metrics.body.substr(name, metrics.body.find('"', name) - name);
-  return fail(Code::unavailable, "cli.backup.trustee", server,
+  return fail(Code::unavailable, "cli.backup.trustee", "",
               "the server names no trustee; adopt an agreement, or give --as");
 }
 
@@ -62,7 +68,24 @@ Result<std::string> request_backup(const ClientOptions& options, const json::obj
   return response.body;
 }
 
+Result<void> require_checked_backup(const ClientOptions& options) {
+  HF_TRY(const fetch::Response metrics, read_own_metrics(options));
+  if (doctor::backup_health_in(metrics.body).age_ms) return {};
+  return fail(Code::conflict, "handover.backup", "",
+              "your server has no backup yet, so the old trustee's keys were not destroyed; first run: holdfast backup "
+              "--rotate");
+}
+
 Result<int> rotate_backups(ClientOptions options, bool only_if_due, bool as_json) {
+  // The service starts the timer, also before the first agreement and with 'timer: off'.
+  if (only_if_due) {
+    HF_TRY(const fetch::Response metrics, read_own_metrics(options));
+    if (metrics.body.find("backup_expected\"} 0") != std::string::npos) {
+      as_json ? print_json(json::object{{"taken", false}})
+              : print_line("no backup is due: the timer is off, or no agreement is in force");
+      return exit_ok;
+    }
+  }
   HF_TRY(const auto profile, read_profile(WorkDir(options.dir)));
   if (options.as.empty() && options.cert.empty() && !profile) {
     HF_TRY(options.as, ask_trustee_name(options));

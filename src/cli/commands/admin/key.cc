@@ -1,4 +1,4 @@
-// holdfast key new|show|certificate|rotate-root
+// holdfast key new|show|certificate
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
@@ -13,6 +13,7 @@
 #include "base/secret.h"
 #include "cli/commands/admin/init.h"
 #include "cli/commands/admin/key_token.h"
+#include "cli/commands/admin/key_root.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -193,18 +194,6 @@ Result<int> make_certificate(const KeyOptions& options, bool as_json) {
                         : certify_caller(options, dir, config.trust_domain, as_json);
 }
 
-Result<int> rotate_root(const KeyOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto answer, client.call("POST", "/v1/root-key/rotation"));
-  if (as_json) {
-    print_body(answer.body);
-  } else {
-    print_line("the root key was rotated, and the new one wraps every subject's data key");
-    print_line("Older backups still need the older root key: keep the key file that belongs to them.");
-  }
-  return exit_ok;
-}
-
 void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<KeyOptions>& options) {
   CLI::App* command =
       add_command(group, session, "certificate",
@@ -274,13 +263,7 @@ void add_key(CLI::App& program, Session& session) {
   add_key_renew(*group, session);
   add_key_authority(*group, session);
   add_key_token(*group, session);
-
-  CLI::App* rotating =
-      add_command(*group, session, "rotate-root", "Rotate the server's root key without rewriting any records",
-                  "  holdfast key rotate-root --as oracle\n"
-                  "  holdfast key rotate-root --as oracle --dir /srv/holdfast --json",
-                  [&session, options] { return rotate_root(*options, session.json); });
-  add_client_options(*rotating, options->client);
+  add_key_rotate_root(*group, session);
 }
 
 }  // namespace holdfast::cli

@@ -22,6 +22,7 @@ namespace {
 
 struct ServeOptions {
   std::string dir, config, ready_file;
+  bool is_trial = false;
 };
 
 /// One that a person named may come out of a pipe.
@@ -96,7 +97,8 @@ Result<int> serve(const ServeOptions& options, bool as_json) {
   server::Signals signals;
   const std::stop_callback on_stop(signals.stop_token(), [] { ::sd_notify(0, "STOPPING=1"); });
   const WorkDir dir(options.dir);
-  HF_TRY(const server::Config config, load_config(options, dir));
+  HF_TRY(server::Config config, load_config(options, dir));
+  config.is_trial = options.is_trial;
   const std::string ready_file = options.ready_file.empty() ? dir.ready_file() : options.ready_file;
   HF_CHECK(require_ready_place(ready_file));
   HF_CHECK(require_output(ready_file));
@@ -119,6 +121,7 @@ void add_serve(CLI::App& program, Session& session) {
   command->add_option("--dir", options->dir, "Working directory (default: $HOLDFAST_DIR, or .)");
   command->add_option("--config", options->config,
                       "Configuration file (default: holdfast.yaml in the working directory)");
+  command->add_flag("--trial", options->is_trial)->group("");  // Only `dev` passes it.
   command->add_option("--ready-file", options->ready_file,
                       "File written when the server accepts connections and removed on exit (default: ready.json in "
                       "the working directory)");

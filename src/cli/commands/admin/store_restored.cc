@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <filesystem>
 
 #include "agreement/signing/succession.h"
 #include "base/json_access.h"
@@ -18,6 +19,8 @@
 #include "keys/files.h"
 #include "keys/stored_root_keys.h"
 #include "ledger/governance/custody.h"
+#include "storage/rocksdb/store.h"
+#include "succession/former_log.h"
 #include "succession/keyholder.h"
 #include "succession/witness_query.h"
 #include "trustee/upkeep/recovery.h"
@@ -77,6 +80,7 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
   HF_TRY(const auto log, trustee::OfflineLog::open(*own.store, own.config.origin));
   const std::uint64_t before = log->log().size();
   if (before == 0) return fail(Code::not_found, "storage.none", own.config.data, "restore a backup here first");
+  bool is_confirmed = false;
   if (!options.log.empty()) {
     HF_TRY(const Key256 transfer_key, log_copy::is_escrow_copy(options.log) ? transfer_key_of(own, options.log) : Key256());
     HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
@@ -84,6 +88,8 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
     HF_CHECK(trustee::mark_restored(*own.store, before));
     HF_CHECK(log_copy::append_missing(*log, copy, show_progress("log", "entries")));
     HF_TRY(result["missing_writes"], log_copy::writes_since(log->log(), before));
+    is_confirmed = copy.checkpoint.size >= before;
+    if (!is_confirmed) print_warning("this copy is older than the store, so it shows nothing of what the store has lost");
   }
   const WitnessPolicy witnesses = log->ledger().plan() ? log->ledger().plan()->witnesses : WitnessPolicy();
   if (!options.order.empty()) {
@@ -96,11 +102,13 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
     print_warning("the server cannot start yet: " + complete.error().what);
   }
   result["appended"] = log->log().size() - before;
-  return {};
+  return is_confirmed ? trustee::set_log_unconfirmed(*own.store, false) : Result<void>();
 }
 
 Result<int> mark_configured_store(const RestoredOptions& options, bool as_json) {
   HF_TRY(const StoppedStore own, open_stopped_store(options.dir, "holdfast store mark-restored …"));
+  HF_TRY(const bool was_marked, trustee::is_restored(*own.store));
+  if (!was_marked) HF_CHECK(trustee::set_log_unconfirmed(*own.store, true));
   HF_CHECK(trustee::mark_restored(*own.store));
   boost::json::object result{{"marked", own.config.data}};
   if (!options.log.empty() || !options.order.empty()) HF_CHECK(complete_log(options, own, result));
@@ -126,7 +134,7 @@ Result<int> settle_recovery(const ClientOptions& options, bool as_json) {
   if (as_json) {
     print_body(response.body);
   } else if (json_member(result, "settled") == true) {
-    print_line(fmt::format("settled: flows now include the people who were not in the backup; entry {} of the evidence",
+    print_line(fmt::format("settled: the recovery no longer withholds anybody; entry {} of the evidence",
                            json_number(result, "receipt")));
   } else {
     print_line("nothing to settle: flows withhold nobody because of a recovery");
@@ -136,11 +144,30 @@ Result<int> settle_recovery(const ClientOptions& options, bool as_json) {
 
 }  // namespace
 
-Result<void> mark_store(Result<std::unique_ptr<storage::Store>> opened) {
+Result<void> mark_store(Result<std::unique_ptr<storage::Store>> opened, bool may_lack_entries) {
   HF_TRY(const auto store, std::move(opened));
-  auto marked = trustee::mark_restored(*store);
+  auto marked = may_lack_entries ? trustee::set_log_unconfirmed(*store, true) : Result<void>();
+  if (marked) marked = trustee::mark_restored(*store);
   if (!marked) marked.error().what += "; run 'holdfast store mark-restored' before you start the server";
   return marked;
+}
+
+Result<std::string> mark_restored_backup(const std::string& data, bool has_current_keys) {
+  HF_CHECK(mark_store(storage::open_rocksdb(data, {}), true));
+  HF_TRY(const auto store, storage::open_rocksdb(data, {}));
+  if (has_current_keys) HF_CHECK(trustee::note_keys_are_current(*store));
+  const auto config = server::load_config(WorkDir(std::filesystem::path(data).parent_path()).config());
+  HF_TRY(const std::optional<succession::FormerLog> former,
+         config ? succession::append_former_log(*store, data, config->origin) : std::optional<succession::FormerLog>());
+  if (!former) {
+    return "Erasures, restrictions and suspensions since the backup are forgotten, so the server will release nothing. "
+           "If somebody has a newer copy of the log, append it before the first start: holdfast store mark-restored "
+           "--log COPY. Otherwise start the server, repeat them, and run: holdfast store settle.";
+  }
+  HF_CHECK(trustee::set_log_unconfirmed(*store, false));
+  return fmt::format("Appended {} from the log of the former store {}, so erasures, restrictions and suspensions apply "
+                     "again. Data that was deposited since the backup is lost.",
+                     counted(former->appended, "entry", "entries"), former->folder);
 }
 
 Result<int> adopt_offline(const std::string& path, const std::string& folder, bool as_json) {
@@ -176,7 +203,7 @@ void add_store_restored(CLI::App& group, Session& session) {
   const auto client = std::make_shared<ClientOptions>();
   CLI::App* settle =
       add_command(group, session, "settle",
-                  "Let flows use the people who were not in a recovered backup; repeat their requests first",
+                  "Accept what a restore has lost, and release data again; repeat the lost requests first",
                   "  holdfast store settle --as oracle\n"
                   "  holdfast store settle --as oracle --dir /srv/holdfast --json",
                   [&session, client] { return settle_recovery(*client, session.json); });

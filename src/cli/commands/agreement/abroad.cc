@@ -5,40 +5,12 @@
 #include <algorithm>
 #include <set>
 
-#include "analysis/browser_border.h"
 #include "cli/frame/command.h"
 
 namespace holdfast::cli {
 
-std::vector<analysis::Way> ways_abroad(const agreement::PlanPtr& plan) {
-  std::set<std::string> countries;
-  for (const agreement::Party& party : plan->parties) countries.insert(party.countries.begin(), party.countries.end());
-  std::erase_if(countries, [&](const std::string& each) { return plan->is_home(each); });
-
-  const analysis::Reach reach = analysis::analyse(plan);
-  const analysis::Question everything;
-  analysis::Asked asked;
-  asked.question = &everything;
-  asked.concern.countries.assign(countries.begin(), countries.end());
-  asked.counts = agreement::find_control(plan->parties, asked.concern);
-  asked.shares = agreement::shares_reaching(*plan, reach.spread,
-                                            [&](agreement::PartyIndex party) { return asked.counts[party].counts(); });
-  std::vector<analysis::Way> ways = analysis::list_ways(asked, reach);
-  for (analysis::Way& way : ways) {
-    if (way.text.empty()) way.text = "anybody, by the public log: each person's entries, linked by a pseudonym";
-  }
-  return ways;
-}
-
 void print_ways_abroad(const agreement::PlanPtr& plan) {
-  const std::vector<analysis::Way> ways = ways_abroad(plan);
-  const std::vector<std::string> linking = analysis::ports_with_external_links(*plan);
-  if (ways.empty() && linking.empty())
-    print_line(fmt::format("  abroad: no channel carries personal data out of {}", plan->home_name));
-  for (const analysis::Way& way : ways) print_line("  abroad: " + way.text);
-  for (const std::string& port : linking)
-    print_line("  abroad: the external links of " + port +
-               " can carry any data to any country, despite any prohibition");
+  for (const std::string& line : analysis::describe_abroad(plan)) print_line("  abroad: " + line);
 }
 
 std::vector<std::string> categories_kept_from(const agreement::PlanPtr& plan, const std::string& country) {

@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "agreement/plan.h"
-#include "analysis/ways.h"
+#include "analysis/preview.h"
 
 namespace holdfast::cli {
 
-/// Every way to a party outside the home region, directly or through others, and every way that is open to anybody.
-std::vector<analysis::Way> ways_abroad(const agreement::PlanPtr& plan);
-/// Prints a line for each of those ways, or says that there is none.
+using analysis::ways_abroad;
+
+/// Prints a line for each way abroad, or says that there is none.
 void print_ways_abroad(const agreement::PlanPtr& plan);
 
 /// The broadest categories of the stored data that no channel carries to `country`: "user", or some of its children.

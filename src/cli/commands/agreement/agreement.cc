@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/data_model_text.h"
 #include "agreement/party_names.h"
 #include "agreement/sections/basis.h"
@@ -36,6 +37,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "audit/page/agreement_sheet.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {
@@ -138,6 +140,11 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
   const std::vector<NewerRules> newer = find_newer_rules(file, rules);
   if (!checked.plan) return report_findings(path, checked, as_json, newer);
   const Plan& plan = *checked.plan;
+  // Like a missing key, a blank only makes the document a draft.
+  if (const auto open = agreement::list_undecided(plan, server::packs_in(rules)); open.size() > plan.blanks.size())
+    return report_findings(path, {checked.plan, open, nullptr, checked.rules}, as_json, newer, "to decide before you sign");
+  std::vector<std::string> waivers;
+  for (const agreement::Waiver& each : plan.waivers) waivers.push_back(describe(each));
   if (strict) {
     HF_TRY(const int code, report_lint(file, as_json));
     if (code != exit_ok) return code;
@@ -152,14 +159,18 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
                             {"collections", plan.collections.size()},
                             {"flows", plan.flows.size()},
                             {"limits", plan.limits.size()},
-                            {"abroad", analysis::ways_json(ways_abroad(checked.plan))},
+                            {"abroad", plan.blanks.empty() ? json::value(analysis::ways_json(ways_abroad(checked.plan)))
+                                                           : json::value()},
+                            {"waivers", json::value_from(waivers)},
+                            {"blanks", findings_as_json(plan.blanks)},
                             {"notes", json::value_from(analysis::check_notes(plan))},
                             {"keys_needed", findings_as_json(keys_needed)},
                             {"rules", rules_as_json(checked.rules, &plan)},
                             {"newer_rules", newer_rules_as_json(newer)}});
     return exit_ok;
   }
-  const std::string verdict = plan.workloads.empty()
+  const std::string verdict = !plan.blanks.empty() ? "; its prohibitions and rules are unchecked until each country is stated"
+                              : plan.workloads.empty()
                                   ? "; no flow breaks a prohibition"
                                   : fmt::format(", {}; no flow or destination breaks a prohibition",
                                                 counted(plan.workloads.size(), "workload", "workloads"));
@@ -168,10 +179,13 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
       counted(plan.parties.size(), "party", "parties"), counted(plan.collections.size(), "collection", "collections"),
       counted(plan.flows.size(), "flow", "flows"), counted(plan.limits.size(), "limit", "limits"), verdict));
   print_ways_abroad(checked.plan);
-  print_rules(checked.rules);
+  for (const std::string& each : waivers) print_line("  waiver: " + each);
+  if (plan.blanks.empty()) print_rules(checked.rules);
   print_newer_rules(path, newer);
   for (const std::string& note : analysis::check_notes(plan)) print_line("  note: " + note);
   print_keys_needed(path, keys_needed);
+  if (!plan.blanks.empty()) print_line(path + ": nobody can sign this draft until its blanks are filled in");
+  for (const auto& blank : plan.blanks) print_line(fmt::format("  {}:{}", path, blank.text()));
   return exit_ok;
 }
 
@@ -293,6 +307,8 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
       print_line(fmt::format("  {:16} {}", witness.name, witness.key.text()));
     }
   }
+  if (!plan.waivers.empty()) print_line("\nwaivers");
+  for (const agreement::Waiver& each : plan.waivers) print_line("  " + describe(each));
   print_line("\nwho must sign");
   for (const auto& rule : agreement::change_rules(plan)) print_line(fmt::format("  {:16} {}", rule.what, rule.needs()));
 }
@@ -467,6 +483,10 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
   add_agreed_workloads(plan, out);
   add_custody_terms(plan, out);
   out["channels"] = channels_as_json(plan);
+  json::array waivers;
+  for (const agreement::Waiver& each : plan.waivers)
+    waivers.push_back(json::object{{"of", to_string(each.of)}, {"for", each.target}, {"reason", each.reason}});
+  if (!waivers.empty()) out["waivers"] = std::move(waivers);
   if (!plan.objections.empty()) out["objections"] = json::value_from(analysis::objection_notes(plan));
   print_json(out);
 }

@@ -36,19 +36,14 @@ Result<void> require_signed(const std::string& path, const std::string& bytes) {
           : fmt::format("it is not signed; each required signer must run: holdfast agreement sign {} --key KEY", path));
 }
 
-struct DroppedByAdoption {
-  std::vector<std::string> collections;
-  std::vector<analysis::Change> snapshots;
-};
-
-/// Nothing where one of the two versions cannot be read here: the server judges them.
-DroppedByAdoption dropped_by(Client& client, const std::string& signed_text, const std::string& rules) {
+/// The collections that it drops. Nothing where one of the two versions cannot be read here: the server judges them.
+std::vector<std::string> dropped_by(Client& client, const std::string& signed_text, const std::string& rules) {
   const auto was = read_in_force(client, rules);
   const auto after = Note::parse(signed_text);
   if (!was || !after) return {};
   const auto next = agreement::compile(after->text, server::packs_in(rules));
   if (!next) return {};
-  return {analysis::dropped(**was, **next), analysis::destroyed_snapshots(**was, **next)};
+  return analysis::dropped(**was, **next);
 }
 
 /// What the server counted of a field.
@@ -96,8 +91,7 @@ std::vector<ReportedConsequence> read_consequences(const std::string& answer) {
 
 /// Shows what the agreement does to the data that is held, and asks. Without a terminal only the loss of data stops the
 /// adoption. Returns whether such a loss is confirmed.
-Result<bool> confirm_consequences(Client& client, const std::string& path, const std::string& note,
-                                  bool ends_snapshots) {
+Result<bool> confirm_consequences(Client& client, const std::string& path, const std::string& note) {
   const auto tried = client.call("POST", "/v1/drafts/check", note, {kTextType});
   if (!tried) return false;  // the adoption says what is wrong; before the first there is nothing to check against
   if (std::ranges::any_of(read_converted(tried->body), [](const Converted& each) { return each.unfit > 0; })) {
@@ -111,11 +105,10 @@ Result<bool> confirm_consequences(Client& client, const std::string& path, const
     all.push_back(std::move(each.text));
   }
   const bool destroys = !losses.empty(), can_ask = ::isatty(STDIN_FILENO) == 1;
-  if (ends_snapshots) all.emplace_back("destroys snapshots");
   if (all.empty() || (!destroys && !can_ask)) return false;
   if (can_ask) {
     fmt::print(stderr, "This agreement\n  - {}\n{}Adopt it? Type yes: ", fmt::join(all, "\n  - "),
-               destroys || ends_snapshots ? "It cannot be undone. " : "");
+               destroys ? "It cannot be undone. " : "");
     if (has_typed_yes()) return destroys;
   }
   return fail(Code::invalid, "cli.agreement.removes", path,
@@ -214,10 +207,8 @@ std::vector<std::string> conversions_told(const std::string& answer) {
 Result<int> adopt_agreement(const std::string& path, std::string note, const AdoptOptions& options, bool as_json) {
   HF_CHECK(require_signed(path, note));
   HF_TRY(Client client, Client::create(options.client));
-  const DroppedByAdoption dropped = dropped_by(client, note, options.rules);
-  for (const analysis::Change& each : dropped.snapshots) print_warning(each.text);
-  HF_TRY(const bool confirmed,
-         options.yes ? Result<bool>(true) : confirm_consequences(client, path, note, !dropped.snapshots.empty()));
+  const std::vector<std::string> dropped = dropped_by(client, note, options.rules);
+  HF_TRY(const bool confirmed, options.yes ? Result<bool>(true) : confirm_consequences(client, path, note));
   fetch::Headers headers{kTextType};
   if (confirmed) headers.push_back(kConfirmsDataLoss);
   HF_TRY(const auto answer, client.call("POST", "/v1/agreement", std::move(note), std::move(headers)));
@@ -227,7 +218,7 @@ Result<int> adopt_agreement(const std::string& path, std::string note, const Ado
   }
   print_line(fmt::format("adopted: entry {} of the evidence", answer.header("holdfast-receipt")));
   for (const std::string& each : conversions_told(answer.body)) print_line(each);
-  for (const std::string& each : dropped.collections) print_line(each);
+  for (const std::string& each : dropped) print_line(each);
   return exit_ok;
 }
 
@@ -251,7 +242,7 @@ void add_agreement_adopt(CLI::App& group, Session& session) {
       });
   adopting->add_option("FILE", options->file, "Signed agreement file")->required();
   adopting->add_flag("--yes", options->adopt.yes,
-                     "Do not prompt for confirmation, even if the agreement removes records or values");
+                     "Do not prompt for confirmation, even if the agreement removes records, values or snapshots");
   adopting->add_flag("--offline", options->is_offline,
                      "Adopt it in the store of a stopped server, to change the log's key or replace a lost witness");
   add_rules_option(*adopting, options->adopt.rules);

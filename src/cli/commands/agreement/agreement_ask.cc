@@ -97,7 +97,7 @@ Result<int> diff(const std::string& before, const std::string& after, const std:
     if (std::ranges::count(changes, analysis::Change::Kind::destroys, &analysis::Change::kind) > 0) {
       print_line(
           "this version can destroy data: 'holdfast agreement adopt' counts the affected data and asks for "
-          "confirmation. For snapshots it asks only on a terminal");
+          "confirmation");
     }
   }
   return code;

@@ -6,9 +6,8 @@
 #include <memory>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/errors.h"
-#include "analysis/compare.h"
-#include "analysis/reach.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/plain.h"
@@ -16,6 +15,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/agreement_sign.h"
 #include "cli/commands/agreement/first_agreement.h"
+#include "cli/commands/agreement/signing_preview.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -168,13 +168,6 @@ Result<int> tell_answer(const std::string& body, bool as_json) {
   return exit_ok;
 }
 
-/// What it changes, for whoever is about to sign.
-void tell_changes(const agreement::PlanPtr& was, const agreement::PlanPtr& next) {
-  const auto changes = analysis::compare(analysis::analyse(was), analysis::analyse(next));
-  for (const auto& change : changes) fmt::print(stderr, "{:8} {}\n", to_string(change.kind), change.text);
-  if (changes.empty()) fmt::print(stderr, "no change in what each party can learn, or in who must sign\n");
-}
-
 /// Shows what is about to be signed, and returns it with the signature.
 Result<Note> review_and_sign(Client& client, std::string text, const ProposalOptions& options) {
   auto read = Note::parse(text);
@@ -186,9 +179,10 @@ Result<Note> review_and_sign(Client& client, std::string text, const ProposalOpt
   HF_TRY(const SigningKey key, load_key(path));
   const auto was = read_in_force(client, options.rules);
   if (!was || !signer_with(**was, key, path)) HF_CHECK(signer_with(*plan, key, path));
-  if (was) {
-    tell_changes(*was, plan);
-  } else if (agreement::is_without_agreement(was.error())) {
+  if (!was && !agreement::is_without_agreement(was.error())) return tl::unexpected(was.error());
+  HF_CHECK(agreement::check_decided(was ? was->get() : nullptr, *plan, note.text, server::packs_in(options.rules)));
+  print_signing_preview(was.value_or(nullptr), plan);
+  if (!was) {
     HF_CHECK(confirm_first_agreement(*plan, note.text, options.yes));
     HF_CHECK(save_first_signers(WorkDir(options.client.dir), *plan));
   }

@@ -9,14 +9,18 @@
 #include <memory>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/party_names.h"
 #include "agreement/signing/succession.h"
 #include "agreement/signing/waived_signer.h"
 #include "base/file.h"
+#include "base/of_file.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/signing_preview.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
+#include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
 namespace {
@@ -107,6 +111,27 @@ void print_quorum_hints(const Plan& in_force, const Plan& next) {
                          fmt::join(changed, "', '")));
 }
 
+/// Without the version in force, nothing shows whether a later version only replaces a lost key or the trustee. The
+/// server then refuses it if it does more.
+Result<void> review(const AgreementFile& file, const Plan& governing, const AgreementSignOptions& options) {
+  const agreement::PlanPtr& plan = file.checked.plan;
+  const agreement::PackReader packs = server::packs_in(options.rules);
+  const bool knows_in_force = !options.in_force.empty();
+  const auto decided = agreement::check_decided(knows_in_force ? &governing : nullptr, *plan, file.note.text, packs);
+  if (!decided && (knows_in_force || plan->version == 1 || !plan->blanks.empty())) return of_file(decided, file.path);
+  agreement::PlanPtr before;
+  if (knows_in_force) {
+    HF_TRY(const std::string document, read_document(options.in_force));
+    before = agreement::check_adopted(document, packs).plan;
+  }
+  print_signing_preview(before, plan);
+  if (!decided) {
+    print_warning("the server will refuse this version, unless it only replaces a lost key or the trustee: line " +
+                  decided.error().text());
+  }
+  return {};
+}
+
 /// Signs a document that checks, and no other; adds to the signatures that a note already has.
 Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
   const std::string& path = options.file;
@@ -120,6 +145,7 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
   HF_CHECK(require_output(out));
   HF_TRY(const SigningKey key, load_key(options.key));
   HF_TRY(const std::string party, name_signer(*in_force, *plan, key, options));
+  HF_CHECK(review(file, *in_force, options));
   Note& note = file.note;
   std::error_code unknown;
   if (!std::filesystem::equivalent(out, path, unknown)) HF_CHECK(take_signatures(out, note));

@@ -49,7 +49,7 @@ struct Question {
 
 Result<std::string> ask(const Question& question) {
   const std::string shown = !question.fallback           ? ""
-                            : question.fallback->empty() ? " (optional)"
+                            : question.fallback->empty() ? " (Enter leaves it blank)"
                                                          : fmt::format(" [{}]", *question.fallback);
   for (std::string line;;) {
     fmt::print(stderr, "{}{}: ", question.prompt, shown);
@@ -138,10 +138,21 @@ class Interview {
     return add_party(name, role);
   }
 
+  /// The app runs at the trustee if that keeps it at home, and otherwise at the operator.
+  std::string country_of_app_host() const {
+    const auto &company = out_.party_with(Role::operator_), &trustee = out_.party_with(Role::trustee);
+    return out_.is_abroad(company) && !out_.is_abroad(trustee) ? trustee.country : company.country;
+  }
+
   Result<void> add_party(const std::string& name, Role role) {
     importer::draft::DraftParty party{name, role};
-    HF_TRY(party.country, answer({"--party-country", "  Its country", given_for(name, flags_.countries), out_.country,
-                                  check_country_answer}));
+    const AnswerCheck check = [](std::string& text) { return text.empty() ? "" : check_country_answer(text); };
+    const Question country{"--party-country", asks_ ? "  Its country" : "Country of " + name,
+                           given_for(name, flags_.countries), role == Role::recipient ? country_of_app_host() : "",
+                           check};
+    // Complete flags spare a person the optional questions, but nobody can sign without this answer.
+    const bool is_open = country.given.empty() && country.fallback->empty() && may_ask(flags_);
+    HF_TRY(party.country, is_open ? ask(country) : answer(country));
     HF_TRY(party.legal_name, answer({"--legal-name", "  Its legal name, which people see",
                                      given_for(name, flags_.legal_names), "", check_line_answer}));
     HF_TRY(party.contact, answer({"--contact", "  Its contact, such as an e-mail address",
@@ -193,7 +204,7 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
       "Party that imports and reads the data (default: app, or an operator at home if only it has a certificate)");
   add("--name", flags.name, "Name of the agreement (default: that of the database or the first file)");
   add("--keep", flags.keep, "Retention period of all collections (default: 5y)");
-  add("--party-country", flags.countries, "A party's country, as PARTY=CODE (default: the subjects'); may be repeated");
+  add("--party-country", flags.countries, "A party's country, as PARTY=CODE (default: blank, which nobody can sign); may be repeated");
   add("--legal-name", flags.legal_names, "A party's legal name, as PARTY=TEXT; may be repeated");
   add("--contact", flags.contacts, "A party's contact, as PARTY=TEXT; may be repeated");
   command.add_flag("--no-input", flags.no_input, "Ask nothing, and use the defaults")->group("Answers");

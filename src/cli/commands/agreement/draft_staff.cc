@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/checks/decisions.h"
 #include "cli/commands/agreement/abroad.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "importer/draft/administrators.h"
@@ -14,11 +15,12 @@ namespace {
 
 using agreement::PartyIndex;
 
-/// The operator's staff come first. The trustee's are the fallback, since the trustee holds the data anyway.
+/// The operator's staff come first, once each country is known. The trustee's are the fallback, since the trustee
+/// holds the data anyway.
 std::vector<std::string> candidate_staff_terms(const agreement::Plan& plan) {
   std::vector<PartyIndex> parties, approvers{plan.trustee()};
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {
-    if (plan.parties[i].role == agreement::Role::operator_) parties.push_back(static_cast<PartyIndex>(i));
+    if (plan.parties[i].role == agreement::Role::operator_ && plan.blanks.empty()) parties.push_back(static_cast<PartyIndex>(i));
   }
   parties.push_back(plan.trustee());
   approvers.insert(approvers.end(), plan.auditors.begin(), plan.auditors.end());
@@ -26,7 +28,7 @@ std::vector<std::string> candidate_staff_terms(const agreement::Plan& plan) {
   for (const PartyIndex party : parties) {
     for (const PartyIndex approver : approvers) {
       out.push_back(
-          fmt::format("staff: {{to: [{}], use: essential.service, approved-by: {}, for-at-most: 8h, rights: mirror}}",
+          fmt::format("{{to: [{}], use: essential.service, approved-by: {}, for-at-most: 8h, rights: mirror}}",
                       plan.parties[party].name, plan.parties[approver].name));
     }
   }
@@ -43,7 +45,7 @@ std::string choose_staff_term(const DraftTarget& target, const std::string& docu
   };
   for (const std::string& term : candidate_staff_terms(*target.plan)) {
     const agreement::PlanPtr plan =
-        check_without_keys(importer::draft::with_workload_term(document, workload, term, false), rules).plan;
+        check_without_keys(importer::draft::with_staff_term(document, workload, term), rules).plan;
     if (plan && (target.options.allows_abroad || std::ranges::none_of(ways_abroad(plan), is_for_staff))) return term;
   }
   return "";
@@ -69,25 +71,26 @@ std::string propose_staff_term(const DraftTarget& target, const std::string& doc
     return document;
   }
   auto [sql, remarks] = importer::draft::find_administrators(source, proposal);
-  const std::string term = sql && !workload->staff ? choose_staff_term(target, document, workload->name) : "";
+  const bool is_open = !workload->staff && !find_waiver(*target.plan, agreement::Waiver::Of::staff, workload->name);
+  const std::string term = sql && is_open ? choose_staff_term(target, document, workload->name) : "";
   if (sql) {
     std::string what = "taken to mark administrators; review 'staff' in the mapping";
     if (!term.empty()) {
       what += fmt::format(
-          ". Once the mirror runs, 'holdfast mirror status' lists them. To take their rights, and give rights only by "
-          "ticket, then put this in force under workloads.{}: {}",
-          workload->name, term);
+          ". Under the new term workloads.{}.staff, they lose their rights, and get them only by ticket. List service "
+          "accounts under its 'except'",
+          workload->name);
     }
     remarks.insert(remarks.begin(), {sql->columns, std::move(what)});
   } else if (!workload->staff || workload->staff->has_rights) {
     remarks.push_back({"administrators", fmt::format("no column certainly marks them, so write 'staff' under 'people' "
                                                      "in the mapping. Without it, {}",
                                                      workload->staff ? "'rights: mirror' keeps the ports closed"
-                                                                     : "they cannot be made to need a ticket")});
+                                                                     : "the agreement needs 'staff' with a port 'to: staff', or a "
+                                                                       "waiver of it")});
   }
   proposal.doubts.insert(proposal.doubts.end(), remarks.begin(), remarks.end());
-  if (term.empty() || document.find("# staff:") != std::string::npos) return document;
-  return importer::draft::with_workload_term(document, workload->name, term, true);
+  return term.empty() ? document : importer::draft::with_staff_term(document, workload->name, term);
 }
 
 }  // namespace holdfast::cli

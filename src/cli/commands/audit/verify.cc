@@ -35,7 +35,6 @@ constexpr std::size_t kShownFindings = 50;
 
 struct VerifyOptions {
   std::string state, forget;
-  bool keep_state = false;
   std::vector<std::string> also;
 };
 
@@ -296,8 +295,12 @@ Result<verify::Report> check(const EvidenceSource& log, const VerifyOptions& opt
   HF_CHECK(require_public(keys));
   HF_CHECK(require_output(options.state));
   HF_TRY(verify::Options wanted, to_verify(log));
-  wanted.state_file = options.state;
-  wanted.keep_state = options.keep_state;
+  if (!options.state.empty()) {
+    wanted.state_file = options.state;
+    wanted.resumes = true;
+  }
+  if (wanted.state_file.empty() && (log.keeps_state || !options.forget.empty()))
+    return fail(Code::invalid, "cli.usage", "", "without a profile, --keep-state and --forget need --state");
   wanted.forget = options.forget;
   wanted.also = options.also;
   wanted.listener = &listener;
@@ -332,16 +335,11 @@ void add_verify(CLI::App& program, Session& session) {
       ".releases",
       [&session, log, options] { return run_verify(*log, *options, session.json); });
   add_evidence_source(*command, *log);
-  CLI::Option* const state = command->add_option(
-      "--state", options->state, "Save the verified state in this file and resume from it on the next run");
-  command
-      ->add_flag("--keep-state", options->keep_state,
-                 "Check the log against the state file without updating the file, for restore rehearsals")
-      ->needs(state);
-  command
-      ->add_option("--forget", options->forget,
-                   "Discard what the state file recorded from this URL or directory, because it was a restored copy")
-      ->needs(state);
+  command->add_option("--state", options->state,
+                      "Save the verified state in this file and resume from it on the next run (default: a profile "
+                      "remembers its last checkpoint)");
+  command->add_option("--forget", options->forget,
+                      "Discard what the state file recorded from this URL or directory, because it was a restored copy");
   command
       ->add_option("--also", options->also,
                    "Check consistency with another view of the log: a URL, directory or checkpoint file")

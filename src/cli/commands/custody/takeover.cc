@@ -13,6 +13,7 @@
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/site_review.h"
+#include "cli/commands/admin/backup_rotate.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -85,6 +86,9 @@ Result<int> run_confirmation(const TakeoverArguments& options, bool as_json) {
   auto own = open_evidence(place);
   if (!own) own.error().what += ". The new server must be running before the old one destroys its keys";
   if (!own) return tl::unexpected(own.error());
+  ClientOptions own_server;
+  own_server.dir = place.dir;
+  HF_CHECK(require_checked_backup(own_server));
   HF_TRY(std::vector<succession::OldVolumes> volumes, find_old_volumes(options));
   HF_CHECK(succession::confirm_takeover(options, own->note));
   HF_CHECK(succession::settle_old_volumes(options, options.deletes_volumes, volumes));

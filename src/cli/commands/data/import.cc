@@ -123,6 +123,7 @@ class Uploader {
   Uploader(const ImportOptions& options, bool append_only)
       : append_only_(append_only),
         if_exists_(options.if_exists),
+        recreates_(options.database.sync.recreate),
         sync_(!options.from_database()         ? ""
               : options.database.sync.recreate ? "all"
                                                : "skip-erased"),
@@ -146,6 +147,7 @@ class Uploader {
       headers.emplace_back("Holdfast-Sync", chunk.only_held ? "all" : sync_);
     }
     if (if_exists_ || chunk.only_held) headers.emplace_back("If-Match", "*");
+    if (recreates_) headers.emplace_back("Holdfast-Recreate", "true");
     if (chunk.blanks_erased) headers.emplace_back("Holdfast-Erased-References", "blank");
     if (!references.empty()) headers.emplace_back("Holdfast-References", references);
     // A server that is short of memory deposits what has come of a chunk. Of a person's one record the last row counts,
@@ -177,7 +179,7 @@ class Uploader {
   }
 
  private:
-  const bool append_only_, if_exists_;
+  const bool append_only_, if_exists_, recreates_;
   const std::string sync_, run_, method_, path_;
 };
 
@@ -288,10 +290,10 @@ Result<void> require_file(const ImportOptions& options) {
                 "the only URLs that can be imported begin with postgres:// or postgresql://");
   }
   if (!database.source.table.empty() || !database.source.query.empty() || !database.sync.folder.empty() ||
-      database.sync.full || database.sync.first_run || database.sync.recreate || options.row_security ||
+      database.sync.full || database.sync.first_run || options.row_security ||
       database.is_people || database.delete_max > 0) {
     return fail(Code::invalid, "cli.import.source", "",
-                "--table, --query, --row-security, --state, --full, --first-run, --delete, --people and --recreate "
+                "--table, --query, --row-security, --state, --full, --first-run, --delete and --people "
                 "need a postgres:// URL in place of the file");
   }
   if (path == kStandardInput && options.format.empty()) {
@@ -304,10 +306,11 @@ Result<void> require_file(const ImportOptions& options) {
 Result<void> prepare_database(ImportOptions& options) {
   const importer::MappingOptions& mapping = options.mapping;
   if (!(options.format + mapping.separator + mapping.quotes + mapping.sheet + mapping.encoding).empty() ||
-      mapping.keep_apostrophes) {
+      mapping.keep_apostrophes || mapping.has_literal_ids || mapping.last_wins) {
     return fail(
         Code::invalid, "cli.import.source", "",
-        "--format, --separator, --quotes, --sheet, --encoding and --keep-apostrophes are for files; leave them out");
+        "--format, --separator, --quotes, --sheet, --encoding, --keep-apostrophes, --literal-ids and --last-wins are for "
+        "files; leave them out");
   }
   HF_CHECK(importer::postgres::parse_url(options.file));
   // A core file would hold the password.
@@ -445,6 +448,10 @@ void add_writing_options(CLI::App& command, ImportOptions& options) {
           "--quotes", mapping.quotes,
           "Quote handling: csv (quotes enclose cells) or literal (quotes are ordinary characters) (default: detected)")
       ->check(CLI::IsMember({"csv", "literal"}));
+  command.add_flag("--literal-ids", mapping.has_literal_ids,
+                   "Accept ids that look damaged by a program, such as 1001.0 (default: reject their rows)");
+  command.add_flag("--last-wins", mapping.last_wins,
+                   "Let a subject's later row change an earlier one, as in a change log (default: reject it)");
   command.add_flag("--keep-apostrophes", mapping.keep_apostrophes,
                    "Keep a leading apostrophe, as in '0123 (default: remove it and print a note)");
   command
@@ -504,9 +511,9 @@ void add_database_options(CLI::App& command, ImportOptions& options) {
   command.add_flag("--first-run", sync.first_run, "Start without a state although the server has erased people")
       ->group(group);
   command
-      .add_flag("--recreate", sync.recreate, "Send all rows, and create people again who were erased or have expired")
-      ->excludes("--if-exists")
-      ->group(group);
+      .add_flag("--recreate", sync.recreate,
+                "Create people again who were erased, which is logged. From a database, also send all rows")
+      ->excludes("--if-exists");
 }
 
 }  // namespace

@@ -139,7 +139,7 @@ Result<void> DatabaseImport::settle_deletions(mirror::VaultClient vault, const a
     if (deleted > 0)
       warnings.push_back(rows(deleted) + ". The server does not list their records: " + listed.error().what);
     HF_CHECK(state.finish(Keep::all));
-    return deleted > 0 && options.delete_max > 0 ? listed : Result<void>();
+    return deleted > 0 ? listed : Result<void>();
   }
   if (const std::uint64_t unlisted = collection.key ? 0 : state.unlisted_rows()) {
     warnings.push_back(counted(unlisted, "unchanged row is", "unchanged rows are") +
@@ -158,10 +158,11 @@ Result<void> DatabaseImport::settle_deletions(mirror::VaultClient vault, const a
                                    : collection.key  ? "removes their records"
                                                      : "clears their values, or with --people erases these people"));
     HF_CHECK(state.finish(Keep::listed));
-    if (options.delete_max == 0) return {};
     return fail(Code::conflict, "cli.import.deletions", "--delete",
-                "the source lacks more rows than this option allows, so nothing was deleted; check the source, or "
-                "raise the number");
+                options.delete_max == 0
+                    ? "flows still give records that the source has deleted; check the source, and use this option"
+                    : "the source lacks more rows than this option allows, so nothing was deleted; check the source, or "
+                      "raise the number");
   }
   HF_CHECK(state.write_ahead());
   std::vector<std::string> people;

@@ -117,10 +117,6 @@ std::vector<std::string> warnings_of(const Sum& sum) {
   warn(read.oddities.apostrophes, "with a leading apostrophe, which an export may have added; " + stands);
   warn(read.oddities.wrapped, "with a leading = or quote, which an export may have added; " + stands);
   warn(read.oddities.date_cells, "that the workbook stores as a date, perhaps converted from 1-1 or 1/1; read as YYYY-MM-DD");
-  auto decimals = read.oddities.decimals;
-  for (const importer::Suspects& suspects : read.suspects) decimals.erase(suspects.field);  // told above
-  warn(decimals,
-       "such as 1.200, read as the decimal 1.2. If they are thousands, import the file again with --decimal ,");
   warn(read.oddities.formulas, "with a spreadsheet formula error, such as #REF!; " + stands);
   warn(read.oddities.misread, "with characters garbled by a wrong encoding, such as Ã¼ or \uFFFD for ü; " + stands +
                                   ". Export the table again from a correct source");

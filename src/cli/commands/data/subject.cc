@@ -165,8 +165,9 @@ Result<int> erase_list(const SubjectOptions& options) {
   };
   const SubjectCall call{"/v1/erasures", kErasuresTogether, "erasing", true, {}, count, "erased", options.encoding};
   HF_TRY(const SubjectAnswers answers, send_subjects(options.client, call, options.from));
-  // Ids can be addresses, and then a repeated list looks the same. So this is a warning, not a failure.
-  if (has_absent_address && !has_erased_address) {
+  // Ids can be addresses, and then a repeated list looks the same. A needless failure is the smaller harm.
+  const bool has_mistaken_addresses = has_absent_address && !has_erased_address;
+  if (has_mistaken_addresses) {
     print_warning(
         "the list has e-mail addresses, and none of them is a subject id. A person who has the address in a field "
         "was NOT erased; 'holdfast find' returns the id for an address");
@@ -181,7 +182,7 @@ Result<int> erase_list(const SubjectOptions& options) {
   if (answers.missed > 0) more += fmt::format("; {} may still be held, see the warnings", answers.missed);
   fmt::print(stderr, "{} erased; {} not found{}\n", erased.size(), absent.size(), more);
   warn_of_unreached(answers.workloads, answers.mirror);
-  return failed == 0 && answers.missed == 0 ? exit_ok : exit_error;
+  return failed == 0 && answers.missed == 0 && !has_mistaken_addresses ? exit_ok : exit_error;
 }
 
 Result<fetch::Response> erase_one(const SubjectOptions& options) {

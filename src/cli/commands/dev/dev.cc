@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 
+#include "agreement/checks/decisions.h"
 #include "agreement/errors.h"
 #include "agreement/trial.h"
 #include "analysis/compare.h"
@@ -214,6 +215,10 @@ class Trial {
     HF_TRY(const auto answer, client.call("POST", "/v1/agreement", note.encode(), {kTextType, kConfirmsDataLoss}));
     std::vector<std::string> told = conversions_told(answer.body);
     if (before) std::ranges::move(analysis::dropped(*before, *plan), std::back_inserter(told));
+    if (const std::size_t open = agreement::list_undecided(*plan, server::packs_in(options_.rules)).size(); open > 0) {
+      told.push_back(fmt::format("{} has {} to decide before anybody can sign it; see: holdfast agreement check {}",
+                                 options_.file, counted(open, "thing", "things"), shell_word(options_.file)));
+    }
     for (const std::string& each : told) as_json_ ? void(notes_.emplace_back(each)) : print_line(each);
     in_force_ = plan;
     HF_CHECK(folder_.fit_certificates(*plan));

@@ -38,12 +38,14 @@ flows:
     to: app
     use: essential.service
     gives: {profile: {name: clear, email: clear, zip: clear, birthdate: clear}}
+    erase-within: 30d                          # it is told when somebody is erased, and must delete its copies
 
   support:                                     # the maker's support desk gets less
     to: maker
     use: essential.service.operations.support
     gives: {profile: {email: token, zip: first 3, birthdate: year}}
     limit: 1000 subjects per day
+    erase-within: 30d
 
 prohibitions:
   - {never: user.name, to: {party: maker}}     # a flow that could break this is an error: try it

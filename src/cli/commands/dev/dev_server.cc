@@ -116,7 +116,8 @@ Result<std::unique_ptr<DevProcess>> DevServer::start_server() {
   if (!witnesses_.empty()) required.insert("witnesses");
   for (;;) {
     HF_CHECK(folder_.configure(places_, configured_, required));
-    auto server = DevProcess::start({"serve", "--json", "--dir", folder_.dir().path()}, "the server", as_json_);
+    auto server =
+        DevProcess::start({"serve", "--json", "--trial", "--dir", folder_.dir().path()}, "the server", as_json_);
     if (server || server.error().where == kAnyPort) return server;
     const auto taken = std::ranges::find(movable, server.error().where, [](const std::string* each) { return *each; });
     if (taken == movable.end()) return server;

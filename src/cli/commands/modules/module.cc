@@ -256,7 +256,7 @@ Result<StatementFile> read_statement_file(const std::string& path) {
   HF_TRY(const std::string text, read_input(path, sealed::kEnvelopeBytesMax));
   StatementFile out;
   HF_TRY(out.envelope, of_file(sealed::Envelope::parse(text), path));
-  HF_TRY(out.statement, of_file(sealed::parse_statement(out.envelope.payload), path));
+  HF_TRY(out.statement, of_file(out.envelope.statement(), path));
   return out;
 }
 

@@ -63,8 +63,8 @@ Result<void> check_public_values(Client& client, const workload::WorkloadFile& f
   return fail(
       Code::invalid, "workload.secret.public", fmt::format("{}", fmt::join(places, ", ")),
       fmt::format(
-          "this looks like a password or key, and the public log would show it permanently. Nothing was submitted. "
-          "{}. To publish it on purpose, pass --public {}",
+          "this looks like a password or key, and every signer would see it. Nothing was submitted. "
+          "{}. To show it on purpose, pass --public {}",
           remedy, fmt::join(places, " --public ")));
 }
 

@@ -174,9 +174,21 @@ Result<StatementFile> read_workload_statement(const std::string& path) {
       "this is not a workload's statement; 'holdfast workload submit' and 'holdfast workload show -o' write one");
 }
 
+bool lacks_settings(const sealed::Envelope& envelope, const sealed::ModuleStatement& statement) {
+  return statement.workload && statement.workload->settings && envelope.settings.empty();
+}
+
+/// Nobody signs settings that they have not been shown.
+Result<void> require_settings(const sealed::Envelope& envelope, const sealed::ModuleStatement& statement) {
+  if (!lacks_settings(envelope, statement)) return {};
+  return fail(Code::invalid, "workload.statement", "",
+              "this copy lacks the release's settings; a signer gets a whole one with 'holdfast workload show -o'");
+}
+
 struct WorkloadSubmission {
   sealed::ModuleStatement statement;
   std::string manifests;  ///< empty unless it is for a cluster
+  std::string settings;   ///< empty if it is for a cluster
 };
 
 /// Checks `manifests` against the statement, so that a signer reads what the signature covers.
@@ -211,7 +223,7 @@ Result<boost::json::array> fetch_objects_in_force(Client& client, const std::str
 }
 
 Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options,
-                                           workload::WorkloadFile file) {
+                                           workload::WorkloadFile file, const SigningKey& key) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_CHECK(check_public_values(client, file, options.public_values));
   std::error_code ignored;
@@ -225,7 +237,7 @@ Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions
     if (verified.emplace(file.images[i].path, image->id).second) HF_CHECK(archive.verify_layers(*image));
     file.spec.containers[i].image = image->id;
   }
-  std::string manifests;
+  std::string manifests, settings;
   if (file.spec.cluster) {
     HF_TRY(auto release, build_cluster_release(file, scratch, bytes_max));
     HF_TRY(const auto in_force, fetch_objects_in_force(client, file.name));
@@ -235,9 +247,10 @@ Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions
     HF_CHECK(complete_claims(file.spec, release.objects));
   } else {
     for (const std::string& name : file.spec.unsaved_volumes()) note_unlisted_volume(file.spec, name);
+    settings = sealed::hide_settings(file.spec, file.name, key);
   }
   return WorkloadSubmission{sealed::workload_statement(file.name, file.version, std::move(file.spec)),
-                            std::move(manifests)};
+                            std::move(manifests), std::move(settings)};
 }
 
 void print_release_json(const sealed::ModuleStatement& statement, boost::json::object more) {
@@ -250,7 +263,7 @@ void print_release_json(const sealed::ModuleStatement& statement, boost::json::o
 /// Only the server has the previous release, on which the list depends. Adds the warning about a rollback.
 Result<boost::json::array> fetch_release_jobs(Client& client, const WorkloadSubmission& submission,
                                               boost::json::array& warnings) {
-  const auto& [statement, manifests] = submission;
+  const auto& [statement, manifests, settings] = submission;
   if (!statement.cluster()) return boost::json::array();
   HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
   if (std::ranges::none_of(release.objects, workload::is_job)) return boost::json::array();
@@ -307,14 +320,15 @@ bool needs_preview(const workload::WorkloadFile& file) {
 
 /// Scripts are not asked.
 Result<void> preview_submission(const WorkloadSubmission& submission, const ApprovalOptions& options) {
-  if (submission.manifests.empty()) print_line("The following will be public, permanently:");
+  if (submission.manifests.empty()) 
+    print_line("The signers will see the following. The public log has only the containers' names, images and volumes:");
   HF_CHECK(print_release(submission.statement, submission.manifests, {}));
   if (const auto secrets = secrets_of_release(submission.statement.workload.value_or(sealed::WorkloadSpec{}));
       !secrets.empty())
-    print_line(fmt::format("not public    the values of {}", fmt::join(secrets, ", ")));
+    print_line(fmt::format("not shown     the values of {}", fmt::join(secrets, ", ")));
   std::fflush(stdout);
   if (options.is_dry_run || options.is_confirmed || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return {};
-  if (signer_agrees("Publish this?")) return {};
+  if (signer_agrees("Submit this?")) return {};
   return fail(Code::invalid, "workload.submit.unconfirmed", options.file,
               "nothing was submitted; list each private variable or file under 'secrets'");
 }
@@ -333,14 +347,15 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const SigningKey key, load_key(options.key));
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_TRY(const workload::WorkloadFile file, read_workload_file(options.file, {options.pulls, bytes_max}));
-  HF_TRY(const WorkloadSubmission submission, make_submission(client, options, file));
-  const auto& [statement, manifests] = submission;
+  HF_TRY(const WorkloadSubmission submission, make_submission(client, options, file, key));
+  const auto& [statement, manifests, settings] = submission;
   const std::string out =
       options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
   HF_CHECK(require_output(out, {options.file}));
   HF_CHECK(require_output(out, file.inputs));
   sealed::Envelope envelope;
   HF_TRY(envelope.payload, sealed::to_json(statement));
+  envelope.settings = settings;
   envelope.sign(key);
   std::string body = envelope.encode();
   constexpr std::size_t kSignaturesBytes = 32U << 10;
@@ -372,7 +387,7 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   print_release_jobs(jobs);
   print_line(fmt::format("submitted: {} version {}, log entry {}. {}.", statement.name, statement.version,
                          json_number(response, "receipt"),
-                         manifests.empty() ? "These settings are public; keep passwords in secrets"
+                         manifests.empty() ? "All signers can read these settings; keep passwords in secrets"
                                            : "All signers can read the manifests and the signed keys"));
   print_line(fmt::format(
       "Next: give {} to the trustee, and have the other parties review and sign:\n"
@@ -413,11 +428,13 @@ std::string joined_names(const boost::json::value& object, std::string_view name
   return names.empty() ? "nobody" : fmt::format("{}", fmt::join(names, ", "));
 }
 
-/// It reads the public statement, because viewing a release would be logged.
-Result<sealed::WorkloadSpec> fetch_released_spec(Client& client, const boost::json::value& release) {
+/// It reads the public statement, because viewing a release would be logged. `settings` came with the proposal.
+Result<sealed::WorkloadSpec> fetch_released_spec(Client& client, const boost::json::value& release,
+                                                 const std::string& settings) {
   HF_TRY(const auto response, client.call("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(response.body));
-  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  HF_TRY(auto statement, envelope.statement());
+  if (statement.workload && statement.workload->settings) HF_CHECK(sealed::reveal_settings(statement, settings));
   return statement.workload.value_or(sealed::WorkloadSpec{});
 }
 
@@ -428,7 +445,7 @@ boost::json::value with_changes(Client& client, const sealed::ModuleStatement& s
   if (json_text(shown, "state") != "submitted" || !in_force.is_object()) return shown;
   if (statement.cluster() && json_number(shown, "compared_with") != json_number(in_force, "version")) return shown;
   // A damaged release must not prevent the one that replaces it.
-  const Result<sealed::WorkloadSpec> before = fetch_released_spec(client, in_force);
+  const Result<sealed::WorkloadSpec> before = fetch_released_spec(client, in_force, json_string(shown, "settings_in_force"));
   if (!before) {
     print_warning("the release in force cannot be compared with this one, so review every setting: " +
                   before.error().text());
@@ -473,7 +490,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const std::string hash, find_submission(client, options));
   HF_TRY(const auto shown, workload::parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
-  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  HF_TRY(const auto statement, envelope.statement());
   if (!options.out.empty()) HF_CHECK(save_shown_statement(options.out, envelope));
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
   const boost::json::array machines = machines_prepared(listed, hash);
@@ -493,6 +510,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
     print_manifests(release);
     return exit_ok;
   }
+  if (lacks_settings(envelope, statement)) print_warning("only the signers see this release's settings");
   HF_CHECK(print_for_review(statement, with_changes(client, statement, shown, listed), machines));
   return exit_ok;
 }
@@ -501,6 +519,7 @@ Result<int> sign_workload(const ApprovalOptions& options, bool as_json) {
   const std::string out = options.out.empty() ? options.file : options.out;
   HF_TRY(StatementFile file, read_workload_statement(options.file));
   HF_CHECK(require_output(out));
+  HF_CHECK(of_file(require_settings(file.envelope, file.statement), options.file));
   HF_TRY(const SigningKey key, load_key(options.key));
   file.envelope.sign(key);
   HF_CHECK(write_output(out, file.envelope.encode() + "\n"));
@@ -528,11 +547,12 @@ Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_jso
   HF_TRY(const std::string hash, find_submission(client, options));
   HF_TRY(const auto shown, workload::parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
-  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  HF_TRY(const auto statement, envelope.statement());
   if (json_text(shown, "state") != "submitted" || statement.name != options.name || !statement.workload) {
     return fail(Code::not_found, "module.unknown", options.name,
                 "no release is waiting for signatures; 'holdfast workload submit' submits one");
   }
+  HF_CHECK(require_settings(envelope, statement));
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
   if (!as_json)
     HF_CHECK(

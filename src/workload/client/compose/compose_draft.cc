@@ -25,18 +25,18 @@ namespace holdfast::workload {
 namespace {
 
 constexpr const char* kDraftedAgreement =
-    R"yaml(# Drafted from a Compose file. Before production, set the parties' names and countries, and the site's host.
+    R"yaml(# Drafted from a Compose file. Before production, fill in each "", and set the parties' names and the site's host.
 holdfast: 1
 agreement: {0}
 version: 1
 subjects:
-  country: US
+  country: ""
 
 parties:
-  company:   {{role: operator, country: US}}
-  custodian: {{role: trustee, country: US}}
-  auditor:   {{role: overseer, country: US}}
-  app:       {{role: recipient, country: US, operated-by: custodian}}
+  company:   {{role: operator, country: ""}}
+  custodian: {{role: trustee, country: ""}}
+  auditor:   {{role: overseer, country: ""}}
+  app:       {{role: recipient, country: "", operated-by: custodian}}
 
 auditors: [auditor]
 
@@ -46,6 +46,9 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {{every: 1d, keep: 7d, test-every: 1d}}
+    # Who administers the app, by ticket. 'holdfast agreement new DATABASE --into' this file fills it in if a mirror can
+    # grant the rights. Otherwise give staff a port of their own, or waive the term; see move-in/staff.md.
+    staff: ""
     ports:
       web:
         port: {1}
