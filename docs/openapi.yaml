@@ -549,6 +549,7 @@ paths:
       summary: Deposit a subject's record in a single-record collection
       description: Replaces the whole record. Use PATCH to change individual fields.
       parameters:
+        - {$ref: '#/components/parameters/Recreate'}
         - {$ref: '#/components/parameters/IfMatch'}
         - {$ref: '#/components/parameters/IfNoneMatch'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
@@ -579,6 +580,7 @@ paths:
         Applies a JSON Merge Patch (RFC 7396). An omitted field keeps its value, and a field set to null is removed. If no record exists,
         the body creates one. The retention period restarts for the whole record.
       parameters:
+        - {$ref: '#/components/parameters/Recreate'}
         - {$ref: '#/components/parameters/IfMatch'}
         - {$ref: '#/components/parameters/IfNoneMatch'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
@@ -615,7 +617,7 @@ paths:
       tags: [collections]
       operationId: appendRecord
       summary: Append a record to a collection with a key
-      parameters: [{$ref: '#/components/parameters/IfHeld'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/Recreate'}, {$ref: '#/components/parameters/IfHeld'}, {$ref: '#/components/parameters/IdempotencyKey'}]
       description: |
         Sending the same record again returns 200 and changes nothing. A different record with the same key is a conflict. Preconditions
         other than `If-Match: *` are refused.
@@ -643,6 +645,7 @@ paths:
       summary: Create or replace the record with this key
       description: A replaced record keeps its first deposit time, and so its expiry time.
       parameters:
+        - {$ref: '#/components/parameters/Recreate'}
         - {$ref: '#/components/parameters/IfMatch'}
         - {$ref: '#/components/parameters/IfNoneMatch'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
@@ -716,7 +719,7 @@ paths:
       tags: [collections]
       operationId: writeRecords
       summary: Apply several writes to one subject atomically
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/Recreate'}, {$ref: '#/components/parameters/IdempotencyKey'}]
       description: |
         The writes apply in order. Either all apply or none does. Give conditions in each write, because the headers `If-Match` and
         `If-None-Match` are refused. A failed condition returns 409 `vault.record.version`, and a malformed list 400 `request.writes`.
@@ -913,6 +916,7 @@ paths:
         same key, so that older data does not recreate an erased subject. If a new agreement comes into force during the import, the import
         stops with 409 `agreement.version.stale`. Send it again.
       parameters:
+        - {$ref: '#/components/parameters/Recreate'}
         - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/References'}
         - {$ref: '#/components/parameters/ErasedReferences'}
@@ -967,6 +971,7 @@ paths:
         CSV cell, removes the value. The retention period restarts for the whole record. Without `Holdfast-Sync`, this operation does not
         change existing records in a collection with a key: it treats such rows as POST does.
       parameters:
+        - {$ref: '#/components/parameters/Recreate'}
         - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/References'}
         - {$ref: '#/components/parameters/ErasedReferences'}
@@ -1185,6 +1190,10 @@ paths:
                     type: object
                     description: Releases before the last restore may be missing. They could reach these foreign `countries`, or with `links` any
                     properties: {at: {type: string, format: date-time}, detail: {type: string}, countries: {type: array, items: {type: string}}, links: {type: boolean}}
+                  waivers:
+                    type: array
+                    description: The waived protections that concern the subject. `means` is in English. Absent if there are none
+                    items: {type: object, properties: {of: {type: string}, for: {type: string}, means: {type: string}, reason: {type: string}}}
                   referenced-in:
                     type: object
                     description: Other subjects' records that name the subject. Absent if there are none
@@ -2048,6 +2057,10 @@ paths:
                         line: {type: integer}
                         old_line: {type: integer}
                   notes: {type: array, items: {type: string}}
+                  preview:
+                    type: object
+                    description: What a signer agrees to, as lines in English under `stored`, `recipients`, `abroad`, `destroyed` and `waivers`
+                    additionalProperties: {type: array, items: {type: string}}
                   converted:
                     type: array
                     description: Present only if the agreement has all required signatures
@@ -2275,8 +2288,8 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Submit a workload's release for approval (parties with a signing key)
       description: |
-        The body is a statement with the predicate `urn:holdfast:workload:1`, which names each container's image and settings. The
-        statement becomes public. The images are not uploaded. The release is then shown, released and withdrawn under
+        The body is a statement with the predicate `urn:holdfast:workload:2`, which names each container's image and a hash of the settings.
+        The statement becomes public, but not the envelope's `settings`. The predicate `urn:holdfast:workload:1` publishes the settings too. The images are not uploaded. The release is then shown, released and withdrawn under
         `/v1/modules/{hash}`, where the hash is the digest of the statement's subject. `holdfast workload submit` sends this request.
 
         For Kubernetes, the predicate is `urn:holdfast:kubernetes-workload:1`, and the body also has the manifests. They do not become
@@ -2439,11 +2452,16 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/GatewayProof'}
         - {name: proposed, in: query, description: 'With `true`, the release may still wait for signatures', schema: {type: boolean}}
-      summary: Get the manifests of a release that is not withdrawn
+      summary: Get the manifests or settings of a release that is not withdrawn
       responses:
         '200':
           description: The document as it was submitted.
-          content: {application/json: {schema: {$ref: '#/components/schemas/Manifests'}}}
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - {$ref: '#/components/schemas/Manifests'}
+                  - {type: object, required: [salt, containers], properties: {salt: {type: string}, containers: {type: array}}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -3052,7 +3070,9 @@ paths:
     post:
       tags: [governing]
       operationId: rotateRootKey
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: Holdfast-Confirm, in: header, description: 'Also destroys the earlier root keys, which earlier backups need', schema: {type: string, const: data-loss}}
       summary: Rotate the root key and rewrap every data key (trustee only)
       responses:
         '200':
@@ -3289,6 +3309,8 @@ paths:
                 properties:
                   erased: {type: string, format: date, description: The day (UTC) on which the vault finished}
                   legal_hold: {type: boolean, description: True if the erasure kept records under a legal hold}
+                  id_refused_until: {type: string, format: date, description: The last day on which a write under the erased id is refused}
+                  unnotified: {type: array, items: {type: string}, description: 'The parties that received the person through a flow without `erase-within`'}
                   recipients:
                     type: array
                     items:
@@ -3630,8 +3652,9 @@ paths:
       tags: [governing]
       operationId: settleRecovery
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Let flows use the people who were not in a recovered backup (trustee only)
+      summary: Accept what a restore has lost, and release data again (trustee only)
       description: |
+        A restored server whose log may lack entries releases nothing.
         If a recovered log has restrictions, objections or erasures that match nobody, flows withhold everybody who is not in the backup
         (`recovery.unsettled`). `recovery.entries` in the status lists those requests. Repeat them first. The decision is logged as `recovery.settled`.
       responses:
@@ -4159,7 +4182,8 @@ components:
       schema: {type: string}
     index: {name: index, in: path, required: true, description: The zero-based index of a log entry (its receipt number)., schema: {type: integer, minimum: 0}, example: 41}
     IfMatch: {name: If-Match, in: header, description: 'Proceed only if the record has this version, or one of a list of versions. With `*`, proceed only if a record exists.', schema: {type: string}, example: '"12"'}
-    IfHeld: {name: If-Match, in: header, description: 'Accepts only `*`. Proceed only for subjects who have stored data, so that a late event does not recreate an erased subject.', schema: {type: string, const: '*'}}
+    Recreate: {name: Holdfast-Recreate, in: header, description: 'Lets a sign-up use the id of an erased subject, which otherwise gets 409 `subject.erased`. The use is logged.', schema: {type: string, const: 'true'}}
+    IfHeld: {name: If-Match, in: header, description: 'Accepts only `*`. Proceed only for subjects who have stored data, so that a late event creates nobody.', schema: {type: string, const: '*'}}
     IfNoneMatch: {name: If-None-Match, in: header, description: Accepts only `*`. Proceed only if no record exists., schema: {type: string, const: '*'}}
     IdempotencyKey:
       name: Idempotency-Key
@@ -4261,7 +4285,7 @@ components:
       description: One effect of an agreement on the stored data
       required: [kind, name, count, held, destroys, text]
       properties:
-        kind: {enum: [expired, orphaned, removed, replaced, hidden, tokens, unfindable, shared, truncated]}
+        kind: {enum: [expired, orphaned, removed, snapshots, replaced, hidden, tokens, unfindable, shared, truncated]}
         name: {type: string, description: 'A collection, or a field such as `profile.email`'}
         count: {type: integer, description: 'The number of records, values or people affected'}
         held: {type: integer, description: The total number stored}
@@ -4341,6 +4365,7 @@ components:
       properties:
         payloadType: {const: application/vnd.in-toto+json}
         payload: {type: string, contentEncoding: base64}
+        settings: {type: string, description: 'The salted JSON document with a workload''s containers, whose SHA-256 is in the statement. Only signers and reviewers get it'}
         signatures:
           type: array
           items: {type: object, required: [keyid, sig], properties: {keyid: {type: string}, sig: {type: string, contentEncoding: base64}}}
@@ -4380,6 +4405,7 @@ components:
             signed_by: {type: array, items: {type: string}}
             needs: {type: string, description: The signatures that a release requires}
             to_be_shown_to: {type: array, items: {type: string}}
+            settings_in_force: {type: string, description: 'As `settings` in the envelope, for the workload''s last release'}
             envelope: {$ref: '#/components/schemas/Envelope'}
             said: {type: object, additionalProperties: true, description: The statement in the envelope}
             manifests: {type: string, description: 'For Kubernetes, a `Manifests` document as JSON text. A recipient gets it only if it must sign or see the release'}

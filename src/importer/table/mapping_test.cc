@@ -325,8 +325,8 @@ TEST_F(Chunks, a_column_settles_what_one_cell_leaves_open) {
   ASSERT_TRUE(read("subject,spent\n1,1.500\n2,1.5\n3,\"1,5\"\n"));
   ASSERT_EQ(chunks_[0].problems.size(), 1u) << "both signs stand before decimals";
   EXPECT_EQ(chunks_[0].problems[0].code, "cli.import.number");
-  EXPECT_EQ(sent("subject,spent\n1,1.500\n2,12.000\n"), "subject,spent\n1,1.500\n2,12.000\n");
-  EXPECT_EQ(read("subject,spent\n1,1.500\n2,12.000\n")->oddities.decimals.at("spent"), 2u);
+  ASSERT_TRUE(read("subject,spent\n1,1.500\n2,12.000\n"));
+  EXPECT_EQ(chunks_[0].problems.size(), 2u) << "these may be thousands";
   MappingOptions options;
   options.writing.decimal = ".";
   EXPECT_EQ(sent("subject,spent\n1,1.500\n2,12.000\n", options), "subject,spent\n1,1.500\n2,12.000\n");
@@ -385,9 +385,33 @@ TEST_F(Chunks, the_end_marker_of_copy_is_no_row) {
 
 TEST_F(Chunks, the_column_settles_the_decimal_sign_of_durations) {
   EXPECT_EQ(sent("subject;watched\n1;1.500\n2;1,5\n"), "subject,watched\n1,1500\n2,1.5\n");
-  const auto read_all = read("subject,watched\n1,1.500\n2,00:00:01.500\n");
-  ASSERT_TRUE(read_all);
-  EXPECT_EQ(read_all->oddities.decimals.at("watched"), 1u);
+  ASSERT_TRUE(read("subject,watched\n1,1.500\n2,00:00:01.500\n"));
+  EXPECT_EQ(chunks_[0].problems.size(), 1u) << "only the clock's decimals are certain";
+}
+
+TEST_F(Chunks, a_repeated_id_with_other_values_needs_last_wins) {
+  const std::string file = "subject,email\n1,a\n1,a\n 1,b\n2,c\n";
+  ASSERT_TRUE(read(file));
+  EXPECT_EQ(chunks_[0].body, "subject,email\n1,a\n1,a\n2,c\n");
+  ASSERT_EQ(chunks_[0].problems.size(), 1u);
+  EXPECT_EQ(chunks_[0].problems[0].code, "cli.import.repeated");
+  MappingOptions options;
+  options.last_wins = true;
+  EXPECT_EQ(sent(file, options), "subject,email\n1,a\n1,a\n1,b\n2,c\n");
+}
+
+TEST_F(Chunks, an_id_that_a_program_has_damaged_needs_literal_ids) {
+  MappingOptions literal;
+  literal.has_literal_ids = true;
+  for (const std::string id : {"1001.0", "\"1,001\"", "123456789012345000"}) {
+    const std::string file = "subject,email\n" + id + ",a\n";
+    ASSERT_TRUE(read(file));
+    ASSERT_EQ(chunks_[0].problems.size(), 1u) << id;
+    EXPECT_EQ(chunks_[0].problems[0].code, "cli.import.rounded");
+    EXPECT_EQ(sent(file, literal), file);
+  }
+  const std::string exact = "subject,email\n123456789012345000,a\n123456789012345678,b\n";
+  EXPECT_EQ(sent(exact), exact) << "one exact number shows that the column was not rounded";
 }
 
 TEST_F(Chunks, a_json_path_through_another_shape_is_a_fault_of_its_row) {

@@ -67,7 +67,7 @@ TEST(BackupState, OnlyATimerThatHasRunCanBeOverdue) {
 
 TEST(BackupState, TheStoreKeepsOnlyTheNewest) {
   const auto store = storage::open_memory();
-  const State state{"series", 1, 2, 3, 4, 5, "records", "keys", "oldest", "failure", {"/a", "/b"}, true};
+  const State state{"series", 1, 2, 3, 4, 5, 6, "records", "keys", "oldest", "failure", {"/a", "/b"}, true};
   ASSERT_TRUE(save_state(*store, State()));
   ASSERT_TRUE(save_state(*store, state));
   EXPECT_TRUE(load_state(*store).value() == state);
