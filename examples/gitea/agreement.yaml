@@ -95,8 +95,8 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
-    # The parties add this once the trustee has created the mirror's account, and knows its id.
-    # staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror, except: [ID]}
+    # The parties add `except: [ID]` once the trustee has created the mirror's account, and knows its id.
+    staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
     ports:
       web:
         port: 3000

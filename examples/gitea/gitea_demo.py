@@ -66,10 +66,8 @@ class Demo:
         self.earlier_traces_of_priya = self.traces_of_priya
 
     def require_tickets(self) -> None:
-        heading("5. The former administrator loses its rights, and gets them back only for the time of a ticket")
+        heading("5. The former administrator has lost its rights, and gets them back only for the time of a ticket")
         self.staff = Staff(self.site, self.priya)
-        self.staff.expect_access(True)
-        self.staff.adopt_term()
         self.staff.expect_access(False)
         with self.staff.ticket("a wave of spam"):
             self.staff.expect_access(True)

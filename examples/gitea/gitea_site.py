@@ -15,7 +15,7 @@ from gitea_people import Account, Person
 WORKLOAD, HOST = "gitea", "gitea.localhost"
 VOLUMES = f"state/workloads/{WORKLOAD}/volumes"
 MIRROR_USER = "holdfast-mirror"
-CREATE_MIRROR_ACCOUNT = (f"gitea admin user create --admin --username {MIRROR_USER} --email mirror@trustee.example --random-password "
+CREATE_MIRROR_ACCOUNT = (f"gitea admin user create --username {MIRROR_USER} --email mirror@trustee.example --random-password "
                          "--must-change-password=false >/dev/null; umask 077; "
                          f"gitea admin user generate-access-token --username {MIRROR_USER} --scopes write:admin --raw >/var/lib/gitea/mirror-token")
 
@@ -23,6 +23,7 @@ CREATE_MIRROR_ACCOUNT = (f"gitea admin user create --admin --username {MIRROR_US
 class Site(AppSite):
     title, workload, health_path = "Gitea", WORKLOAD, "/api/healthz"
     loads = ("database=existing/database.dump", "gitea=existing/gitea", "uploads=existing/uploads", "storage=existing/storage")
+    has_tickets = True  # The agreement has `rights: mirror`.
 
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         super().__init__(binary, folder, cleanup, HERE, {service: IMAGES / service for service in build_images()})
@@ -59,4 +60,18 @@ class Site(AppSite):
     def create_mirror_account(self) -> None:
         """Its password is discarded, and its token stays in Gitea's volume, so nobody sees either."""
         self.deployment.holdfast(*self.exec_words("app", "sh", "-ec", CREATE_MIRROR_ACCOUNT))
-        self.mirror_account = str(json.loads(self.port.fetch(f"/api/v1/users/{MIRROR_USER}")[1])["id"])
+        account = int(json.loads(self.port.fetch(f"/api/v1/users/{MIRROR_USER}")[1])["id"])
+        if self.has_tickets:
+            self.except_from_tickets(account)
+        promotion = f'UPDATE "user" SET is_admin = true WHERE id = {account}'
+        self.deployment.holdfast(*self.exec_words("database", "psql", "-U", "gitea", "-c", promotion))
+
+    def except_from_tickets(self, account: int) -> None:
+        """`holdfast dev` signs and adopts the agreement when it is saved."""
+        def version() -> int:
+            return int(json.loads(self.deployment.holdfast("status", "--as", self.trustee, "--json", shows="nothing"))["version"])
+        before = version()
+        self.edit("agreement.yaml", "rights: mirror}", f"rights: mirror, except: [{account}]}}")
+        print(f"The parties sign a version in which the mirror's account needs no ticket: except: [{account}]")
+        self.wait(lambda: version() > before, "that version")
+        self.wait_for_mirror()

@@ -21,7 +21,7 @@ def credentials(account: Account) -> dict[str, dict[str, str]]:
 
 class Staff(Tickets):
     def __init__(self, site: Site, person: Person) -> None:
-        super().__init__(site, str(site.administrator.call("GET", "/user")["id"]), site.mirror_account)
+        super().__init__(site, str(site.administrator.call("GET", "/user")["id"]))
         self.person, self.name, self.credentials = person, site.administrator.name, credentials(site.administrator)
 
     def can_read(self) -> dict[str, bool]:

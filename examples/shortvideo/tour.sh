@@ -260,6 +260,7 @@ sed -e 's/^version: 3/version: 4/' -e '/^witnesses:/,/^$/d' -e '/witnessed: true
 adopt copy --offline --dir copy/hf
 start copy copy/hf/ready.json copy/server.log holdfast serve --dir copy/hf >/dev/null
 copy_url=$(jq -r .url copy/hf/ready.json)
+try holdfast store settle --as oracle --dir copy/hf >/dev/null
 call app-us "$copy_url/v1/flows/account/subjects/$other"
 expect '.profile | has("email")' "$answer"
 call app-us "$copy_url/v1/flows/account/subjects/$subject"

@@ -144,7 +144,8 @@ serve newco
 wait "${pid[app]}" || fail "$(<app.log)"
 cat app.out
 enrol_keyholders newco --successor
-note 'newco confirms, and oracle destroys its keys.'
+note 'newco takes a backup and confirms, and oracle destroys its keys.'
+show holdfast backup --rotate --dir newco
 show holdfast takeover v2.signed "${old[@]}" --confirm --dir newco
 [[ ! -e oracle/keys/root.keys && ! -e oracle/keys/log.key ]] || fail 'oracle still has its keys'
 show holdfast key rotate-root --dir newco

@@ -93,8 +93,7 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {every: 1d, keep: 7d}                                  # for backups, keyholders and a successor
-    # The parties add this once the mirror has listed who will lose their rights.
-    # staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
+    staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
     ports:
       web:
         port: 8080

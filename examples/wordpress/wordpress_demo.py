@@ -61,10 +61,8 @@ class Demo:
         print(f"The account {keeper.name} {'reads' if has_access else 'is refused'} priya's address.")
 
     def require_tickets(self) -> None:
-        heading("5. The former administrator loses its rights, and gets them back only for the time of a ticket")
+        heading("5. The former administrator has lost its rights, and gets them back only for the time of a ticket")
         tickets = Tickets(self.site, str(self.site.administrator.call("GET", "/users/me")["id"]))
-        self.expect_access(True)
-        tickets.adopt_term()
         self.expect_access(False)
         with tickets.ticket("a wave of spam"):
             self.expect_access(True)

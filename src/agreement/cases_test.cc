@@ -124,6 +124,7 @@ TEST(AgreementCases, CoverEverySlug) {
                                         "agreement.name.other",
                                         "agreement.version.stale",
                                         "agreement.quorum",
+                                        "agreement.undecided",
                                         "agreement.module.quorum",
                                         "agreement.module.undeclared",
                                         "agreement.text.large",

@@ -100,6 +100,8 @@ TEST_F(Keys, EachStepOfARotationSurvivesARestart) {
   EXPECT_EQ(load()->unwrap(before, "context").value(), "old");
   load()->drop_old().value();
   EXPECT_EQ(load()->unwrap(after, "context").value(), "new");
+  EXPECT_EQ(load()->unwrap(before, "context").value(), "old") << "a backup may still need the retired key";
+  load()->destroy_retired(load()->retired_ids().at(0)).value();
   EXPECT_TRUE(vault::is_missing_root_key(load()->unwrap(before, "context").error()));
 }
 

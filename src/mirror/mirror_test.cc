@@ -104,6 +104,16 @@ TEST_F(MirrorDecisions, NoPartOfABurstIsErased) {
   EXPECT_THAT(held(), ElementsAre("b deletions", "c deletions"));
 }
 
+TEST_F(MirrorDecisions, AMajorityOfThePeopleWaitsEvenBelowTheRate) {
+  mapping.erasures_per_hour = 100;
+  for (const std::string_view id : {"x", "y", "z"})
+    state.run("INSERT INTO people (subject, collection, pseudonym) VALUES (?1, ?2, ?1)", {id, tag});
+  delete_in_app({"a", "b", "c"}, now());
+  EXPECT_THAT(held(), ElementsAre()) << "exactly half is no majority";
+  delete_in_app({"d", "e", "f", "g"}, now());
+  EXPECT_THAT(held(), ElementsAre("d deletions", "e deletions", "f deletions", "g deletions"));
+}
+
 TEST_F(MirrorDecisions, DeletionsWaitUntilTheMirrorHasPassedACall) {
   state.run(
       "INSERT INTO people (subject, collection, stage, hold, since) VALUES ('owner', ?, 'requested', 'approved', 1000)",

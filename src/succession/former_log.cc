@@ -5,6 +5,8 @@
 #include <memory>
 #include <vector>
 
+#include "evidence/recovery.h"
+#include "evidence/tiles.h"
 #include "storage/rocksdb/store.h"
 #include "trustee/custody/offline_log.h"
 #include "trustee/state.h"
@@ -18,21 +20,24 @@ constexpr std::uint64_t kEntriesTogether = 4096;
 struct FormerStore {
   std::string folder;
   std::unique_ptr<storage::Store> store;
-  std::unique_ptr<trustee::OfflineLog> log;  ///< borrows `store`
+  std::unique_ptr<evidence::Tail> tail;
+
+  evidence::Tiles tiles() const { return {*store, *tail}; }
 };
 
-Result<FormerStore> open_former_store(const std::string& folder, const std::string& origin) {
+/// Opening its log would take the lease, which is a write.
+Result<FormerStore> open_former_store(const std::string& folder) {
   FormerStore out{folder, nullptr, nullptr};
   HF_TRY(out.store, storage::open_rocksdb(folder, {.read_only = true}));
-  HF_TRY(out.log, trustee::OfflineLog::open(*out.store, origin));
+  HF_TRY(out.tail, evidence::load_tail(*out.store));
   return out;
 }
 
-/// A store that was itself restored, and never started, has lost entries too.
+/// A store that was itself restored, and whose loss nobody has accepted, may lack entries too.
 bool continues(const FormerStore& former, const evidence::Log& own) {
-  const evidence::Log& theirs = former.log->log();
-  if (theirs.size() < own.size() || trustee::is_restored(*former.store).value_or(true)) return false;
-  const auto root = theirs.root(own.size()), own_root = own.root(own.size());
+  if (former.tail->size() < own.size() || trustee::is_log_unconfirmed(*former.store).value_or(true)) return false;
+  const evidence::Tiles tiles = former.tiles();
+  const auto root = evidence::root_of(own.size(), tiles.hashes(own.size())), own_root = own.root(own.size());
   return root && own_root && *root == *own_root;
 }
 
@@ -49,25 +54,25 @@ Result<std::optional<FormerLog>> append_former_log(storage::Store& restored, con
     if (!own) {
       HF_TRY(own, trustee::OfflineLog::open(restored, origin));
     }
-    auto former = open_former_store(each.path(), origin);
+    auto former = open_former_store(each.path());
     if (!former || !continues(*former, own->log())) continue;
-    if (!longest || former->log->log().size() > longest->log->log().size())
+    if (!longest || former->tail->size() > longest->tail->size())
       longest = std::make_unique<FormerStore>(*std::move(former));
   }
   if (!longest) return std::optional<FormerLog>();
-  const evidence::Log& source = longest->log->log();
-  const std::uint64_t before = own->log().size();
+  const evidence::Tiles source = longest->tiles();
+  const std::uint64_t before = own->log().size(), size = longest->tail->size();
   HF_CHECK(trustee::mark_restored(restored, before));
-  for (std::uint64_t next = before; next < source.size(); next = own->log().size()) {
+  for (std::uint64_t next = before; next < size; next = own->log().size()) {
     std::vector<evidence::Entry> entries;
-    HF_CHECK(source.entries(next, std::min(source.size(), next + kEntriesTogether),
+    HF_CHECK(source.visit(next, std::min(size, next + kEntriesTogether),
                             [&](std::uint64_t, ByteView record) -> Result<bool> {
                               HF_TRY(entries.emplace_back(), evidence::Entry::decode(record));
                               return true;
                             }));
     HF_CHECK(own->import_entries(std::move(entries), trustee::documents_in(*longest->store)));
   }
-  return std::optional(FormerLog{longest->folder, source.size() - before});
+  return std::optional(FormerLog{longest->folder, size - before});
 }
 
 }  // namespace holdfast::succession

@@ -153,6 +153,13 @@ class TrusteeTest : public testing::Test {
         vault::Expect::anything(), std::nullopt));
     ASSERT_TRUE(put) << put.error().text();
   }
+  /// Expects the id to be refused until a write asks to recreate it.
+  void sign_up_again(const std::string& subject) {
+    Write sign_up{Write::Op::put, "profile", {}, R"({"zip":"94105"})"};
+    EXPECT_EQ(run(trustee_->writes().write(kApp, subject, {sign_up}, std::nullopt)).error().slug, "subject.erased");
+    sign_up.recreates = true;
+    EXPECT_TRUE(run(trustee_->writes().write(kApp, subject, {sign_up}, std::nullopt)));
+  }
   /// What a start says of `store`.
   Result<void> start_on(storage::Store& store) {
     trustee_.reset();
@@ -799,7 +806,7 @@ TEST_F(TrusteeTest, an_export_tells_all_and_an_erasure_leaves_nothing) {
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "account", "u1")).error().slug, "vault.subject.unknown");
   EXPECT_TRUE(std::holds_alternative<evidence::ErasureAsked>(entry(erased->asked).event));
   EXPECT_TRUE(std::holds_alternative<evidence::ErasureDone>(entry(erased->done).event));
-  deposit("u1");  // whoever comes back is somebody new to the evidence
+  sign_up_again("u1");  // The evidence sees somebody new.
   const auto again = run(trustee_->rights().export_subject(kApp, "u1"));
   EXPECT_NE(json::parse(again->payload).at_pointer("/pseudonym"), told.at_pointer("/pseudonym"));
 }
@@ -829,7 +836,7 @@ TEST_F(TrusteeTest, an_erasure_that_keeps_failing_blocks_no_start_and_is_finishe
   faults_.fail_shreds(false);
   open();
   EXPECT_TRUE(is_done());
-  deposit("u1");
+  sign_up_again("u1");
 }
 
 TEST_F(TrusteeTest, an_erasure_whose_first_write_fails_is_finished_without_a_retry_or_a_restart) {
@@ -853,7 +860,7 @@ TEST_F(TrusteeTest, an_erasure_whose_first_write_fails_is_finished_without_a_ret
   EXPECT_EQ(run(trustee_->rights().erase(kApp, "u1")).error().slug, "vault.subject.unknown");
   EXPECT_TRUE(std::holds_alternative<evidence::ErasureDone>(entry(trustee_->log().size() - 1).event));
   EXPECT_TRUE(run(trustee_->reads().disclose(kApp, "account", "u2")));
-  deposit("u1");
+  sign_up_again("u1");
 }
 
 TEST_F(TrusteeTest, an_export_gives_each_value_as_it_was_deposited_whatever_its_field_became) {
@@ -1299,7 +1306,7 @@ TEST_F(TrusteeTest, rows_that_came_before_an_erasure_do_not_bring_the_subject_ba
   }
   auto anew = begin("k2");
   ASSERT_TRUE(run(anew->write(row("u2", "2"))));
-  EXPECT_EQ(run(anew->finish())->accepted, 1u) << "another request, after the erasure";
+  EXPECT_EQ(run(anew->finish())->rejected, 1u) << "another request, after the erasure";
 }
 
 TEST_F(TrusteeTest, a_row_that_is_sent_again_after_an_erasure_does_not_bring_the_subject_back) {
@@ -1314,7 +1321,7 @@ TEST_F(TrusteeTest, a_row_that_is_sent_again_after_an_erasure_does_not_bring_the
   EXPECT_EQ(append("other", "k").error().slug, "idempotency.reused");
   ASSERT_TRUE(run(trustee_->rights().erase(kApp, "u1")));
   EXPECT_EQ(append("v", "k").error().slug, "idempotency.erased");
-  EXPECT_TRUE(append("v", "k2"));
+  EXPECT_EQ(append("v", "k2").error().slug, "subject.erased");
 }
 
 TEST_F(TrusteeTest, a_damaged_agreement_keeps_the_server_from_starting) {

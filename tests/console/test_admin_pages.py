@@ -31,6 +31,8 @@ STAFF = """      desk: {port: 8000, to: staff, limit: 100MiB per address and hou
 
 def terms(section):
     def edit(text):
+        if "staff:" not in section:  # The waiver gives the operator all data, which the prohibitions forbid.
+            text = re.sub(r"(?s)prohibitions:.*?(?=changes:)", "", text).replace("waivers: [", "waivers: [{of: staff, reason: Not yet.}, ")
         text = with_workload(text, section).replace("\nparties:\n", "\nparties:\n  support-ie: {role: recipient, country: IE}\n", 1)
         return text.replace("served-by: [app-us, oracle]", "served-by: [app-us, oracle], mirrored-by: {party: app-us, erase-within: 1d}")
     return edit

@@ -25,7 +25,7 @@ def with_categorised_ids_and_blocks(text):
     from: [app-us]
     key: id
     keep: 5y
-    fields: {blocked: {type: subject, category: user.content.private, sees: all, on-erasure: remove}}
+    fields: {blocked: {sees: all, type: subject, category: user.content.private, on-erasure: remove}}
     withhold: {fields: [subject, id, blocked], from: [blocked], reason: Blocks are private.}
 """
     assert "served-by:" in text

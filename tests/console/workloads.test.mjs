@@ -37,7 +37,7 @@ check("the public sees connections abroad and what the assurances rest on, but n
 check("a person sees who may have received their data", { as: "subject:u-1" }, async (page) => {
   const cards = page.getByRole("region", { name: "Who may have received your data" }).locator(".card");
   await cards.getByText("Ireland, abroad").waitFor();
-  assert.deepEqual(await cards.getByRole("heading").allTextContents(), ["mailer", "payments"]);
+  assert.deepEqual(await cards.getByRole("heading").allTextContents(), ["mailer", "payments", "oracle"]);
   assert.match(await page.locator(".transfers").innerText(), /Unrecorded access is or was possible from: .*Ireland/);
   await showAll(page);
   await showsWholeExport(page);

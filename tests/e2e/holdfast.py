@@ -23,6 +23,7 @@ BINARY = pathlib.Path(os.environ.get("HOLDFAST_BINARY", ROOT / "build/quick/bin/
 SHARED = pathlib.Path(os.environ.get("HOLDFAST_SHARED_DATA", ROOT.parent / "shared" / "data"))
 SIGNERS = ("bytedance", "oracle", "treasury")
 TRUST_DOMAIN = "holdfast.example"
+RECREATE = {"Holdfast-Recreate": "true"}
 NO_ADMINISTRATORS = "    staff: {to: [oracle], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}\n"
 HANG_SECONDS = 300  # what takes longer hangs, on a slow disk and a busy machine too
 RESETS = (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError)  # OpenSSL can report a reset as its own error.
@@ -153,8 +154,8 @@ class Holdfast:
             note_keys.add_signature(out, self.folder / f"{signer}.key")
         return out
 
-    def adopt(self, version=1, **options):
-        return run("agreement", "adopt", self.signed(version, **options), "--dir", self.dir, "--as", "oracle")
+    def adopt(self, version=1, *words, **options):
+        return run("agreement", "adopt", self.signed(version, **options), *words, "--dir", self.dir, "--as", "oracle")
 
     # ---- sealed modules
     def statement(self, module, number=1, name="feed-ranker", signers=("bytedance",)):
@@ -206,6 +207,11 @@ class Holdfast:
         if adopt and not getattr(self, "adopted", False):
             self.adopt()
             self.adopted = True
+        return self
+
+    def settle(self, **options):
+        """Accepts what a restore has lost, so that the server releases data again."""
+        self.cli("store", "settle", profile=self.trustee_name, **options)
         return self
 
     def workers(self):
@@ -281,11 +287,11 @@ class Holdfast:
         parties = [word for name in SIGNERS for word in ("--party", self.folder / f"{name}.vkey")]
         return run("report", self.evidence_url, *parties, *arguments).stdout
 
-    def deposit(self, client, subject, **fields):
+    def deposit(self, client, subject, headers=None, **fields):
         record = {"name": "Zoë 東", "email": f"{subject}@example.org", "zip": "94105", "birthdate": "1990-04-01",
                   "language": "en", **fields}
         return client.call("PUT", f"/v1/collections/profile/subjects/{subject}", json.dumps(record),
-                           {"Content-Type": "application/json"})
+                           {"Content-Type": "application/json", **(headers or {})})
 
 
 def bring_in(client, collection, rows):

@@ -24,7 +24,7 @@ COLLECTIONS = """collections:
     key: id
     keep: 5y
     fields:
-      sender: {type: subject, category: user.content.private, sees: all, on-erasure: remove}
+      sender: {sees: all, type: subject, category: user.content.private, on-erasure: remove}
       attachment: {type: file, category: user.content.private}
   complaints:
     from: [app-us]

@@ -57,11 +57,11 @@ COLLECTIONS = """
     fields:
       email: {type: text, category: user.contact.email}
       about: {type: text, category: user.content.public}
-      friend: {type: subject, category: user.social, sees: all, on-erasure: blank}
+      friend: {sees: all, type: subject, category: user.social, on-erasure: blank}
     find-by: {email: {as: email, unique: true}}
   orders: {from: [app-us], key: id, keep: 5y, fields: {at: {type: time, category: user.content.public}}}
   lines: {from: [app-us], key: id, keep: 5y, fields: {amount: {type: integer, category: user.content.public}}}
-  follows: {from: [app-us], key: id, keep: 5y, fields: {followed: {type: subject, category: user.social, sees: all, on-erasure: remove}}}
+  follows: {from: [app-us], key: id, keep: 5y, fields: {followed: {sees: all, type: subject, category: user.social, on-erasure: remove}}}
 flows:
   shop:
     to: app-us
@@ -207,6 +207,8 @@ class Shop(Mirror):
         if log:
             run("store", "mark-restored", "--dir", self.server.dir, "--log", log)
         self.server.start()
+        if not log:
+            self.server.settle()
 
     def remove(self):
         self.kill()

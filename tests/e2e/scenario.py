@@ -76,4 +76,4 @@ class Scenario(Holdfast):
         self.stop()
         shutil.rmtree(self.dir / "data")
         run("restore", records, "--keys", f"{keys or records}-keys", "--to", self.dir / "data")
-        self.start()
+        self.start().settle()

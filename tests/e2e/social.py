@@ -2,7 +2,7 @@
 import json
 import urllib.parse
 
-from holdfast import Holdfast
+from holdfast import RECREATE, Holdfast
 
 COLLECTIONS = """collections:
   members:
@@ -35,7 +35,7 @@ COLLECTIONS = """collections:
     fields:
       video: {type: text, category: user.content.public}
       text: {type: text, category: user.content.public}
-      reply-to: {type: subject, category: user.content.public, sees: all, on-erasure: blank}
+      reply-to: {sees: all, type: subject, category: user.content.public, on-erasure: blank}
     indexes:
       by-video: {by: [video], order: both}
   follows:
@@ -43,7 +43,7 @@ COLLECTIONS = """collections:
     key: id
     keep: 5y
     fields:
-      followed: {type: subject, category: user.content.public, sees: all, on-erasure: remove}
+      followed: {sees: all, type: subject, category: user.content.public, on-erasure: remove}
     indexes:
       followers: {by: [followed]}
       pair: {by: [subject, followed], unique: true}
@@ -52,7 +52,7 @@ COLLECTIONS = """collections:
     key: id
     keep: 5y
     fields:
-      sender: {type: subject, category: user.content.private, sees: all, on-erasure: remove}
+      sender: {sees: all, type: subject, category: user.content.private, on-erasure: remove}
       text: {type: text, category: user.content.private}
       read: {type: boolean, category: user.content.private}
     withhold: {fields: [read], from: [sender], reason: Only the recipient sees what they have read.}
@@ -75,7 +75,7 @@ COLLECTIONS = """collections:
     fields:
       hash: {type: text, category: user.authorization.password}
       visits: {type: integer, category: user.account}
-      invited-by: {type: subject, category: user.account, sees: all, on-erasure: blank}
+      invited-by: {sees: all, type: subject, category: user.account, on-erasure: blank}
     withhold: [{fields: [hash], reason: A copy of it would endanger your account.}]
 """
 FLOWS = """flows:
@@ -143,7 +143,7 @@ class App:
 
     def join(self, *subjects):
         for subject in subjects:
-            self.call("PUT", f"/v1/collections/members/subjects/{quoted(subject)}", {"name": subject})
+            self.call("PUT", f"/v1/collections/members/subjects/{quoted(subject)}", {"name": subject}, RECREATE)
 
     def row(self, method, collection, subject, key, fields=None, **options):
         return self.call(method, f"/v1/collections/{collection}/subjects/{quoted(subject)}/records/{quoted(key)}", fields, **options)

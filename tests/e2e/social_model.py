@@ -287,4 +287,7 @@ class Circle:
 
 
 def caller(client: Any) -> Call:
-    return lambda method, path, body: client.call(method, path, body, {"Content-Type": "application/json"})
+    """A person who joins may have an erased person's id."""
+    def headers(path: str) -> dict[str, str]:
+        return {"Content-Type": "application/json", **({"Holdfast-Recreate": "true"} if "/collections/members/" in path else {})}
+    return lambda method, path, body: client.call(method, path, body, headers(path))

@@ -30,7 +30,7 @@ TERMS = """
       score: {type: float, category: user.sensor}
       at: <time>
       day: <date>
-      guest: {type: subject, category: user.social, sees: all, on-erasure: remove}
+      guest: {sees: all, type: subject, category: user.social, on-erasure: remove}
       video: <file>
       poster: <file>
       stream: {type: file, set: true, category: user.content.public}

@@ -212,6 +212,7 @@ class Chain:
                 raise
             e2e.run("repair", "--dir", self.server.dir, "--yes")
             self.server.start()
+            self.server.settle(check=False)  # Only a repair that drops log entries leaves something to settle.
             self.outcomes["repaired, as told"] += 1
 
     def judge(self):

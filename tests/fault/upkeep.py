@@ -89,7 +89,7 @@ class Upkeep(threading.Thread):
         """Restored elsewhere it serves what was acknowledged before it was asked for, and its log is one with this."""
         try:
             run("restore", other.folder / "records", "--keys", other.folder / "keys", "--to", other.dir / "data")
-            super(type(other), other).start(adopt=False)  # without the library that fails
+            super(type(other), other).start(adopt=False).settle()  # without the library that fails
             ours, theirs = judge.read_log(self.server, self.memory), judge.read_log(other, judge.Memory())
             if len(theirs) <= receipt or theirs[:receipt + 1] != ours[:receipt + 1]:
                 self.memory.wrong(f"the log of a backup, {len(theirs)} entries, is not this one up to {receipt}")

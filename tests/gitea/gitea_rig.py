@@ -35,6 +35,7 @@ class GiteaTrustee(Incumbent):
     def __init__(self, folder, **options):
         self.template = folder / "agreement.yaml.in"
         text = (HERE / "agreement.yaml").read_text().replace("\nversion: 1\n", '\nversion: @version@\nlog: "@log.vkey@"\n')
+        text = text.replace("rights: mirror}", "rights: none}")  # Only test_staff.py is about tickets.
         self.template.write_text(re.sub(r"^  (bytedance|oracle|treasury): +\{", r'  \1: {key: "@\1.vkey@", ', text, flags=re.M))
         super().__init__(folder, witnesses=["notary"], **options)
         config = self.dir / "holdfast.yaml"
@@ -46,7 +47,7 @@ class Service:
 
     def __init__(self, trustee, cleanup, options=()):
         self.trustee, self.site = trustee, Site(pathlib.Path(BINARY).resolve(), trustee.folder, cleanup)
-        self.site.deployment.keys = "."
+        self.site.deployment.keys, self.site.has_tickets = ".", False
         self.people = self.site.use_former_host("mira", "noah", "priya")
         self.site.start_with_existing_data(*options)
         self.people[0].visit(self.people[2])

@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -27,6 +28,12 @@ NO_CHECK_TIME = 0x200000  # OpenSSL's X509_V_FLAG_NO_CHECK_TIME, which Python do
 
 def is_of_ceph(archive):
     return "-ceph-" in archive.name
+
+
+def decided(text):
+    """An earlier release's agreement, with what its next version must state."""
+    text = re.sub(r"(type: subject, [^}]*on-erasure: (remove|blank))}", r"\1, sees: all}", text)
+    return text + "waivers: [{of: auditors, reason: As before.}, {of: erase-within, reason: As before.}]\n"
 
 
 def set_clock(monkeypatch, folder, seconds):

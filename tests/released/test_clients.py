@@ -40,7 +40,8 @@ def server(installed, tmp_path):
     one.template = stored.Stored.template
     one.start(adopt=False)
     try:
-        one.adopt(edit=since_c2018bee.agreement if is_since_c2018bee(installed) else since_9bc4785.agreement)
+        edit = since_c2018bee.agreement if is_since_c2018bee(installed) else since_9bc4785.agreement
+        one.adopt(edit=lambda text: stored.decided(edit(text)))
         yield one
     finally:
         one.stop()

@@ -1,5 +1,6 @@
 """What users stored with an earlier release: today's program opens it whole, and goes on with it."""
 import json
+import os
 
 import pytest
 
@@ -10,7 +11,7 @@ import since_c2018bee
 import workload_api
 from cluster import Cluster
 from custody.rig import Trustee
-from holdfast import BINARY, SIGNERS, disclose
+from holdfast import BINARY, SIGNERS, disclose, run
 from media import Media
 from since_9bc4785 import find, send
 
@@ -145,7 +146,8 @@ def test_it_is_written_to_and_opens_again(one):
     assert app.call("DELETE", f"/v1/subjects/{one.told['restricted']}/restriction").status in (200, 204)
     assert disclose(app, "account", one.told["restricted"]).json()["profile"]["email"]
     one.cli("erase", "p07", "--yes")
-    one.adopt(3, edit=one.edit)
+    assert "to decide" in run("doctor", "--dir", one.dir, check=False, env=os.environ | one.environment).stdout
+    one.adopt(3, edit=lambda text: stored.decided(one.edit(text)))
     one.stop()
     one.start()
     app = one.client("app-us")

@@ -234,7 +234,7 @@ def test_a_writer_keeps_the_order_and_holds_its_caller_back(hf):
     visit, missing = {"op": "increment", "collection": "login", "fields": {"visits": 1}}, {"op": "remove", "collection": "posts", "key": "none"}
     written = hf.write_many([*([person, visit] for person in people * 100), [people[0], missing], [people[0], None], [people[0], visit]])
     assert written["outcomes"][:-3] == [[person, "replaced" if turn else "created"] for turn in range(100) for person in people]
-    assert [outcome for _, outcome in written["outcomes"][-3:]] == ["vault.record.unknown", "erased", "created"]
+    assert [outcome for _, outcome in written["outcomes"][-3:]] == ["vault.record.unknown", "erased", "subject.erased"]
     assert written["ahead"] <= 2 * 2048 and (written["failure"], written["unconfirmed"]) == (None, 0)
     assert hf.write_many([[people[1], missing], [people[1], visit]], listens=False)["failure"] == "vault.record.unknown"
     assert [hf.get("social", person)["data"]["login"]["visits"] for person in people[:3]] == [1, 101, 100]

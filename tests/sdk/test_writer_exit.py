@@ -38,13 +38,13 @@ def check(installed, server, language, script, report, status, **settings):
 
 @pytest.mark.parametrize("language, script, report, status", [
     ("python", "good()", None, 0),
-    ("python", "good(); bad(); bad()", "2 rejected (vault.record.unknown)", 0),
-    ("python", "good(); bad(); handle(); bad(); sys.exit(3)", REJECTED, 3),
+    ("python", "good(); bad(); bad()", "2 rejected (vault.record.unknown)", 1),
+    ("python", "good(); bad(); handle(); bad(); sys.exit(0)", REJECTED, 1),
     ("python", "atexit.register(handle); bad()", None, 0),
     ("python", "writer = hf.writer(print); bad()", None, 0),
-    ("python", "writer = hf.writer(lambda _: 1 / 0); good()", "1 unconfirmed (ZeroDivisionError)", 0),
-    ("python", "good(); bad()\nwhile writer.unconfirmed: os.sched_yield()\ndel writer; gc.collect()", REJECTED, 0),
-    ("python", "good(); bad()\nwhile writer.unconfirmed: os.sched_yield()\nif os.fork(): os.wait()", REJECTED, 0),
+    ("python", "writer = hf.writer(lambda _: 1 / 0); good()", "1 unconfirmed (ZeroDivisionError)", 1),
+    ("python", "good(); bad()\nwhile writer.unconfirmed: os.sched_yield()\ndel writer; gc.collect()", REJECTED, 1),
+    ("python", "good(); bad()\nwhile writer.unconfirmed: os.sched_yield()\nif os.fork(): os.wait()", REJECTED, 1),
     ("python", "multiprocessing.get_context('fork').Process(target=lambda: (good(), bad())).start()", REJECTED, 0),
     ("typescript", "good()", None, 0),
     ("typescript", "good(); bad(); bad()", "2 rejected (vault.record.unknown)", 1),
@@ -56,9 +56,9 @@ def test_only_errors_that_the_script_has_not_seen_are_reported(installed, server
     check(installed, server, language, script, report, status)
 
 
-@pytest.mark.parametrize("language, status", [("python", 0), ("typescript", 1)])
-def test_a_failed_batch_is_reported_unless_a_call_raised_its_error(installed, server, language, status):
+@pytest.mark.parametrize("language", ["python", "typescript"])
+def test_a_failed_batch_is_reported_unless_a_call_raised_its_error(installed, server, language):
     with contextlib.closing(Scripted(server.dir)) as mock:
         mock.answers = [(500, {"Content-Type": "application/problem+json"}, {"status": 500, "code": "internal", "detail": "broken"})] * 2
-        check(installed, server, language, "good()", "1 unconfirmed (internal)", status, HOLDFAST_SERVER=mock.url)
+        check(installed, server, language, "good()", "1 unconfirmed (internal)", 1, HOLDFAST_SERVER=mock.url)
         check(installed, server, language, "good(); handle()", None, 0, HOLDFAST_SERVER=mock.url)

@@ -1,5 +1,5 @@
 // The protections that the parties have waived (src/agreement/sections/waivers.cc).
-import type { Plan } from "./plan";
+import type { Party } from "./party";
 import { hasUncountedAdministrators, type Workload } from "./workloads";
 import { listAt, type Node, textAt } from "./yaml";
 
@@ -20,7 +20,10 @@ export const readWaivers = (root: Node): Waiver[] =>
   }));
 
 /** A waiver of `staff` counts as a channel to each operator. */
-export function administratorsOf({ waivers, parties }: Plan, workload: Workload): { party: string; line: number }[] {
+export function administratorsOf(
+  { waivers, parties }: { waivers: Waiver[]; parties: Party[] },
+  workload: Workload,
+): { party: string; line: number }[] {
   const waiver = waivers.find(({ of, targets }) => of === "staff" && (targets.length === 0 || targets.includes(workload.name)));
   if (!waiver || !hasUncountedAdministrators(workload)) return [];
   return parties.filter(({ role }) => role === "operator").map(({ name }) => ({ party: name, line: waiver.line }));

@@ -20,5 +20,5 @@ export const preview = {
   abroad: "What goes abroad",
   destroyed: "What its adoption destroys",
   waivers: "Protections that it waives",
-  nothing: "Nothing.",
+  nothing: "This version lists none.",
 };

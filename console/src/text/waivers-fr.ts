@@ -21,5 +21,5 @@ export const preview: typeof english.preview = {
   abroad: "Ce qui part à l’étranger",
   destroyed: "Ce que son adoption détruit",
   waivers: "Protections auxquelles elle renonce",
-  nothing: "Rien.",
+  nothing: "Cette version n’en prévoit pas.",
 };

@@ -155,7 +155,8 @@ Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_v
   const std::vector<Finding> open = is_exempt ? next.blanks : list_undecided(next, packs);
   if (open.empty()) return {};
   std::string what = open.front().message;
-  for (std::size_t i = 1; i < open.size() && i < kShown; ++i) what += "\n" + open[i].text();
+  for (std::size_t i = 1; i < open.size() && i < kShown; ++i)
+    what += fmt::format("\n{}:{}: {}", open[i].line, open[i].column, open[i].message);
   if (open.size() > kShown) what += fmt::format("\nand {} more, which 'holdfast agreement check' lists", open.size() - kShown);
   return fail(Code::invalid, "agreement.undecided", fmt::format("{}:{}", open.front().line, open.front().column),
               std::move(what));

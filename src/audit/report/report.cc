@@ -50,7 +50,7 @@ Result<Report> make(Options options) {
   Report report;
   report.period = options.period;
   Counter counter(options, report);
-  options.verify.state_file.clear();  // or what it has seen would not be counted
+  if (options.verify.resumes) options.verify.state_file.clear();  // Entries that it skipped would not be counted.
   options.verify.listener = &counter;
   HF_TRY(verify::Report evidence, verify::verify(options.verify));
   if (evidence.verdict == verify::Verdict::inconsistent) report = Report{};

@@ -89,6 +89,7 @@ class LogBuilder {
            "\nprohibitions:\n  - {bulk: user.contact, to: {country: CN}, at-most: " +
            std::to_string(bulk) +
            " subjects per 2 days}\n"
+           "waivers: [{of: auditors, reason: Test data.}, {of: erase-within, reason: Test data.}]\n"
            "changes:\n  agreement: {signed-by: [operator, trustee, overseer]}\n"
            "  module: {signed-by: [operator, overseer], seen-by: [overseer]}\n";
   }

@@ -86,7 +86,7 @@ TEST(Values, numbers_are_read_where_they_mean_one_thing) {
   for (const auto& [cell, by_commas, by_others, as_german, as_english] :
        std::initializer_list<std::array<std::string, 5>>{
            {"-12.50", "-12.50", "-12.50", unsure, "-12.50"},
-           {"1.234", "1.234", unsure, "1234", "1.234"},
+           {"1.234", unsure, unsure, "1234", "1.234"},
            {"1,234", unsure, unsure, "1.234", "1234"},
            {"0,5", unsure, "0.5", "0.5", unsure},
            {"1234,56", unsure, "1234.56", "1234.56", unsure},

@@ -154,6 +154,7 @@ const std::vector<Event>& one_of_each() {
       WorkloadRestored{"web", 90, 80},
       EscrowRehearsed{kDigest, 77, "passed"},
       RecoverySettled{},
+      SubjectsRecreated{.collection = "profile", .subjects = 2},
       SignInMailed{kSubject, "mailer"},
       WorkloadRestored{"web", 90, 80, true},
       WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}},

@@ -19,6 +19,14 @@ TEST(MysqlUrl, HasItsPartsAndShowsNoPassword) {
   EXPECT_EQ(parse_url("mysql://db/shop?ssl-mode=REQUIRED")->without_password(), "mysql://db/shop?ssl-mode=required");
 }
 
+TEST(MysqlUrl, AnotherHostIsVerifiedByDefault) {
+  for (const char* const text : {"mysql://db/shop", "mysql://192.0.2.1/shop", "mysql://localhost.example/shop"})
+    EXPECT_EQ(parse_url(text)->tls, TlsMode::verified) << text;
+  for (const char* const text : {"mysql://localhost/shop", "mysql://[::1]/shop", "mysql://db/shop?socket=/run/s"})
+    EXPECT_EQ(parse_url(text)->tls, TlsMode::preferred) << text;
+  EXPECT_EQ(parse_url("mysql://db/shop?ssl-mode=preferred")->without_password(), "mysql://db/shop?ssl-mode=preferred");
+}
+
 TEST(MysqlUrl, AMalformedOneIsNotRepeated) {
   for (const char* const text :
        {"mysql://u:s3cret/x@db/shop", "mysql://u:12/s3cret@db", "mysql://u:s3@cret@db/shop", "mysql://u:s3cret/shop",

@@ -40,6 +40,12 @@ agreement::Collection profile() {
 
 TableRow row_of(std::vector<std::string> cells) { return {0, std::move(cells), {}}; }
 
+MappingOptions with_literal_ids() {
+  MappingOptions out;
+  out.has_literal_ids = true;
+  return out;
+}
+
 std::string mapped(const std::vector<std::string>& header, const std::vector<std::string>& cells,
                    const MappingOptions& options) {
   auto mapper = RowMapper::create(profile(), header, options);
@@ -111,7 +117,7 @@ TEST(RowMapper, what_is_most_likely_wrong_is_counted_and_not_mended) {
   }
   auto collection = profile();
   collection.fields[1].category = "user.demographic.date_of_birth";
-  auto mapper = RowMapper::create(collection, {"subject", "email", "birthdate"}, {});
+  auto mapper = RowMapper::create(collection, {"subject", "email", "birthdate"}, with_literal_ids());
   std::string out;
   const auto append = [&](std::vector<std::string> cells) { EXPECT_TRUE(mapper->append(row_of(cells), out).empty()); };
   append({"1.0", "5.54563E+15", "2999-01-01"});
@@ -129,7 +135,7 @@ TEST(RowMapper, numbers_that_a_spreadsheet_damaged_are_told_by_their_column) {
   auto collection = profile();
   collection.fields[0].category = "user.contact.address.postal_code";
   const auto forms = [&](const std::vector<std::array<std::string, 2>>& rows, const char* column) {
-    auto mapper = RowMapper::create(collection, {"subject", "email"}, {});
+    auto mapper = RowMapper::create(collection, {"subject", "email"}, with_literal_ids());
     std::string out;
     for (const auto& row : rows) EXPECT_TRUE(mapper->append(row_of({row[0], row[1]}), out).empty());
     return mapper->oddities().numbers.at(column);
@@ -390,7 +396,7 @@ TEST_F(Chunks, the_column_settles_the_decimal_sign_of_durations) {
 }
 
 TEST_F(Chunks, a_repeated_id_with_other_values_needs_last_wins) {
-  const std::string file = "subject,email\n1,a\n1,a\n 1,b\n2,c\n";
+  const std::string file = "subject,email\n1,a\n1,a\n1,b\n2,c\n";
   ASSERT_TRUE(read(file));
   EXPECT_EQ(chunks_[0].body, "subject,email\n1,a\n1,a\n2,c\n");
   ASSERT_EQ(chunks_[0].problems.size(), 1u);
@@ -401,14 +407,12 @@ TEST_F(Chunks, a_repeated_id_with_other_values_needs_last_wins) {
 }
 
 TEST_F(Chunks, an_id_that_a_program_has_damaged_needs_literal_ids) {
-  MappingOptions literal;
-  literal.has_literal_ids = true;
   for (const std::string id : {"1001.0", "\"1,001\"", "123456789012345000"}) {
     const std::string file = "subject,email\n" + id + ",a\n";
     ASSERT_TRUE(read(file));
     ASSERT_EQ(chunks_[0].problems.size(), 1u) << id;
     EXPECT_EQ(chunks_[0].problems[0].code, "cli.import.rounded");
-    EXPECT_EQ(sent(file, literal), file);
+    EXPECT_EQ(sent(file, with_literal_ids()), file);
   }
   const std::string exact = "subject,email\n123456789012345000,a\n123456789012345678,b\n";
   EXPECT_EQ(sent(exact), exact) << "one exact number shows that the column was not rounded";
@@ -694,8 +698,9 @@ TEST_F(Chunks, what_a_pipe_showed_too_late_is_told) {
   suspects = piped(table("birthdate", "1990-05-04", "1990-13-04"));
   ASSERT_EQ(suspects.size(), 1u);
   EXPECT_EQ(suspects[0].option, "--date-format birthdate=YYYY-D-M");
-  EXPECT_EQ(piped(table("spent", "1.200", "\"1.234,50\"")).at(0).option, "--decimal ,") << "nothing had shown the sign";
-  suspects = piped(table("birthdate", "03/04/1990", "04/25/1990").insert(24, "0,x,25/04/1990\n"));
+  EXPECT_TRUE(piped(table("spent", "1.200", "\"1.234,50\"")).empty());
+  EXPECT_GT(chunks_[0].rejected, 0u) << "nothing had shown the sign";
+  suspects = piped(table("birthdate", "03/04/1990", "04/25/1990").insert(24, "a,x,25/04/1990\n"));
   EXPECT_EQ(suspects.at(0).values, 400u) << "the order that the begin showed is contradicted";
   options.formats.clear();
   options.writing.decimal = ".";
@@ -720,7 +725,7 @@ TEST_F(Chunks, lines_and_notes_of_a_printed_table_are_no_rows) {
 }
 
 TEST_F(Chunks, warnings_are_of_rows_that_are_handed_on) {
-  const auto told = read("subject,email,active\n1,5.5E+15,perhaps\n1-Jan,a,\n\"1,002\",M\uFFFDller,\nM\uFFFD,b,\n");
+  const auto told = read("subject,email,active\n1,5.5E+15,perhaps\n1-Jan,a,\n\"1,002\",M\uFFFDller,\nM\uFFFD,b,\n", with_literal_ids());
   ASSERT_TRUE(told);
   EXPECT_TRUE(told->oddities.damaged.empty());
   EXPECT_EQ(told->oddities.days.at("subject"), 1u);

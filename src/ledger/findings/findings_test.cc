@@ -22,6 +22,7 @@ using ledger::Ledger;
 constexpr const char* kTerms = R"(  site: {role: recipient, country: US}
 subjects: {country: US, served-by: [app], mirrored-by: {party: app, erase-within: 1d}}
 auditors: [treasury]
+waivers: [{of: erase-within, reason: Test data.}]
 collections:
   profile: {from: [app], keep: 5y, fields: {email: {type: text, category: user.contact.email}}}
 flows:
@@ -136,6 +137,16 @@ TEST_F(FindingsTest, ARoutineWeekHasNone) {
   }
   EXPECT_EQ(kinds(), "");
   EXPECT_EQ(kinds(list(outsider, now)), "unknown.private");
+}
+
+TEST_F(FindingsTest, AnUndecidedProtectionLastsUntilAVersionDecides) {
+  const std::string decided = terms;
+  edit("{of: erase-within,", "{of: erase-within, for: desk,");
+  adopt_terms();
+  EXPECT_EQ(kinds(), "agreement.adopted, agreement.undecided");
+  terms = decided;
+  adopt_terms();
+  EXPECT_EQ(kinds().find("undecided"), std::string::npos);
 }
 
 TEST_F(FindingsTest, AnEmergencyIsStillKnownMonthsAfterItsReview) {

@@ -119,9 +119,9 @@ bool People::is_majority_deleted() {
   constexpr const char* kDeleted = "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?";
   constexpr const char* kLiving =
       "SELECT count(*) FROM (SELECT 1 FROM people WHERE stage IS NULL AND collection = ? LIMIT ?)";
-  const auto tables = state_.texts("SELECT DISTINCT collection FROM people WHERE stage = 'deleted' AND hold IS NULL");
-  return std::ranges::any_of(tables, [this](const std::string& table) {
-    const std::int64_t collection = std::stoll(table), deleted = state_.value(kDeleted, {collection}).number;
+  const auto tables = state_.rows("SELECT DISTINCT collection FROM people WHERE stage = 'deleted' AND hold IS NULL");
+  return std::ranges::any_of(tables, [this](const auto& table) {
+    const std::int64_t collection = table[0].number, deleted = state_.value(kDeleted, {collection}).number;
     return deleted >= 3 && deleted > state_.value(kLiving, {collection, deleted}).number;
   });
 }

@@ -186,6 +186,19 @@ TEST(WorkloadStatement, ComesBackAsItWas) {
   EXPECT_EQ(*read, statement);
 }
 
+TEST(WorkloadStatement, PublishesOnlyASaltedHashOfTheSettings) {
+  WorkloadSpec spec = two_containers(), by_another = spec;
+  const std::string settings = hide_settings(spec, "site", SigningKey::generate("one").value());
+  hide_settings(by_another, "site", SigningKey::generate("other").value());
+  EXPECT_NE(spec.settings, by_another.settings);
+  const ModuleStatement whole = workload_statement("site", 3, spec);
+  Envelope envelope{to_json(whole).value(), {}, settings};
+  for (const char* value : {"gunicorn", "live", "/srv"}) EXPECT_EQ(envelope.payload.find(value), std::string::npos);
+  EXPECT_EQ(Envelope::parse(envelope.encode())->statement().value(), whole);
+  envelope.settings.replace(settings.find("live"), 4, "test");
+  EXPECT_FALSE(envelope.statement());
+}
+
 std::string fault_of_changed_workload(std::string_view from, std::string_view to) {
   std::string json = to_json(workload_statement("site", 3, two_containers())).value();
   json.replace(json.find(from), from.size(), to);

@@ -110,9 +110,14 @@ Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed) {
   return is_unconfirmed ? store.put_blobs({&mark, 1}) : store.delete_blobs({&mark.name, 1});
 }
 
+Result<bool> is_log_unconfirmed(const storage::Store& store) {
+  HF_TRY(const auto mark, store.get_blob(kLogUnconfirmed));
+  return mark.has_value();
+}
+
 Result<void> load_log_confirmation(Trustee::Impl& self) {
-  HF_TRY(const auto mark, self.store.get_blob(kLogUnconfirmed));
-  if (!mark) return {};
+  HF_TRY(const bool is_unconfirmed, is_log_unconfirmed(self.store));
+  if (!is_unconfirmed) return {};
   if (!self.state->active() || self.state->ledger([](const ledger::Ledger& l) { return l.custody().checks_rollback; }))
     return set_log_unconfirmed(self.store, false);
   self.is_log_unconfirmed = true;

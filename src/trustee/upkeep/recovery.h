@@ -14,6 +14,7 @@ Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> f
 /// Records whether the log may lack entries from after the backup, such as erasures and suspensions. While it may, the
 /// server releases nothing. Appending a newer copy, a declared gap, the witnesses and `store settle` end that.
 Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed);
+Result<bool> is_log_unconfirmed(const storage::Store& store);
 /// Reads that state at a start. Witnesses have already confirmed the log, if the agreement has them check it.
 Result<void> load_log_confirmation(Trustee::Impl& self);
 /// refused "recovery.unsettled".

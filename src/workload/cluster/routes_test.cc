@@ -112,6 +112,20 @@ TEST(Routes, AnHttpsPortNeedsARouteOrAService) {
               ElementsAre(HasSubstr("rule for a.test")));
 }
 
+TEST(Routes, AnIngressWithAccessControlIsRefused) {
+  const auto is_accepted = [](const char* annotation, const char* value) {
+    ClusterRelease release = with_services(ingress("a", rule("a.example", "/")));
+    object_at(release.objects.back(), "metadata.annotations")[annotation] = value;
+    return check_services(release, {{"front", 3000, {"a.example"}}}).has_value();
+  };
+  EXPECT_FALSE(is_accepted("nginx.ingress.kubernetes.io/auth-type", "basic"));
+  EXPECT_FALSE(is_accepted("nginx.ingress.kubernetes.io/whitelist-source-range", "192.0.2.0/24"));
+  EXPECT_FALSE(is_accepted("traefik.ingress.kubernetes.io/router.middlewares", "default-login@kubernetescrd"));
+  EXPECT_FALSE(is_accepted("nginx.ingress.kubernetes.io/server-snippet", "location /admin { deny all; }"));
+  EXPECT_TRUE(is_accepted("nginx.ingress.kubernetes.io/proxy-body-size", "8m"));
+  EXPECT_TRUE(is_accepted("cert-manager.io/cluster-issuer", "letsencrypt"));
+}
+
 TEST(Routes, APolicyThatAdmitsOnlyPodsIsNamed) {
   const auto warnings = [](const std::string& spec) {
     const std::string pods = "--- {kind: Deployment, spec: {template: {metadata: {labels: {app: api}}}}}\n";

@@ -66,6 +66,17 @@ TEST(StartTls, a_handshake_is_found_only_at_the_start_of_a_line) {
   EXPECT_EQ(StartTlsFinder().find("STARTTLS\r\n\x16\3"), 10U);
 }
 
+TEST(StartTls, only_the_commands_that_lead_to_tls_pass_in_plain_text) {
+  const auto is_refused = [](std::string_view text) {
+    StartTlsFinder finder;
+    for (const char c : text) finder.find({&c, 1});
+    return finder.has_plain_mail();
+  };
+  EXPECT_FALSE(is_refused("EHLO mail.example\r\nnoop\r\n\r\nStartTLS\r\n"));
+  for (const char* command : {"MAIL FROM:<a@example.org>", "auth plain AGEAYg==", " MAIL", "RCPT TO:<>", "BDAT 1"})
+    EXPECT_TRUE(is_refused(std::string("EHLO a\r\n") + command)) << command;
+}
+
 TEST(Dns, only_known_names_get_an_address) {
   const Bytes header = "\x12\x34\1\0\0\1\0\0\0\0\0\1"s;
   const Bytes question = "\4Mail\7example\0\0\1\0\1"s;

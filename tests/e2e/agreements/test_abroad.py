@@ -17,7 +17,8 @@ def agreement(tmp_path, monkeypatch):
 
 
 def draft(options, country="US", source="members.csv"):
-    return run("agreement", "new", source, "--country", country, *options.split()).stdout
+    at_home = [f"--party-country={name}={country}" for name in ("company", "custodian", "auditor") if f"{name}=" not in options]
+    return run("agreement", "new", source, "--country", country, *options.split(), *at_home).stdout
 
 
 def check(*options):

@@ -19,7 +19,8 @@ escrow: {keyholders: [maker, watcher, agent], threshold: 2}
 collections:
   profile: {from: [desk], keep: 5y, fields: {email: {type: text, category: user.contact.email}}}
 flows:
-  account: {to: desk, use: essential.service, gives: {profile: {email: clear}}}
+  account: {to: desk, use: essential.service, gives: {profile: {email: clear}}, erase-within: 30d}
+auditors: [keeper]
 changes:
   agreement: {signed-by: [operator, trustee, overseer]}
   trustee: {signed-by: [operator, overseer]}
@@ -28,7 +29,6 @@ SHARING = DRAFT.replace("country: CH", "country: CH, shares-with: [maker]")
 SUCCESSION = DRAFT.replace("version: 1", "version: 2").replace("keeper", "newco")
 UNSAVED = SHARING + """\
   module: {signed-by: [operator, trustee]}
-auditors: [keeper]
 workloads:
   site:
     runs-as: desk

@@ -27,6 +27,8 @@ rules:
 
 
 def under(text, pack=LAW, name="small-law@1"):
+    if (RULES / f"{name.split('@')[0]}@{int(name.split('@')[1]) + 1}.yaml").exists():
+        text = text.replace("waivers: [", "waivers: [{of: newest-rules, reason: The test is about this version.}, ")
     return text + f"under: [{{rules: {name}, sha256: {hashlib.sha256(pack.encode()).hexdigest()}}}]\n"
 
 
@@ -211,7 +213,7 @@ def test_devices_are_counted_where_the_law_counts_devices(located):
         path = located.folder / "places.csv"
         path.write_text("subject,event,device,spot\n" + "".join(
             f'{subject},{event},{device},"37.77,-122.4{event}"\n' for subject, event, device in rows))
-        located.cli("import", "places", path)
+        located.cli("import", "places", path, "--recreate")
 
     seen(("a", 1, "phone-1"), ("a", 2, "tablet-1"), ("a", 3, "phone-1"), ("b", 1, "phone-2"), ("c", 1, "phone-2"))
     operator = located.client("bytedance")

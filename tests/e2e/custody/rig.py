@@ -82,9 +82,9 @@ class Trustee(Holdfast):
         assert self.process.returncode != 0
         return self.events()
 
-    def adopt(self, version=1, **options):
+    def adopt(self, version=1, *words, **options):
         signed = self.signed(version, **{"signers": (*TRUSTEE_QUORUM, self.name), **options})
-        done = self.cli("agreement", "adopt", signed, profile=self.name)
+        done = self.cli("agreement", "adopt", signed, *words, profile=self.name)
         self.in_force, self.version = signed, version
         return done
 
@@ -187,6 +187,8 @@ class Successor(Trustee):
                 "--server", server or self.old.url, "--cert", f"{own}.crt", "--key", f"{own}.key", "--ca", self.old.dir / "tls/ca.crt"]
 
     def take_over(self, *words, **options):
+        if "--confirm" in words and self.process:
+            run("backup", "--rotate", "--if-due", "--dir", self.dir)
         return run(*self.takeover_words(), *words, **options)
 
     def release(self, copy, holder, earlier=()):

@@ -124,6 +124,7 @@ def test_the_old_server_keeps_its_keys_until_the_successor_confirms(old):
     old.stop()
     assert "cannot resume" in run("agreement", "adopt", old.signed(2), "--offline", "--dir", old.dir, check=False).stderr
     old.start()
+    assert "handover.backup" in run(*new.takeover_words(), "--confirm", check=False).stderr
     new.take_over("--confirm")
     assert not any(has_keys(old)) and "handover.done" in old.events()
     assert_moved(old, new)

@@ -6,7 +6,7 @@ import pytest
 
 from custody.people import audit, export_log, outcome, with_everything
 from custody.rig import Incumbent, error_code
-from holdfast import run
+from holdfast import RECREATE, run
 from social import App
 
 QUEUED = [{"subject": subject, "op": "merge", "collection": "profile", "fields": {"language": "de"}} for subject in ("ana", "ben")]
@@ -16,7 +16,7 @@ REQUESTS = {"erasure": ("DELETE", "/v1/subjects/cem"), "objection": ("PUT", "/v1
 def join(server, *subjects):
     app = App(server)
     for subject in subjects:
-        assert server.deposit(app.client, subject).status == 201
+        assert server.deposit(app.client, subject, RECREATE).status == 201
         app.put("posts", subject, subject, tags=["cats"], created="2026-01-01T00:00:00Z")
     return app
 

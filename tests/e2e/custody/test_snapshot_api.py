@@ -32,7 +32,7 @@ def restore(gateway, records, keys):
     server.stop()
     shutil.rmtree(server.dir / "data")
     run("restore", server.folder / records, "--keys", server.folder / f"{keys}-keys", "--to", server.dir / "data")
-    server.start(adopt=False)
+    server.start(adopt=False).settle()
     gateway.reconnect()
 
 
@@ -65,7 +65,7 @@ def test_intact_pieces_are_reused_and_a_failure_keeps_the_previous_snapshot(gate
 def test_a_snapshot_that_has_ended_is_unreadable_in_backups_of_the_records(gateway):
     server, snapshot = gateway.server, gateway.save(ROWS)
     server.cli("backup", server.folder / "monday", "--keys", server.folder / "monday-keys", profile="oracle")
-    server.adopt(2, edit=lambda text: text.replace(SNAPSHOTS, ""))
+    server.adopt(2, "--yes", edit=lambda text: text.replace(SNAPSHOTS, ""))
     server.wait_for(lambda: not stored_files(server))
     server.cli("backup", server.folder / "friday", "--keys", server.folder / "friday-keys", profile="oracle")
     restore(gateway, "monday", "friday")

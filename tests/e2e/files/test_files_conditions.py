@@ -106,11 +106,11 @@ def test_a_wrong_guess_in_an_upload_is_logged(tmp_path):
     server.stop()
 
 
-def test_only_an_unguarded_and_finished_upload_brings_an_erased_person_back(server, app):
+def test_no_upload_brings_an_erased_person_back_and_only_a_finished_one_creates_a_person(server, app):
     def late_writes():
-        event = app.client.call("POST", "/v1/collections/clips/subjects/gone/records/1", '{"caption": "late"}',
+        event = app.client.call("POST", "/v1/collections/clips/subjects/new/records/1", '{"caption": "late"}',
                                 {"Content-Type": "application/json", "If-Match": "*"})
-        reference = app.client.call("PUT", "/v1/collections/letters/subjects/stays/records/1", '{"sender": "gone"}',
+        reference = app.client.call("PUT", "/v1/collections/letters/subjects/stays/records/1", '{"sender": "new"}',
                                     {"Content-Type": "application/json"})
         return event.status, reference.status
 
@@ -122,15 +122,16 @@ def test_only_an_unguarded_and_finished_upload_brings_an_erased_person_back(serv
     app.upload(AVATAR, "gone", b"abc", headers={"If-Match": "*"}, status=412)
     app.call("GET", "/v1/subjects/gone/export", status=404)
 
-    abandoned = app.create_upload(AVATAR, "gone", 3)
+    assert create(app, "gone", {}).code == "subject.erased"
+    abandoned = app.create_upload(AVATAR, "new", 3)
     assert late_writes() == (412, 409)
     assert app.browser.call("DELETE", abandoned, headers=TUS).status == 204
-    app.call("GET", "/v1/subjects/gone/export", status=404)
+    app.call("GET", "/v1/subjects/new/export", status=404)
 
     before = set(stored_files(server))
-    erased = app.create_upload(AVATAR, "gone", 3)
-    assert "held" not in app.erase("gone")
-    assert app.send(app.create_upload(AVATAR, "gone", 3), 0, b"new").status == 204
+    erased = app.create_upload(AVATAR, "new", 3)
+    assert "held" not in app.erase("new")
+    assert app.send(app.create_upload(AVATAR, "new", 3), 0, b"new").status == 204
     assert app.send(erased, 0, b"old").code == "file.link.ended"
-    assert (app.download(AVATAR, "gone").body, late_writes()) == (b"new", (201, 201))
+    assert (app.download(AVATAR, "new").body, late_writes()) == (b"new", (201, 201))
     server.wait_for(lambda: len(set(stored_files(server)) - before) == 1)

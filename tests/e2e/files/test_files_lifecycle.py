@@ -28,7 +28,7 @@ MORE_FLOWS = """flows:
          for-at-most: 4h, subjects-at-most: 20}
   rescue: {to: app-us, use: essential.service, gives: {members: {avatar: clear}}, links: 15m, limit: 9 subjects per day, by: emergency}
 """
-COPY_TO = "      copy-to: {type: subject, category: user.content.private, sees: all, on-erasure: blank}\n"
+COPY_TO = "      copy-to: {sees: all, type: subject, category: user.content.private, on-erasure: blank}\n"
 
 
 def agreement(text: str) -> str:
@@ -118,7 +118,7 @@ def own_site(tmp_path: pathlib.Path) -> Iterator[Site]:
 Step = Callable[[Site, str], object]
 #: What happens, and what lifts it.
 EVENTS: dict[str, tuple[Step, Step]] = {
-    "erasure": (lambda site, who: site.app.erase(who), lambda site, who: site.app.upload("members.avatar", who, SMALL)),
+    "erasure": (lambda site, who: site.app.erase(who), lambda site, who: site.app.join(who) or site.app.upload("members.avatar", who, SMALL)),
     "restriction": (lambda site, who: site.app.restrict(who), lambda site, who: site.app.restrict(who, on=False)),
     "party-suspension": (lambda site, _: site.order("suspend", "app-us"), lambda site, _: site.order("resume", "app-us")),
     "flow-suspension": (lambda site, _: site.order("suspend", "--flow", "watch"), lambda site, _: site.order("resume", "--flow", "watch")),
@@ -344,7 +344,7 @@ def test_a_restore_has_the_files_of_its_backup_and_ends_all_links(own_site: Site
     site.stop()
     shutil.rmtree(site.dir / "data")
     run("restore", monday, "--keys", f"{tuesday}-keys", "--to", site.dir / "data")
-    site.start()
+    site.start().settle()
     assert site.app.download("members.avatar", "ana").body == SMALL
     site.app.download("members.avatar", "erased-later", status=404)
     site.app.download("clips.video", "ben", "open", status=404)

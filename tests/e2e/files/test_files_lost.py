@@ -76,7 +76,7 @@ def test_lost_and_truncated_files_are_reported_until_the_loss_is_accepted(server
     shutil.rmtree(server.dir / "data")
     restored = run("restore", server.folder / "partial", "--keys", server.folder / "partial-keys", "--to", server.dir / "data", check=False)
     assert reports(restored, "2 of 4")
-    assert Media(server.start()).download("clips.video", "ida", "intact").body == DATA
+    assert Media(server.start().settle()).download("clips.video", "ida", "intact").body == DATA
     server.stop()
 
     trial = run("repair", "--dir", server.dir, check=False)

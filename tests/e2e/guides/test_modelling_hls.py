@@ -63,6 +63,7 @@ def test_one_link_plays_the_video_until_it_ends(tmp_path: pathlib.Path, start: C
     shell("holdfast restore backup --keys keys --to blog/data", tmp_path)
     told = start("blog.yaml", "--keep", "blog", *ANY_PORT).told()
     assert told["version"] == 2, "a new version would end the link too"
+    shell("holdfast store settle --as keeper --dir blog", tmp_path)
     app = App(Blog(tmp_path, told), "app")
     url = renewed(told["console_url"].rstrip("/") + url[url.index("/v1/"):])
     assert frames(f"{url}/index.m3u8") == played

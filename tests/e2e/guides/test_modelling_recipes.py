@@ -5,7 +5,7 @@ import uuid
 
 import pytest
 
-from holdfast import Client, run
+from holdfast import RECREATE, Client, run
 from social import App
 from test_dev import ANY_PORT, Dev
 from test_modelling_guide import blocks
@@ -175,7 +175,7 @@ def test_an_erasure_ends_follows_and_blocks_also_for_somebody_who_returns(scene)
         for person, other in ((scene.ann, scene.bob), (scene.bob, scene.ann)):
             assert scene.records("follows.pair", {"subject": person, "followed": other}) == []
             assert scene.records("blocks.pair", {"subject": person, "blocked": other}) == []
-        scene.join(scene.ann, scene.ann)
+        scene.join(scene.ann, scene.ann, headers=RECREATE)
         scene.app.restrict(scene.ann)
 
 

@@ -19,6 +19,7 @@ SCHEMAS = ROOT / "tests/e2e/schemas"
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "PG"))}
 ENVIRONMENT["PATH"] = f"{BINARY.parent}:{os.environ['PATH']}"
 PARTIES = ("--operator", "acme", "--trustee", "keeper", "--overseer", "dpo")
+AT_HOME = tuple(word for name in ("acme", "keeper", "dpo") for word in ("--party-country", f"{name}=DE"))
 PEOPLE = "id,name,email\n1,Canary,canary@example.org\n"
 
 
@@ -183,7 +184,7 @@ def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
 
     Draft(tmp_path, "people.csv", "--force")
     assert "has keys for acme, keeper." in holdfast(tmp_path, "agreement", "add-keys", "agreement.yaml", "--dir", "hf", check=False).stdout
-    Draft(tmp_path, "people.csv", *PARTIES, "--force")
+    Draft(tmp_path, "people.csv", *PARTIES, *AT_HOME, "--force")
     path = tmp_path / "agreement.yaml"
     path.write_text(path.read_text() + "# edited\n")
     for wrong, code in (("stranger.vkey", "cli.draft.key"), ("dpo.key", "cli.key.private")):
@@ -207,7 +208,7 @@ def test_the_operator_and_the_overseer_can_replace_the_drafted_trustee(tmp_path)
     path.write_text(without_log.text.replace("# trustee:", "trustee:"))
     assert "needs the log's key" in holdfast(tmp_path, "agreement", "check", path).stdout
 
-    draft = Draft(tmp_path, "people.csv", *PARTIES, *keys, "--log-key", "hf/keys/log.vkey", "--force")
+    draft = Draft(tmp_path, "people.csv", *PARTIES, *AT_HOME, *keys, "--log-key", "hf/keys/log.vkey", "--force")
     assert "only the trustee has the data" in holdfast(tmp_path, "agreement", "check", path, "--strict").stdout
     holdfast(tmp_path, "agreement", "sign", path, "--key", "acme.key", "-o", "first.signed")
     for name in "keeper", "dpo":
@@ -221,9 +222,19 @@ def test_the_operator_and_the_overseer_can_replace_the_drafted_trustee(tmp_path)
     assert "only the trustee has the data" not in holdfast(tmp_path, "agreement", "check", path, "--strict").stdout
 
 
+def test_a_country_that_nobody_has_stated_stays_blank_and_cannot_be_signed(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    keys = [word for name in PARTIES[1::2] for word in ("--party", holdfast(tmp_path, "key", "new", name).stdout.strip())]
+    draft = Draft(tmp_path, "people.csv", *PARTIES, *keys, *AT_HOME[2:])
+    assert draft.report["to_check"][0]["where"] == "parties" and "erase-within: 30d" in draft.text and "waivers" not in draft.text
+    assert "no channel carries" not in holdfast(tmp_path, "agreement", "check", "agreement.yaml").stdout
+    signed = holdfast(tmp_path, "agreement", "sign", "agreement.yaml", "--key", "acme.key", "-o", "first.signed", check=False)
+    assert signed.returncode != 0 and "the country of party 'acme' is blank" in signed.stderr
+
+
 def test_a_missing_rule_pack_is_reported(tmp_path):
     (tmp_path / "people.csv").write_text(PEOPLE)
-    first = Draft(tmp_path, "people.csv", "--rules", tmp_path).report["to_check"][0]
+    first = Draft(tmp_path, "people.csv", *PARTIES, *AT_HOME, "--rules", tmp_path).report["to_check"][0]
     assert first["where"] == "rules" and f"no rule pack gdpr-transfers in {tmp_path}" in first["reason"]
     assert "rules" not in [each["where"] for each in Draft(tmp_path, "people.csv", "--force").report["to_check"]]
 

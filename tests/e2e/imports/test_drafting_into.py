@@ -75,15 +75,12 @@ def test_a_foreign_operator_with_a_certificate_is_not_the_app(url, tmp_path):
 @pytest.mark.parametrize("operator, options, prohibition, to, approver", [
     ("US", (), "", "acme", "keeper"), ("CN", (), "", "keeper", "dpo"), ("CN", ("--allow-abroad",), "", "acme", "keeper"),
     ("CN", ("--allow-abroad",), "prohibitions: [{never: user.contact, to: {country: CN}}]\n", "keeper", "dpo")])
-def test_the_term_for_staff_is_a_comment_that_check_accepts(postgres, tmp_path, operator, options, prohibition, to, approver):
+def test_the_draft_has_a_term_for_staff_that_check_accepts(postgres, tmp_path, operator, options, prohibition, to, approver):
     url, agreement = postgres.url(postgres.create("CREATE TABLE users (id int PRIMARY KEY, email text, admin boolean)")), tmp_path / "agreement.yaml"
     text = AGREEMENT.replace("country: CN", f"country: {operator}").replace("{runs-as: shop-us, collects: [user]}", "\n    runs-as: shop-us")
     agreement.write_text(text + prohibition)
-    for _ in range(2):
-        printed = run("agreement", "new", url, "--into", agreement, "--container", "db", "--force", *options).stdout
-    text = agreement.read_text()
-    assert text.count("# staff: ") == 1 and text.split("# staff: ")[1].splitlines()[0] in printed
-    agreement.write_text(text.replace("# staff: ", "staff: "))
+    printed = [run("agreement", "new", url, "--into", agreement, "--container", "db", "--force", *options).stdout for _ in range(2)]
+    assert agreement.read_text().count(" staff: ") == 1 and "they lose their rights" in " ".join(printed[0].split())
     staff = json.loads(run("agreement", "show", agreement, "--json").stdout)["workloads"][0]["staff"]
     assert (staff["to"], staff["approved_by"], staff["rights"]) == ([to], approver, "mirror")
 

@@ -7,7 +7,7 @@ import pytest
 
 from holdfast import BINARY, HANG_SECONDS, disclose, run
 
-ROWS = '{"subject": "%s", "email": "a@example.org"}\n{"subject": "%s", "birthdate": "yesterday"}\n'
+ROWS = '{"subject": "%s", "email": "a@example.org"}\n{"subject": "%s-2", "birthdate": "yesterday"}\n'
 
 
 def held(holdfast, subject):

@@ -69,7 +69,7 @@ def test_a_second_file_changes_only_the_columns_that_it_has(bring, held):
 
 
 def test_rows_of_json_change_only_the_members_that_they_have(bring, held):
-    bring('[{"subject": "@", "name": "A", "zip": "1"},\n {"subject": "@", "email": "a@example.org"}]', name="ROWS.JSON")
+    bring('[{"subject": "@", "name": "A", "zip": "1"},\n {"subject": "@", "email": "a@example.org"}]', "--last-wins", name="ROWS.JSON")
     assert held() == {"name": "A", "email": "a@example.org", "zip": "1"}
     told = bring('{"subject": "@", "zip": null}\n', name="rows.ndjson").told
     assert told["changed"] == 1 and held() == {"name": "A", "email": "a@example.org"}
@@ -95,10 +95,12 @@ def test_what_a_program_sends_replaces_the_record(server, held, tmp_path):
 
 
 def test_a_person_twice_in_a_file_is_told(server, bring, held, tmp_path):
-    told = bring("subject,name\n@,First\n@,Second\n").told
+    refused = bring("subject,name\n@-1,First\n@-1,Second\n", check=False)
+    assert refused.returncode == 1 and refused.told["errors"][0]["code"] == "cli.import.repeated" and held("-1") == {"name": "First"}
+    told = bring("subject,name\n@,First\n@,Second\n", "--last-wins").told
     assert (told["rows"], told["accepted"], told["created"], told["replaced"]) == (2, 2, 1, 1)
     assert held() == {"name": "Second"}
-    text = server.cli("import", "profile", tmp_path / "rows.csv").stdout
+    text = server.cli("import", "profile", tmp_path / "rows.csv", "--last-wins").stdout
     assert "2 accepted (1 changed, 1 replaced by a later row), 0 already stored, 0 rejected" in text
 
 
@@ -157,8 +159,8 @@ def test_a_column_settles_what_one_cell_leaves_open(bring, held):
     assert held("-1") == {"spent": "1200", "birthdate": "1990-03-02"}
     wrong = bring("subject,birthdate\n@-3,02/03/1990\n@-4,28/02/1990\n", "--date-format", "birthdate=M/D/YYYY", check=False)
     assert wrong.returncode == 1 and wrong.told["rejected"] == 2 and held("-3") is None
-    assumed = bring("subject,spent\n@-3,1.500\n@-4,12.000\n")
-    assert assumed.told["accepted"] == 2 and "--decimal ," in str(assumed.told["warnings"])
+    ambiguous = bring("subject,spent\n@-3,1.500\n@-4,12.000\n", check=False)
+    assert ambiguous.told["rejected"] == 2 and "--decimal ," in str(ambiguous.told["errors"])
 
 
 def test_joined_tables_keep_their_columns(bring, held):
@@ -211,7 +213,7 @@ def test_times_of_a_database(bring, held):
 
 def test_one_person_under_two_spellings_is_one(server, bring, held, tmp_path):
     apart = unicodedata.normalize("NFD", "é")
-    bring(f"subject,name\n@-é ,A\n\u00a0@-{apart},B\n")
+    bring(f"subject,name\n@-é ,A\n\u00a0@-{apart},B\n", "--last-wins")
     assert held("-é") == {"name": "B"} and held("-" + apart) is None
     for id in (f" {tmp_path.name}-é", f"{tmp_path.name}-{apart}"):
         assert json.loads(server.cli("get", "account", id).stdout)["profile"] == {"name": "B"}

@@ -26,7 +26,7 @@ def with_all_types(text):
     gives = ", ".join(f"{name}: clear" for name in TYPES)
     text = with_members(text)
     text = text.replace("flows:\n", "  notes:\n    from: [app-us]\n    key: id\n    keep: 5y\n    fields:\n"
-                                    "      about: {type: subject, category: user.social, sees: all, on-erasure: blank}\n"
+                                    "      about: {sees: all, type: subject, category: user.social, on-erasure: blank}\n"
                                     "      body: {type: text, category: user.content.public}\nflows:\n")
     return text.replace("flows:\n", f"  typed:\n    from: [app-us]\n    keep: 5y\n    fields:\n{fields}flows:\n"
                                     f"  typed:\n    to: app-us\n    use: essential.service\n    gives: {{typed: {{{gives}}}}}\n")
@@ -158,6 +158,18 @@ def test_other_encodings(job):
     assert job.run("profile", "--query", f"SELECT subject, {advice} AS name FROM profile", url=undeclared)["unchanged"] == 1
 
 
+def test_a_database_on_another_host_needs_tls(job):
+    remote = job.url.replace("127.0.0.1", "0.0.0.0")  # Linux connects this to loopback, but its name does not say so.
+    assert "sslmode=disable" in job.run("profile", url=remote, code=3)["error"]["detail"]
+    assert job.run("profile", url=remote + "?sslmode=disable")["rows"] == 0
+
+
+def test_a_database_on_another_host_needs_tls(job):
+    remote = job.url.replace("127.0.0.1", "0.0.0.0")  # Linux connects this to loopback, but its name does not say so.
+    assert "sslmode=disable" in job.run("profile", url=remote, code=3)["error"]["detail"]
+    assert job.run("profile", url=remote + "?sslmode=disable")["rows"] == 0
+
+
 def test_another_run_sends_only_changes(job):
     job.sql("""INSERT INTO profile VALUES ('c1', 'Ann', '1'), ('c2', 'Bob', '2'), ('c3', 'Cy', '3');
                INSERT INTO views VALUES ('c1', 1, 'a', now()), ('c1', 2, 'b', NULL);""")
@@ -167,10 +179,10 @@ def test_another_run_sends_only_changes(job):
     assert counts(again, "accepted", "unchanged") == (0, 3) and again["source"]["skipped"] == 3
     job.sql("""UPDATE profile SET zip = NULL WHERE subject = 'c2'; DELETE FROM profile WHERE subject = 'c3'; INSERT INTO profile VALUES ('c4', 'Di');
                UPDATE views SET video = 'z', at = NULL WHERE event = 1;""")
-    changed = job.run("profile")
+    changed = job.run("profile", code=1)
     assert counts(changed, "created", "changed", "unchanged", "emptied") == (1, 1, 1, 1) and changed["source"]["deleted"] == 1
     assert [job.read(subject)["name"] for subject in ("c1", "c2", "c3", "c4")] == ["Corrected", "Bob", "Cy", "Di"]
-    assert job.read("c2").get("zip") is None and job.run("profile")["source"]["deleted"] == 0
+    assert job.read("c2").get("zip") is None and job.run("profile", code=1)["source"]["deleted"] == 0
     assert counts(job.run("views"), "changed", "unchanged", "emptied") == (1, 1, 1)
     assert sorted((view["video"], view.get("at")) for view in job.read("c1", "history", "views")) == [("b", None), ("z", None)]
     assert counts(job.run("profile", "--full"), "changed", "unchanged") == (1, 2) and job.read("c1")["name"] == "Ann"
@@ -225,7 +237,7 @@ def test_after_a_restore_lost_rows_are_sent_again(postgres, tmp_path):
         server.stop()
         shutil.rmtree(server.dir / "data")
         run("restore", tmp_path / "records", "--keys", tmp_path / "keys", "--to", server.dir / "data")
-        server.start()
+        server.start().settle()
         summary = job.run("profile", code=1)
         assert summary["changed"] == 1 and [error["code"] for error in summary["errors"]] == ["cli.import.doubtful"]
         assert job.read("r1")["name"] == "New" and job.read("r2") == 404
@@ -255,7 +267,7 @@ def test_views_partitions_quoted_names_and_row_security(job):
     assert "did you mean 'frozen'" in job.run("profile", "--table", "frozn", code=5)["error"]["detail"]
     reader, table = job.postgres.url(job.database, "reader"), ["--table", '"Sales Dept"."Peo""ple"', *mapping]
     assert job.run("profile", *table, url=reader, code=4)["error"]["code"] == "cli.postgres.row_security"
-    assert job.run("profile", *table, "--row-security", url=reader)["rows"] == 3
+    assert job.run("profile", *table, "--row-security", url=reader, code=1)["rows"] == 3
     assert job.run("profile", url=reader, code=4)["error"]["code"] == "cli.postgres.denied"
 
 
@@ -422,7 +434,7 @@ def test_deleted_rows_are_named_until_they_are_removed(job):
     job.sql("DELETE FROM profile WHERE subject LIKE 'gone%'; DELETE FROM notes WHERE id = 2; UPDATE notes SET body = 'c'")
     notes = job.run("notes", "--delete", 1)
     assert (notes["changed"], notes["source"]["stale"], notes["source"]["removed"]) == (1, [["stays", "2"]], 1)
-    summary = job.run("profile")
+    summary = job.run("profile", code=1)
     assert sorted(summary["source"]["stale"]) == [["gone-1", ""], ["gone-2", ""]] and "1 unchanged row is of people" in str(summary["warnings"])
     assert job.run("profile", "--people", "--delete", 1, code=1)["error"]["code"] == "cli.import.deletions" and job.read("gone-1") != 404
     assert job.run("profile", "--people", "--delete", 2)["source"]["removed"] == 2

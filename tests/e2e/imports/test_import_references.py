@@ -15,7 +15,7 @@ COLLECTIONS = """\
     fields:
       name: {type: text, category: user.name}
       email: {type: text, category: user.contact.email}
-      partner: {type: subject, category: user.social, sees: all, on-erasure: blank}
+      partner: {sees: all, type: subject, category: user.social, on-erasure: blank}
     indexes:
       by-email: {by: [email], unique: true}
   letters:
@@ -23,7 +23,7 @@ COLLECTIONS = """\
     key: id
     keep: 5y
     fields:
-      recipient: {type: subject, category: user.social, sees: all, on-erasure: remove}
+      recipient: {sees: all, type: subject, category: user.social, on-erasure: remove}
 flows:
   site:
     to: app-us
@@ -110,7 +110,7 @@ def test_a_reference_to_nobody_or_to_a_rejected_row_creates_nobody(site):
 def test_a_cycle_spans_chunks_and_the_later_row_still_wins(site):
     count = FIRST_CHUNK_ROWS + 50
     ring = "".join(f"ring{n},First,ring{(n + 1) % count}\n" for n in range(count))
-    report = site.load(f"subject,name,partner\n{ring}ring0,Last,ring7\nlate,,nobody\n", code=1)
+    report = site.load(f"subject,name,partner\n{ring}ring0,Last,ring7\nlate,,nobody\n", "--last-wins", code=1)
     assert (report["created"], report["changed"], rejected(report)) == (count, 1, {count + 3: "vault.reference.unknown"})
     assert site.read("ring0") == {"name": "Last", "partner": "ring7"} and site.read(f"ring{count - 1}")["partner"] == "ring0"
 
@@ -141,7 +141,7 @@ def test_an_id_with_invisible_characters_is_erased_by_what_people_see(site, name
     content = {"ids.csv": "subject,name\n" + "".join(f"{id},N\n" for id in PASTED),
                "ids.ndjson": "".join(json.dumps({"subject": id, "name": "N"}) + "\n" for id in PASTED),
                "ids.xlsx": workbook(row("subject", "name"), *(row(id, "N") for id in PASTED))}[name]
-    assert any("6 ids have invisible" in note for note in site.load(content, name=name)["notes"])
+    assert any("6 ids have invisible" in note for note in site.load(content, "--recreate", name=name)["notes"])
     assert all(site.read(seen) == {"name": "N"} for seen in PASTED.values())
     site.server.cli("erase", "+49 170-555", "--yes")
     site.server.cli("erase", "\u202danna\u202c", "--yes")

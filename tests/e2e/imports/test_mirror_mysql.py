@@ -203,6 +203,16 @@ def test_a_poll_finds_changes_in_every_range_of_a_large_table(shop, key):
     shop.settle()
 
 
+@pytest.mark.parametrize("table", ["usuários", "用户-list"])
+def test_a_truncated_table_erases_nobody_whatever_its_name(shop, table):
+    map_staff(shop)
+    shop.sql(f"RENAME TABLE staff TO `{table}`; INSERT INTO `{table}` VALUES ('a'), ('b')")
+    shop.mapping.write_text(shop.mapping.read_text().replace('"staff"', f'"`{table}`"').replace("FROM staff", f"FROM `{table}`"))
+    shop.start().wait()
+    shop.sql(f"TRUNCATE `{table}`")
+    assert shop.pauses() == {"missing-people": 2}
+
+
 def test_a_restart_and_a_lower_counter_make_a_missing_person_wait(tmp_path):
     with MariaDB() as own, MysqlShop(own, Holdfast(tmp_path)) as shop:
         shop.start().wait()

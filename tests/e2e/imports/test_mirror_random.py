@@ -197,6 +197,8 @@ def outcomes_of_deletion(engine, database, mirror, script):
     """Returns the new outcomes. There is none if the erasure stays pending, because mapped rows remain."""
     before = mirror.wait(lambda status: not status["pending_erasures"])["outcomes"]
     engine.sql(f"BEGIN; {script} COMMIT", database)
+    if paused := mirror.wait()["pauses"].get("deletions"):  # Most of the people have gone at once.
+        mirror.confirm("deletions", paused["count"])
     after = mirror.wait(lambda status: status["incomplete_erasures"] or (status["outcomes"] != before and not status["pending_erasures"]))
     return {word for word, count in after["outcomes"].items() if count > before.get(word, 0)}
 

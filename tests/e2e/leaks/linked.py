@@ -41,10 +41,10 @@ def make_collections(chance: random.Random, depositors: tuple[str, ...]) -> dict
         out[name] = {
             "from": chance.sample(depositors, chance.randint(1, 2)), "keep": "1y", "key": {"name": key, "category": key_category},
             "fields": {**{field: {"type": kind, "category": category} for field, (kind, category) in fields.items()},
-                       reference: {"type": "subject", "category": "user.social", "on-erasure": on_erasure}},
+                       reference: {"type": "subject", "sees": "all", "category": "user.social", "on-erasure": on_erasure}},
             "indexes": {"all": {}, "by-value": {"by": [INDEXED[name]], "unique": name == "messages"}, "by-person": {"by": [reference]}}}
     messages, reports = out["messages"], out["reports"]
-    messages["fields"]["cc"] = {"type": "subject", "category": "user.social", "on-erasure": "blank"}
+    messages["fields"]["cc"] = {"type": "subject", "sees": "all", "category": "user.social", "on-erasure": "blank"}
     messages["indexes"].update({"by-word": {"words": ["body"]}, "by-score": {"sort": "score", "ranges": True}})
     reports["indexes"]["by-prefix"] = {"prefixes": ["complaint"]}
     messages["withhold"] = [{"fields": [WITHHELD_FROM_ALL], "reason": "It is a secret."}]

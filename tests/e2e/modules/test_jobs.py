@@ -301,7 +301,7 @@ def test_a_number_from_before_a_restore_cancels_no_later_job(one):
         one.stop()
         shutil.rmtree(one.dir / "data")
         run("restore", one.folder / name, "--keys", one.folder / f"{name}-keys", "--to", one.dir / "data")
-        one.start()
+        one.start().settle()
 
     def cancel(number):
         return one.client("oracle").call("DELETE", f"/v1/jobs/{number}")

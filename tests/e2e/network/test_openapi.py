@@ -524,6 +524,7 @@ def exercise_guards(call, one, app, operator, nobody):
     call(one.start(adopt=False).client("app-us"), "POST", "/v1/notices/1/acknowledgement")
     call(one.client("app-us"), "POST", "/v1/notices/outcomes", '{"outcome": "checked", "notices": [1]}', JSON)
     call(one.client(), "GET", f"/v1/erasures/{lost}")
+    one.settle()
 
 
 def exercise_rates(call, subject):

@@ -4,7 +4,7 @@ import hashlib
 import json
 
 import pytest
-from holdfast import ROOT, Holdfast, run
+from holdfast import RECREATE, ROOT, Holdfast, run
 from mail_rig import Mailbox
 from mailed_codes import JSON, RELAY, Visitor, code_in, configure, serving, set_address, with_codes
 from oversight import test_staff as staff
@@ -93,6 +93,7 @@ def test_a_restricted_person_can_lift_the_restriction_and_erase_themselves(site)
     assert session.call("DELETE", "/v1/subjects/rita").status < 300
     assert session.session()["subject"] == "rita" and enter().code == "sign-in.expired"
     assert_gets_no_mail(site, session)
+    site.deposit(site.client("app-us"), "rita", RECREATE)
     person(site, "rita")
     assert "subject" not in session.session()
 

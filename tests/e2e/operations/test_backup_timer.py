@@ -5,12 +5,13 @@ import fcntl
 import itertools
 import json
 import pathlib
+import re
 import shutil
 import threading
 
 import pytest
 
-from holdfast import run
+from holdfast import ROOT, run
 from media import Media, content, start_media, stored_files, with_media
 
 FILM = content(200_000)
@@ -70,17 +71,17 @@ def reverse(path):
 
 
 def test_a_backup_restores_and_another_is_due_after_a_restore_or_a_rotation(server):
-    assert doctor(server).startswith("warn none")
+    assert doctor(server).startswith("BAD none")
     assert "caller.trustee" in server.cli("backup", "--rotate", check=False).stderr
     first = rotate(server, "--if-due")
     assert first["checked"]["files"] == 1 and not rotate(server, "--if-due")["taken"]
     assert status(server)["backup"]["keys"] == first["keys_directory"] and "keys" not in status(server, "treasury")["backup"]
     server.stop()
-    assert doctor(server).startswith("ok the last checked one is under 2 minutes old, on the store's own disk")
+    assert doctor(server).startswith("BAD the last checked one is under 2 minutes old, on the store's own disk")
     copy = shutil.copytree(server.dir, server.folder / "a-copy")
     former = (server.dir / "data").rename(server.folder / "aside")
     run("restore", first["directory"], "--keys", first["keys_directory"], "--to", server.dir / "data")
-    assert Media(server.start()).download("clips.video", "ida", "1").body == FILM
+    assert Media(server.start().settle()).download("clips.video", "ida", "1").body == FILM
     assert doctor(server, "former store").endswith(f"rm -r {former}")
     assert rotate(server, "--if-due")["taken"]
     server.cli("key", "rotate-root", profile="oracle")
@@ -88,6 +89,36 @@ def test_a_backup_restores_and_another_is_due_after_a_restore_or_a_rotation(serv
     age(first, 6)
     report = rotate(server, "--if-due")
     assert report["taken"] and report["pruned"] == list(map(str, halves(first)))
+
+
+def test_a_rotation_keeps_the_old_root_key_until_its_backups_expire(server):
+    def retired():
+        return list(server.dir.glob("keys/root.keys.retired-*"))
+
+    first = rotate(server)
+    outdated = shutil.copy(server.dir / "keys/root.keys", server.folder / "outdated.keys")
+    server.cli("key", "rotate-root", profile="oracle")
+    confirm = ("key", "rotate-root", "--dir", server.dir, "--confirm-copy")
+    assert "keys.file.other" in run(*confirm, outdated, check=False).stderr and doctor(server, "root keys").startswith("BAD no copy")
+    run(*confirm, shutil.copy(server.dir / "keys/root.keys", server.folder / "present.keys"))
+    assert doctor(server, "root keys").startswith("ok")
+
+    other = server.moved(server.folder / "elsewhere")
+    run("restore", first["directory"], "--keys", first["keys_directory"], "--to", other.dir / "data")
+    try:
+        assert Media(other.start().settle()).download("clips.video", "ida", "1").body == FILM
+    finally:
+        other.stop()
+    rotate(server)
+    assert len(retired()) == 1
+    server.cli("key", "rotate-root", "--discard-old", profile="oracle")
+    assert retired() == []
+
+
+def test_the_service_starts_the_timer_unless_it_is_off(server):
+    assert re.search(r"(?m)^Wants=.*holdfast-backup\.timer", (ROOT / "packaging/systemd/holdfast.service").read_text())
+    configure(server, "{timer: off}")
+    assert not rotate(server, "--if-due")["taken"] and doctor(server).startswith("warn none")
 
 
 def test_only_its_own_backups_expire_and_within_the_agreements_deadline(server):
@@ -119,7 +150,7 @@ def test_nothing_good_is_pruned_until_a_backup_passes_its_check(server):
     assert doctor(server).startswith("BAD overdue: the last checked one is 9 days old")
     assert [each["severity"] for each in status(server, "treasury")["attention"] if each["kind"] == "backup.overdue"] == ["warning"]
     reverse(upload)
-    assert len(rotate(server, "--if-due")["pruned"]) == 4 and doctor(server).startswith("ok")
+    assert len(rotate(server, "--if-due")["pruned"]) == 4 and "overdue" not in doctor(server)
     assert "warning" not in [each["severity"] for each in status(server)["attention"] if each["kind"] == "backup.overdue"]
     assert server.verify().returncode == 0
 

@@ -493,5 +493,5 @@ def test_only_the_quick_build_warns_against_production(holdfast):
     version = run("--version").stdout
     assert re.fullmatch(r"holdfast \d+\.\d+\.\d+", version.splitlines()[0]) and (warning in version) == is_quick
     assert (holdfast.folder / "server.log").read_text().count(warning) == is_quick
-    doctor = run("doctor", "--dir", holdfast.dir, "--json")
+    doctor = run("doctor", "--dir", holdfast.dir, "--json", check=False)
     assert [each["grade"] for each in json.loads(doctor.stdout)["checks"] if warning in each["found"]] == is_quick * ["warn"]

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from enrolling import P256, enrolment_body, invitation_members, invite, openssl, signing_request, turn_on_enrolment
-from holdfast import Holdfast, run
+from holdfast import SIGNERS, Holdfast, run
 from workload_api import with_workload
 
 JSON = {"Content-Type": "application/json"}
@@ -293,6 +293,24 @@ def test_the_first_agreement_is_signed_through_the_server_and_needs_the_trustee(
         assert [each.get("signed-by") for each in states] == [["oracle"], ["oracle", "treasury"], None] and states[2]["receipt"] == 0
     finally:
         one.stop()
+
+
+def test_a_profile_remembers_what_it_has_verified(server, tmp_path):
+    enrolled(server, "treasury", tmp_path / "overseer", "--no-signing-key")
+    profile = ("--dir", tmp_path / "overseer", *(word for name in SIGNERS for word in ("--party", tmp_path / f"{name}.vkey")))
+    server.stop()
+    shutil.copytree(server.dir / "data", tmp_path / "snapshot")
+    app = server.start().client("app-us")
+    for subject in "ida", "cem", "lea":
+        server.deposit(app, subject)
+    assert "GOOD" in run("verify", *profile).stdout
+    server.stop()
+    shutil.rmtree(server.dir / "data")
+    (tmp_path / "snapshot").rename(server.dir / "data")
+    server.start()
+    for command in "verify", "report":
+        done = run(command, *profile, check=False)
+        assert done.returncode == 3 and "evidence.rollback" in done.stdout + done.stderr
 
 
 def certify(one, folder, request):

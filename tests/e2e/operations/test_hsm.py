@@ -327,7 +327,7 @@ def test_a_backup_is_restored_on_another_machine_with_a_copy_of_the_token(server
     for path in (other.dir / "keys/root.keys", other.dir / "keys/log.key"):
         path.write_text(path.read_text().replace(str(hsm.pin_file), str(there.pin_file)))
     try:
-        assert reads_una(other.start()) and other.verify().returncode == 0
+        assert reads_una(other.start().settle()) and other.verify().returncode == 0
     finally:
         other.stop()
 

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from enrolling import turn_on_enrolment
 from event_model import Events
-from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, free_port, run
+from holdfast import BINARY, HANG_SECONDS, RECREATE, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, free_port, run
 from media import Media, content, stored_files, with_media
 from mirroring import SETTINGS, Shop
 from postgres import Postgres
@@ -276,7 +276,7 @@ def test_a_follower_does_the_work_and_what_the_leader_acknowledged_holds_there_a
     leader, follower = servers.settle()
     there, here = leader.client("app-us"), follower.client("app-us")
     for language in ("en", "fr", "de"):  # the follower has the key of the one before in its memory
-        assert leader.deposit(there, "una", language=language).status == 201
+        assert leader.deposit(there, "una", RECREATE, language=language).status == 201
         own, same = disclose(here, "account", "una"), disclose(there, "account", "una")
         assert (own.body, own.headers["ETag"]) == (same.body, same.headers["ETag"]) and language in own.body.decode()
         before = handed_in(follower)
@@ -570,7 +570,7 @@ def test_a_backup_is_taken_while_it_serves_and_restored_to_either_engine(tmp_pat
     there = copy_of(one, "--to", "rados", "--namespace", "restored", "--user", "admin", "--conf", ceph.conf)["configuration"]
     for lines in (["data: restored"], there):
         configure(one, lines)
-        one.start()
+        one.start().settle()
         assert [disclose(one.client("app-us"), "account", subject).status for subject in ("una", "later")] == [200, 404]
         assert one.verify().returncode == 0
         one.stop()
@@ -691,9 +691,9 @@ def test_files_are_striped_and_outlast_a_failover_a_backup_and_copies(servers, c
     assert len(objects(tmp_path.name)) == 2 and follower.verify().returncode == 0
     servers.stop()
 
-    def serves(lines, *, has_una):
+    def serves(lines, *, has_una, is_restored=False):
         configure(follower, lines)
-        app = Media(follower.start(adopt=False))
+        app = Media(follower.start(adopt=False).settle() if is_restored else follower.start(adopt=False))
         assert app.download("clips.video", "erin", "1").body == resumed
         assert (app.download("members.avatar", "una", status=200 if has_una else 404).body == film) == has_una
         app.client.close()
@@ -702,7 +702,7 @@ def test_files_are_striped_and_outlast_a_failover_a_backup_and_copies(servers, c
     serves(copy_of(follower, "--to", follower.dir / "copied")["configuration"], has_una=False)
     shutil.rmtree(follower.dir / "data")
     run("restore", tmp_path / "b", "--keys", tmp_path / "k", "--to", follower.dir / "data")
-    serves(["data: data"], has_una=True)
+    serves(["data: data"], has_una=True, is_restored=True)
     assert len(stored_files(follower)) == 2
     serves(copy_of(follower, "--to", "rados", "--namespace", "files", "--user", "admin", "--conf", ceph.conf)["configuration"], has_una=True)
     assert len(objects("files")) == 5

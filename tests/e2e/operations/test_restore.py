@@ -1,7 +1,7 @@
 """A restored store has forgotten what happened after its backup. Nothing from that time may act on later data."""
 import shutil
 
-from holdfast import run
+from holdfast import RECREATE, run
 
 
 def test_a_restore_ends_tickets_and_emergencies_and_their_orders_do_not_count_again(scenario):
@@ -44,7 +44,7 @@ def test_newer_keys_complete_the_erasures_that_the_log_has_lost(scenario):
         scenario.erase(subject)
     stale_notice = scenario.notices()[-1]["notice"]
     for subject in ("returned", "newcomer"):
-        scenario.put(subject, language="fr")
+        scenario.put(subject, RECREATE, language="fr")
     scenario.restore(monday, keys=scenario.backup())
     assert scenario.operator.call("POST", f"/v1/notices/{stale_notice}/acknowledgement").code == "notice.stale"
     notices = scenario.notices()
@@ -52,8 +52,43 @@ def test_newer_keys_complete_the_erasures_that_the_log_has_lost(scenario):
     assert scenario.operator.call("POST", f"/v1/notices/{notices[-1]['notice']}/acknowledgement").json()["acknowledged"] == 2
     for subject in ("erased", "returned", "newcomer"):
         assert scenario.read(subject).code == "vault.subject.unknown"
-        assert scenario.put(subject, email=f"{subject}@example.org").status == 201
+        assert (scenario.put(subject, language="en").status == 409) == (subject == "erased")
+        assert scenario.put(subject, RECREATE, email=f"{subject}@example.org").status < 300
     assert scenario.read("stays").status == 200 and scenario.verify().returncode == 0
+
+
+def lose_rights_after_a_backup(scenario):
+    for subject in ("erased", "restricted", "stays"):
+        scenario.put(subject, language="en")
+    backup = scenario.backup()
+    scenario.erase("erased")
+    scenario.cli("restrict", "restricted")
+    scenario.stop()
+    return backup
+
+
+def test_a_restored_server_releases_nothing_until_the_loss_is_accepted(scenario):
+    backup = lose_rights_after_a_backup(scenario)
+    shutil.rmtree(scenario.dir / "data")
+    assert "holdfast store settle" in run("restore", backup, "--keys", f"{backup}-keys", "--to", scenario.dir / "data").stdout
+    for _ in range(2):
+        scenario.start()
+        assert {scenario.read(each).code for each in ("erased", "stays")} == {"recovery.unsettled"}
+        assert scenario.app.call("GET", "/v1/subjects/erased/export").code == "recovery.unsettled"
+        assert "BAD   recovery" in run("doctor", "--dir", scenario.dir, check=False).stdout
+        scenario.stop()
+    assert scenario.start().erase("erased").status == 200
+    scenario.settle()
+    assert [scenario.read(each).status for each in ("erased", "stays")] == [404, 200] and scenario.verify().returncode == 0
+
+
+def test_a_restore_takes_the_newer_entries_from_the_former_store(scenario):
+    backup = lose_rights_after_a_backup(scenario)
+    (scenario.dir / "data").rename(scenario.dir / "data.old")
+    assert "Appended" in run("restore", backup, "--keys", f"{backup}-keys", "--to", scenario.dir / "data").stdout
+    scenario.start()
+    assert [scenario.read(each).status for each in ("erased", "restricted", "stays")] == [404, 403, 200]
+    assert scenario.put("erased", language="en").code == "subject.erased" and scenario.verify().returncode == 0
 
 
 def test_a_restore_warns_of_keys_that_are_older_than_the_records(scenario):

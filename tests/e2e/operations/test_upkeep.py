@@ -57,7 +57,7 @@ def test_a_backup_taken_under_load_is_restored_elsewhere_serves_and_verifies(hol
 
     other = holdfast.moved(holdfast.folder / "elsewhere")
     run("restore", holdfast.folder / "b", "--keys", holdfast.folder / "k", "--to", other.dir / "data")
-    other.start(adopt=False)
+    other.start(adopt=False).settle()
     try:
         client = other.client("app-us")
         for number, subject in enumerate(before):
@@ -97,7 +97,7 @@ def test_an_old_backup_of_records_does_not_bring_an_erased_subject_back(holdfast
 
     other = holdfast.moved(holdfast.folder / "elsewhere")
     run("restore", folder / "old", "--keys", folder / "new-keys", "--to", other.dir / "data")
-    other.start(adopt=False)
+    other.start(adopt=False).settle()
     try:
         client = other.client("app-us")
         gone = disclose(client, "account", "una")
@@ -120,7 +120,7 @@ def test_keys_of_before_an_erasure_do_not_bring_an_erased_subject_back(holdfast)
 
     other = holdfast.moved(folder / "elsewhere")
     run("restore", folder / "new", "--keys", folder / "old-keys", "--to", other.dir / "data")
-    other.start(adopt=False)
+    other.start(adopt=False).settle()
     try:
         client = other.client("app-us")
         other.wait_for(lambda: disclose(client, "account", "una").code == "vault.subject.unknown")

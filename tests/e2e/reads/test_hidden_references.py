@@ -69,7 +69,7 @@ def test_ask_check_the_report_and_the_export_show_the_token(server):
 
 def test_a_version_that_renames_a_reference_leaves_its_stored_records_out(server):
     def renamed(text):
-        text = with_flows(with_social(text)).replace("      sender: {type", "      author: {type")
+        text = with_flows(with_social(text)).replace("      sender: {", "      author: {")
         return text.replace("from: [sender]", "from: [author]").replace("{sender: clear", "{author: clear")
 
     after = server.signed(2, edit=renamed)

@@ -59,6 +59,7 @@ def test_queries_and_counts_agree_with_a_model(site: VideoSite, seed: int) -> No
         assert not [each for each in app.stream(writes) if "error" in each]
         erased, restricted = chance.sample(sorted({subject for subject, _ in posts}), 2)
         app.erase(erased)
+        app.join(erased)  # The next round can write under this id again.
         app.restrict(restricted)
         posts = {place: post for place, post in posts.items() if place[0] != erased}
         for index in ("posts.by-words", "posts.by-prefixes", "posts.by-rank") * 12:

@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from holdfast import Holdfast, bring_in, disclose, run
+from holdfast import RECREATE, Holdfast, bring_in, disclose, run
 
 JSON = {"Content-Type": "application/json"}
 PEOPLE = 300
@@ -106,7 +106,7 @@ def test_choices_outlive_a_stop_and_a_kill_and_end_with_the_person(one):
     one.cli("export", "cleo", "--html", "-o", page)
     assert "Your choices" in page.read_text()
     assert app.call("DELETE", "/v1/subjects/cleo").status == 200
-    one.deposit(app, "cleo")
+    one.deposit(app, "cleo", RECREATE)
     assert app.call("GET", "/v1/subjects/cleo/choices").json() == {"choices": {}}
     assert codes(app, "cleo", "letters", "account") == ["subject.unconsented", ""]
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from holdfast import disclose, run
+from holdfast import RECREATE, disclose, run
 from mirroring import with_mirror
 from scenario import JSON, NDJSON, with_scenario
 
@@ -79,7 +79,7 @@ def test_bad_input_is_refused_and_nothing_public_links_the_person(one):
     assert set(one.operator.call("GET", f"/v1/entries/{receipt}").json()) == {"agreement", "at", "kind", "outcome", "party", "private"}
     assert progress(one, ana)["app-us"] == (True, "checked")
     assert base64.urlsafe_b64decode(one.pseudonym + "==")[:8] not in base64.urlsafe_b64decode(token[1:] + "==")
-    assert set(follow(one, token).json()) == {"erased", "legal_hold", "recipients"}
+    assert set(follow(one, token).json()) == {"erased", "id_refused_until", "legal_hold", "recipients"}
     assert not re.search(rb"\d:\d\d", follow(one, token).body), "a time of day would identify the entry"
     assert token not in (one.folder / "server.log").read_text()
     assert json.loads(one.verify("--json", check=True).stdout)["erasure_outcomes"] is None
@@ -110,7 +110,7 @@ def test_one_receipt_covers_all_spellings_of_an_id(one):
 
     for erase in (by_command, with_a_key):
         for spelling in ("zo%C3%A9", "zoe%CC%81"):
-            one.put(spelling, language="fr")
+            one.put(spelling, RECREATE, language="fr")
         erasure = {"token": erase()}
         first, last = ({"done": each["notice"]} for each in one.app.call("GET", "/v1/notices").json()["notices"])
         report(one, "checked", last)

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from holdfast import BINARY, HANG_SECONDS, bring_in, disclose, run
+from holdfast import BINARY, HANG_SECONDS, RECREATE, bring_in, disclose, run
 from raw import Wire
 
 
@@ -128,7 +128,7 @@ def test_a_late_retry_does_not_bring_an_erased_subject_back(holdfast):
         holdfast.start()
         app = holdfast.client("app-us")
     assert put("vic", "k1").status == 201, "a key is one subject's"
-    assert put("una", "k2").status == 201, "who is to come back is deposited anew"
+    assert put("una", "k2").code == "subject.erased" and holdfast.deposit(app, "una", RECREATE).status == 201
     assert put("una", "k1").code == "idempotency.erased"
     assert holdfast.verify().returncode == 0
 

@@ -58,7 +58,7 @@ def test_an_export_is_complete_after_a_crash_a_restore_and_an_erasure(tmp_path):
         server.stop()
         shutil.rmtree(server.dir / "data")
         run("restore", tmp_path / "records", "--keys", tmp_path / "keys", "--to", server.dir / "data")
-        check(server.start(), ROUNDS)
+        check(server.start().settle(), ROUNDS)
 
         app = server.client("app-us")
         assert app.call("DELETE", "/v1/subjects/rare").status == 200

@@ -90,7 +90,7 @@ def test_the_mapping_is_signed_and_the_image_stays_pinned(trustee):
     Image(Cmd=["postgres"]).save(trustee.folder / "db")
     shown = trustee.submit(mirror="mirror.yaml", **APP).stdout
     assert '| source: "postgres://db/postgres"' in shown and "postgres -c wal_level=logical" in shown and "holdfast mirror save" in shown
-    assert shown.startswith("The following will be public")
+    assert shown.startswith("The signers will see the following")
     words = ("holdfast", "mirror", "status", "--help")
     assert "--wait" in run("workload", "try", pinned, "--", *words).stderr
     former = Image()

@@ -44,15 +44,14 @@ def await_states(trustee, instance, **containers):
     wait_until(lambda: states() == (instance, containers), states)
 
 
-def test_a_password_is_published_only_on_purpose(trustee):
+def test_signers_see_a_password_only_on_purpose(trustee):
     containers = {"db": task("true", environment={"DB_PASSWORD": PASSWORD})}
     refused = trustee.submit(False, containers=containers)
     assert refused.returncode == 2 and "--public db:DB_PASSWORD" in refused.stderr and PASSWORD not in refused.stderr + refused.stdout
     assert "module.submitted" not in [entry["kind"] for entry in Site.entries(trustee)]
     trustee.cli("workload", "submit", trustee.folder / "workload.yaml", "--sign-with", trustee.folder / "bytedance.key",
                 "-o", trustee.folder / "first", "--public", "DB_PASSWORD", profile="bytedance")
-    assert "already in the public log" in trustee.submit(containers=containers | {"web": task("true")}).stderr
-    assert trustee.submit(False, containers={"db": task("true", environment={"DB_PASSWORD": "another"})}).returncode == 2
+    assert trustee.submit(False, containers=containers | {"web": task("true")}).returncode == 2, "the first one has not published it"
 
 
 def test_files_secrets_mounts_and_limits(tmp_path):

@@ -1,13 +1,30 @@
-"""A signer first sees what a release changes. No container runs here."""
+"""A signer first sees what a release changes."""
+import base64
+import contextlib
 import json
+import pathlib
 
+from holdfast import run
 from workload_api import Release, approve, container, with_workload
+from workload_rig import Image, Site, needs_root
 
 SETTINGS = {f"OPTION_{number}": "kept" for number in range(40)}
 
 
 def web(reports, line):
     return container(environment=SETTINGS | {"REPORTS": reports}, files={"/start": {"text": f"migrate\n{line}\nserve\n"}})
+
+
+@needs_root
+def test_only_signers_and_gateways_get_the_settings(tmp_path):
+    with contextlib.closing(Site(tmp_path, {})) as site:
+        site.release(Image(), settings="    environment: {INVITATION: harbour-lantern}\n")
+        assert b"INVITATION=harbour-lantern" in pathlib.Path(f"/proc/{site.launch().container()}/environ").read_bytes()
+        assert "harbour-lantern" in site.cli("workload", "show", "site", profile="treasury").stdout
+        site.cli("log", "export", tmp_path / "copy", profile="bytedance")
+        statements = [base64.b64decode(json.loads(file.read_text())["payload"]) + file.read_bytes() for file in tmp_path.glob("copy/statement/*")]
+        assert statements and not any(b"harbour" in each for each in statements)
+        site.assert_good()
 
 
 def test_the_review_begins_with_the_changes_to_the_release_in_force(holdfast):

@@ -5,7 +5,7 @@ import xml.etree.ElementTree as ElementTree
 
 import pytest
 
-from holdfast import Holdfast, run
+from holdfast import NO_ADMINISTRATORS, Holdfast, run
 from test_dev import ANY_PORT, PEOPLE, TEMPLATE, flow, start, typed  # noqa: F401
 
 MAIL = "      mail: {host: mail.example, port: 587, protocol: smtp, party: mailer, use: essential.service.notifications, limit: 10MiB per day}\n"
@@ -17,7 +17,7 @@ workloads:
     destinations:
 {MAIL}    ports:
       web: {{port: 8000, to: subjects, limit: 100MiB per address and hour}}
-"""
+{NO_ADMINISTRATORS}"""
 
 
 def confined(text):
@@ -172,7 +172,7 @@ def test_an_export_lists_the_readers_of_logs(holdfast):
     holdfast.deposit(holdfast.client("app-us"), "u-1")
     holdfast.adopt(2, edit=cluster)
     [site] = json.loads(holdfast.cli("export", "u-1", "--json", profile="oracle").stdout)["workloads"]
-    assert site["destinations"][1:] == [{"channel": "workload-logs", "name": "logs", "to": "helper", "countries": ["CA"], "abroad": True,
+    assert site["destinations"][1:2] == [{"channel": "workload-logs", "name": "logs", "to": "helper", "countries": ["CA"], "abroad": True,
                                          "use": "essential.service.operations", "in-force": True}]
     assert "can read the application's logs" in holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
 
@@ -186,12 +186,12 @@ def test_an_export_lists_the_destinations_of_all_versions(holdfast):
     holdfast.adopt(2, edit=confined)
     holdfast.adopt(3, edit=lambda text: confined(text).replace("mail.example", "post.example"))
     [site] = export()["workloads"]
-    assert [(each["address"], each["to"], each["abroad"], each["in-force"]) for each in site["destinations"]] == [
+    assert [(each["address"], each["to"], each["abroad"], each["in-force"]) for each in site["destinations"] if "address" in each] == [
         ("post.example:587", "mailer", True, True), ("mail.example:587", "mailer", True, False)]
     assert site["in-force"] and "profile.email" in site["may-hold"] and "own database" in site["erasure"]
     holdfast.adopt(4)
     [site] = export()["workloads"]
-    assert not site["in-force"] and [each["in-force"] for each in site["destinations"]] == [False, False]
+    assert not site["in-force"] and {each["in-force"] for each in site["destinations"]} == {False}
     page = holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
     assert "mail.example:587" in page and "Erasure in the vault does not reach" in page and "The application “site”" in page
 

@@ -119,10 +119,10 @@ def test_an_ingress_serves_an_https_port_and_what_has_no_effect_is_named(site):
     def routed(*hosts):
         paths = [{"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "front", "port": {"number": 8000}}}}]
         spec = {"ingressClassName": "nginx", "tls": [{"secretName": None}], "rules": [{"host": each, "http": {"paths": paths}} for each in hosts]}
-        ingress = named("shop", resource("Ingress", NETWORKING, spec=spec), annotations={"example.org/auth-url": "x"})
+        ingress = named("shop", resource("Ingress", NETWORKING, spec=spec), annotations={"example.org/body-size": "x"})
         return chart(ingress, service=named("front", SERVICE))
     assert "the host shop.example; Ingress/shop has other.example" in site.refusal(routed("other.example"))
     done = site.submit(routed("shop.example", "other.example"))
     for printed in (done.stdout + done.stderr, site.show()):
-        for each in ("shop.example/ to front:8000", "example.org/auth-url", "spec.tls", "ingressClassName", "other.example gets no requests"):
+        for each in ("shop.example/ to front:8000", "example.org/body-size", "spec.tls", "ingressClassName", "other.example gets no requests"):
             assert each in printed

@@ -153,6 +153,24 @@ def test_tls_and_starttls_pass_through_only_with_the_agreed_server_name(make_sit
     assert names == ["api.example"] * 2 and tls.connections == 1
 
 
+def test_mail_does_not_leave_before_starttls(make_site):
+    def serve_mail(mock, connection):
+        connection.sendall(b"220 mock\r\n")
+        while data := connection.recv(1000):
+            mock.received += data
+            connection.sendall(b"250 ok\r\n")
+
+    relay = Mock(serve=serve_mail)
+    site = make_site({"mail": terms(relay, "smtp")})
+    mail = smtplib.SMTP(local_hostname="site")
+    mail.sock = site.launch().connect("api.example", relay.port)
+    mail.getreply()
+    with pytest.raises(smtplib.SMTPSenderRefused, match="530"):
+        mail.sendmail("site@example.org", "ida@example.org", "a secret")
+    site.wait_for_attempts("not-tls mail")
+    assert relay.received == b"ehlo site\r\n"
+
+
 def test_a_large_transfer_arrives_whole_in_both_directions(make_site):
     mock = Mock()
     site = make_site({"api": terms(mock)})
@@ -301,7 +319,7 @@ def test_connections_wait_while_the_server_is_down_or_hangs_and_a_restore_is_sur
         shutil.rmtree(site.dir / "data")
         shutil.move(site.folder / "snapshot", site.dir / "data")
         run("store", "mark-restored", "--dir", site.dir)
-        site.start()
+        site.start().settle()
     for fail, recover in ((site.kill, site.start), (site.stop, restore),
                           (lambda: site.process.send_signal(signal.SIGSTOP), lambda: site.process.send_signal(signal.SIGCONT))):
         container = instance.container()

@@ -140,7 +140,7 @@ def test_a_ticket_outlasts_a_restart_but_no_new_agreement_or_restore(site):
     def restore():
         site.stop()
         run("store", "mark-restored", "--dir", site.dir)
-        site.start()
+        site.start().settle()
     ticket = site.ticket()
     site.stop()
     assert ENGINEER in site.start().cli("workload", "list", profile="treasury").stdout

@@ -212,7 +212,7 @@ def test_an_upgrade_under_load_loses_no_write_or_mail(tmp_path, request, is_http
     request.addfinalizer(site.close)
     order = f"""#!/bin/sh
         usleep 50000; wget -qO- http://127.0.0.1:8001/cgi-bin/write?$QUERY_STRING >/dev/null || exit
-        (usleep 400000; echo $QUERY_STRING) 2>/dev/null | nc api.example {relay.port} >/dev/null 2>&1 &
+        (usleep 400000; echo NOOP $QUERY_STRING) 2>/dev/null | nc api.example {relay.port} >/dev/null 2>&1 &
         printf 'Connection: close\\r\\nContent-Length: 2\\r\\n\\r\\n%s' $VERSION"""
     image = Image({"www/cgi-bin/order": order.encode(), "www/cgi-bin/write": b"#!/bin/sh\necho $QUERY_STRING >>/data/rows; echo; echo stored"})
     accepted, numbers, has_ended = {}, itertools.count(), threading.Event()
@@ -250,5 +250,5 @@ def test_an_upgrade_under_load_loses_no_write_or_mail(tmp_path, request, is_http
             has_ended.set()
     assert [each.exception() for each in clients] == [None] * 4
     assert sorted((instance.state / "workloads/site/volumes/data/rows").read_text().split()) == sorted(accepted)
-    wait_until(lambda: sorted(relay.received.decode().split()) == sorted(accepted), "one mail for each order")
+    wait_until(lambda: sorted(relay.received.decode().split()[1::2]) == sorted(accepted), "one mail for each order")
     site.assert_good()

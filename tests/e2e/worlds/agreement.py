@@ -37,7 +37,7 @@ def kind_of(field):
 
 def make_field(kind):
     if kind in REFERENCES:
-        return {"type": "subject", "category": "user.social", "on-erasure": kind}
+        return {"type": "subject", "sees": "all", "category": "user.social", "on-erasure": kind}
     return {"type": kind, "category": "user.content.private"}
 
 

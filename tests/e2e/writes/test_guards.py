@@ -2,6 +2,7 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
+from holdfast import RECREATE
 from scenario import JSON, NDJSON
 from test_sign_in import Browser
 
@@ -75,7 +76,7 @@ def test_a_retried_erasure_leaves_later_data_alone(scenario):
     single = scenario.erase("ana", KEY)
     listed = scenario.app.call("POST", "/v1/erasures", '"ben"\n"eve"\n', {**NDJSON, **KEY}).lines()
     for subject in ("ana", "ben", "eve"):
-        scenario.put(subject, language="fr")
+        scenario.put(subject, RECREATE, language="fr")
     retried = scenario.erase("ana", KEY)
     assert retried.json() == {**single.json(), "replayed": True} and retried.headers["Idempotency-Replayed"] == "true"
     again = scenario.app.call("POST", "/v1/erasures", '"ben"\n"eve"\n', {**NDJSON, **KEY}).lines()
@@ -90,7 +91,7 @@ def test_a_link_or_session_from_before_an_erasure_does_not_open_later_data(scena
     browser = Browser(scenario)
     assert browser.enter(used).status == 200 and browser.call("GET", "/v1/subjects/ana/export").status == 200
     scenario.erase("ana")
-    scenario.put("ana", language="fr")
+    scenario.put("ana", RECREATE, language="fr")
     assert browser.call("GET", "/v1/subjects/ana/export").code == "session.none"
     assert Browser(scenario).enter(unused).code == "console.link"
 

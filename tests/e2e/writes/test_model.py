@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from event_model import Events
+from holdfast import RECREATE
 from scenario import JSON, NDJSON
 
 FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-3" if os.environ.get("HOLDFAST_FULL") else "1").partition("-")
@@ -45,7 +46,7 @@ class History:
         fields = {"email": self.random.choice(ADDRESSES), "language": f"v{next(self.counter)}"}
         people, held = self.model.people, self.model.people.get(subject)
         is_taken = any(each.fields["email"] == fields["email"] for other, each in people.items() if other != subject)
-        response = self.server.put(subject, headers, self.random.choice(["PUT", "PATCH"]), **fields)
+        response = self.server.put(subject, headers | RECREATE, self.random.choice(["PUT", "PATCH"]), **fields)
         assert response.status == (412 if not allowed else 409 if is_taken else 200 if held else 201), response.body
         if response.status < 400:
             etag = response.headers["ETag"]

@@ -10,7 +10,7 @@ from typing import Callable, Iterator
 
 import pytest
 
-from holdfast import Holdfast, run
+from holdfast import RECREATE, Holdfast, run
 from social import App, start_social, with_social
 from social_model import Change, Circle, caller
 
@@ -65,7 +65,7 @@ def restore(server: Holdfast, records: pathlib.Path, keys: pathlib.Path) -> None
     server.stop()
     shutil.rmtree(server.dir / "data")
     run("restore", records, "--keys", f"{keys}-keys", "--to", server.dir / "data")
-    server.start()
+    server.start().settle()
 
 
 def test_a_suspended_party_cannot_query_count_or_read_a_hold_but_can_write_and_erase(start: Start) -> None:
@@ -117,7 +117,7 @@ def test_restriction_suspension_new_versions_holds_and_erasure_reach_the_newest_
     assert app.found("views.by-video", {"video": "3"}, flow="history") == [("ana", "3")]
     [kept] = app.erase("ana")["kept"]
     assert [each["text"] for each in app.rows("reports", kept["hold"], flow="moderation")] == ["3", "2", "1"]
-    assert app.put("views", "ana", "3", video="new").status == 201
+    assert app.row("PUT", "views", "ana", "3", {"video": "new"}, headers=RECREATE).status == 201
     assert app.rows("views", "ana", flow="history") == [{"video": "new"}]
 
 

@@ -38,8 +38,8 @@ def choose_lines(circle: Circle) -> list[tuple[dict, tuple[int, ...]]]:
     person, out = circle.chance.choice(circle.ids), []
     for _ in range(circle.chance.randint(1, 12)):
         if person not in circle.state.people:
-            change, line = Change("join", person), {"op": "put", "collection": "members", "fields": {"name": person}}
-        elif circle.chance.random() < 0.03:
+            break  # A batch cannot recreate an erased person.
+        if circle.chance.random() < 0.03:
             change, line = Change("erase", person), {"op": "erase"}
         else:
             line = circle.choose_write(person, circle.chance.choice(sorted(FLOWS)))
@@ -56,6 +56,9 @@ def test_batches_and_their_retries_agree_with_the_model(tmp_path: pathlib.Path, 
     try:
         app = App(server)
         for step in range(20):
+            for circle in circles:
+                for person in set(circle.ids) - circle.state.people:
+                    circle.apply(caller(app.client), Change("join", person))
             queues = [choose_lines(circle) for circle in circles]
             turns = [queue for queue in queues for _ in queue]
             lines, statuses = zip(*(queue.pop(0) for queue in chance.sample(turns, len(turns))))

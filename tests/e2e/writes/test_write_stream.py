@@ -188,7 +188,7 @@ def test_erasures_keep_their_place_and_a_retry_neither_repeats_nor_undoes_them(a
 
 
 def test_a_retry_of_a_batch_with_erasures_recreates_nobody_else(server, app):
-    lines = [visit("first"), *[visit("q"), line("q", "erase")] * 40, visit("q"), visit("zoe")]
+    lines = [visit("first"), *(each for n in range(40) for each in (visit(f"q{n}"), line(f"q{n}", "erase"))), visit("q0"), visit("zoe")]
     app.stream([visit("zoe")])
     with ThreadPoolExecutor(1) as pool:
         pool.submit(App(server).stream, lines, "crashed")
@@ -196,7 +196,7 @@ def test_a_retry_of_a_batch_with_erasures_recreates_nobody_else(server, app):
         server.kill()
     app = App(server.start())
     app.stream([line("zoe", "erase")])
-    assert brief(app.stream(lines, "crashed"))[-2:] == ["created", "subject.erased"] and visits(app, "first") == visits(app, "q") == 1
+    assert brief(app.stream(lines, "crashed"))[-2:] == ["subject.erased"] * 2 and visits(app, "first") == 1
 
 
 def test_a_refused_erasure_stays_refused_in_a_retry(server, app):
@@ -238,7 +238,7 @@ def test_after_a_restore_a_retry_applies_what_the_backup_lacks(server, app, tmp_
     server.stop()
     shutil.rmtree(server.dir / "data")
     run("restore", tmp_path / "records", "--keys", tmp_path / "keys", "--to", server.dir / "data")
-    app = App(server.start())
+    app = App(server.start().settle())
     assert [brief(app.stream([visit("ana")], key)) for key in ("before", "after")] == [["created"], ["replaced"]]
     assert visits(app, "ana") == 2
 

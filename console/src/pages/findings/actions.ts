@@ -38,10 +38,11 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
   const { flow = "", party = "", proposal = "", hash = "", version = "" } = values;
   if (/\.end(ing|ed)$/.test(kind)) return [t.extend, linkTo("proposals", { write: 1 })];
   if (kind === "refusals.burst" || kind === "limit.refused") return [t.refusals, linkTo("evidence", { kind: "refused", party, flow })];
-  if (kind === "erasure.unfinished" || kind === "certificate.expiring") return [t.health, linkTo("health")];
+  if (kind === "erasure.unfinished" || kind === "certificate.expiring" || kind === "backup.overdue") return [t.health, linkTo("health")];
   if (kind === "staff.admitted") return [t.tickets, linkTo("border")];
   if (kind === "staff.unticketed") return [t.rights, linkTo("evidence", { kind: "workload.rights" })];
   if (kind === "staff.unconfirmed" || kind === "staff.unwatched") return [t.workload, linkTo("workloads")];
+  if (kind === "agreement.undecided") return [t.border, linkTo("agreement")];
   switch (kind.split(".")[0]) {
     case "emergency":
       return [t.releases, linkTo("evidence", { kind: "released", flow })];

@@ -6,6 +6,7 @@
 
 import { Conflict, NotFound, Refused, Unavailable } from "holdfast";
 
+import { hf } from "./client.js";
 import { type Clip, clipOf, popularVideos, videoIn } from "./clips.js";
 import { filesOrigin } from "./files.js";
 import {
@@ -227,6 +228,14 @@ function failed(error: unknown, request: Request): Reply {
   }
   return troublePage(error, request);
 }
+
+/** The app keeps no copy of anybody's data, so it has nothing to delete before it confirms an erasure. */
+async function confirmErasures(): Promise<void> {
+  const last = (await hf.notices()).at(-1);
+  if (last) await hf.acknowledge(last.notice);
+}
+// A failed attempt is repeated at the next interval.
+setInterval(() => void confirmErasures().catch(() => undefined), 60_000).unref();
 
 serve({
   port: Number(process.env.PORT ?? 3000),
