@@ -82,9 +82,9 @@ prepare_successor() { # version, directory, party
   show holdfast agreement sign "v$1.signed" --in-force "v$(($1 - 1)).signed" --key treasury.key
 }
 verify() { # directory
-  note 'An outsider verifies the whole history, with only the keys of the first agreement.'
+  note 'An outsider verifies the whole history, with only the keys of the first agreement. The private parts are for auditors.'
   show holdfast verify "${url[$1]}/log" --ca "$1/tls/ca.crt" --party bytedance.vkey --party treasury.vkey --party oracle/parties/oracle.vkey
-  expect GOOD
+  expect 'PARTLY CHECKED: the tree and signatures are valid'
 }
 
 say 'Setup: oracle is the trustee, and treasury runs a witness. Any two of oracle, treasury and agent can open a backup.'

@@ -94,9 +94,9 @@ void read_data_terms(const Node& root, const Terms& terms, Draft& draft) {
 
 void read_document(const Node& root, Draft& draft) {
   const Terms terms(root, "an agreement",
-                    {"holdfast", "agreement", "version", "until", "subjects", "log", "auditors", "witnesses", "parties",
-                     "collections", "flows", "workloads", "under", "prohibitions", "categories", "uses", "changes",
-                     "escrow", "gap", "waivers"},
+                    {"holdfast",   "agreement", "version",     "until",  "subjects",  "log",    "auditors",
+                     "witnesses",  "parties",   "collections", "flows",  "workloads", "under",  "prohibitions",
+                     "categories", "uses",      "changes",     "escrow", "gap",       "waivers"},
                     draft.findings);
   if (!terms.is_map()) return;
   read_head(terms, draft);

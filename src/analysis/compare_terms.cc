@@ -7,10 +7,10 @@
 #include <set>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/form.h"
 #include "agreement/span.h"
 #include "analysis/compare_data_model.h"
-#include "agreement/checks/decisions.h"
 #include "analysis/danger.h"
 #include "analysis/preview.h"
 
@@ -151,8 +151,8 @@ void compare_collections(const Plan& before, const Plan& after, std::vector<Chan
     const auto index = before.find_collection(collection.name);
     compare_data_model(index ? before.collections[*index] : Collection(), collection, out);
     if (!index) {
-      out.push_back(term(Kind::loosens, "the trustee newly stores " + describe_stored(after, collection),
-                         collection.line, 0));
+      out.push_back(
+          term(Kind::loosens, "the trustee newly stores " + describe_stored(after, collection), collection.line, 0));
       continue;
     }
     const Collection& old = before.collections[*index];
@@ -277,11 +277,11 @@ void compare_terms(const Plan& before, const Plan& after, std::vector<Change>& o
         fmt::format("the subjects are in {}; before: {}", after.subjects_country, before.subjects_country), 0, 0));
   }
   if (before.remember_erased != after.remember_erased) {
-    out.push_back(term(Kind::alters,
-                       fmt::format("the id of a person who is erased from now on is refused for {}; before: {}",
-                                   agreement::span_text(after.remember_erased),
-                                   agreement::span_text(before.remember_erased)),
-                       0, 0));
+    out.push_back(
+        term(Kind::alters,
+             fmt::format("the id of a person who is erased from now on is refused for {}; before: {}",
+                         agreement::span_text(after.remember_erased), agreement::span_text(before.remember_erased)),
+             0, 0));
   }
   for (const agreement::Waiver& waiver : after.waivers) {
     if (!find_waiver(before, waiver.of, waiver.target))

@@ -7,8 +7,8 @@
 #include "agreement/party_names.h"
 #include "agreement/span.h"
 #include "agreement/taxonomy.h"
-#include "analysis/assurances.h"
 #include "analysis/abroad.h"
+#include "analysis/assurances.h"
 #include "analysis/browser_border.h"
 #include "analysis/danger.h"
 #include "analysis/staff_assurances.h"
@@ -347,17 +347,19 @@ void compare_staff_rights(const Workload& was, const Workload& now, WorkloadChan
   const std::string loss_of_rights =
       !now.staff || !now.staff->has_rights
           ? ""
-          : fmt::format("its present administrators lose them{}, and its ports are closed until the mirror confirms that",
-                        now.staff->except.empty() ? "" : ", except " + excepted_text(*now.staff));
+          : fmt::format(
+                "its present administrators lose them{}, and its ports are closed until the mirror confirms that",
+                now.staff->except.empty() ? "" : ", except " + excepted_text(*now.staff));
   if (now.staff && has_uncounted_administrators(was)) {
     std::vector<std::string> readers;
     readers.reserve(now.staff->readers.size());
     for (const PartyIndex each : now.staff->readers) readers.push_back(party_and_countries(changes.plan, each));
-    changes.add(Kind::tightens,
-                fmt::format("gives administrator's rights only to staff of {}, under a ticket {}: {}",
-                            fmt::join(readers, " or "), approval_text(changes.plan, *now.staff),
-                            now.staff->has_rights ? loss_of_rights
-                                                  : "the operator states that its public ports have no privileged accounts"));
+    changes.add(
+        Kind::tightens,
+        fmt::format("gives administrator's rights only to staff of {}, under a ticket {}: {}",
+                    fmt::join(readers, " or "), approval_text(changes.plan, *now.staff),
+                    now.staff->has_rights ? loss_of_rights
+                                          : "the operator states that its public ports have no privileged accounts"));
   } else if (!now.staff) {
     if (was.staff && !now.ports.empty())
       add_loss("loses 'staff': its administrators need no ticket, and can read uncounted data from any country");

@@ -161,7 +161,8 @@ std::vector<std::string> objection_notes(const Plan& plan) {
         objection.finding.text());
   }
   for (const Finding& blank : plan.blanks)
-    out.push_back("this draft counts a blank country as that of the subjects, so more may go abroad: line " + blank.text());
+    out.push_back("this draft counts a blank country as that of the subjects, so more may go abroad: line " +
+                  blank.text());
   return out;
 }
 

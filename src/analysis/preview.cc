@@ -21,10 +21,10 @@ std::vector<std::string> list_stored(const agreement::Plan& plan) {
   out.reserve(plan.collections.size() + plan.workloads.size());
   for (const agreement::Collection& collection : plan.collections) out.push_back(describe_stored(plan, collection));
   for (const agreement::Workload& workload : plan.workloads) {
-    out.push_back(fmt::format(
-        "workload '{}' collects {}, and {}", workload.name, collected_text(plan, workload),
-        workload.snapshots ? "its snapshots are kept for " + agreement::span_text(workload.snapshots->keep)
-                           : "has no snapshots"));
+    out.push_back(fmt::format("workload '{}' collects {}, and {}", workload.name, collected_text(plan, workload),
+                              workload.snapshots
+                                  ? "its snapshots are kept for " + agreement::span_text(workload.snapshots->keep)
+                                  : "has no snapshots"));
   }
   return out;
 }

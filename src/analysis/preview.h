@@ -18,8 +18,8 @@ std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan);
 std::string describe_stored(const agreement::Plan& plan, const agreement::Collection& collection);
 
 struct PreviewSection {
-  std::string_view kind;   ///< "stored", "recipients", "abroad", "destroyed" or "waivers"
-  std::string_view title;  ///< in English
+  std::string_view kind;           ///< "stored", "recipients", "abroad", "destroyed" or "waivers"
+  std::string_view title;          ///< in English
   std::vector<std::string> lines;  ///< empty: there is nothing of this kind
 };
 

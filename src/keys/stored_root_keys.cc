@@ -1,7 +1,8 @@
 #include "keys/stored_root_keys.h"
 
-#include <filesystem>
 #include <fmt/format.h>
+
+#include <filesystem>
 
 #include "base/file.h"
 #include "keys/key_history.h"
@@ -16,7 +17,9 @@ Result<std::optional<KeyHistory>> read_history(storage::SharedStore& cluster) {
   return std::optional(std::move(history));
 }
 
-std::string retired_file(const std::string& path, std::string_view id) { return fmt::format("{}.retired-{}", path, id); }
+std::string retired_file(const std::string& path, std::string_view id) {
+  return fmt::format("{}.retired-{}", path, id);
+}
 
 }  // namespace
 

@@ -216,8 +216,7 @@ class Effects {
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, SignInMailed,
-                      SubjectsRecreated> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, SignInMailed, SubjectsRecreated> auto&) const {}
 
  private:
   /// Only a mirror is expected to check its erasures.
@@ -254,15 +253,14 @@ class WithheldEffects {
   void operator()(const OrderGiven& order) const { Effects(state_, index_, entry_)(order); }
 
   /// These kinds change nothing without their private part, or never have one.
-  void operator()(
-      const KindAmong<Deposited, Refused, SubjectExported, SubjectRestricted, SubjectUnrestricted, ErasureAsked,
-                      ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted, ModuleShown,
-                      ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
-                      AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
-                      SubjectConsented, ChoiceWithdrawn, SessionOpened, EmergencyEnded,
-                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
-                      EscrowStored, HandoverStarted, HandoverStopped, EscrowRehearsed,
-                      RecoverySettled, SignInMailed, SubjectsRecreated> auto&) const {}
+  void operator()(const KindAmong<
+                  Deposited, Refused, SubjectExported, SubjectRestricted, SubjectUnrestricted, ErasureAsked,
+                  ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted, ModuleShown,
+                  ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
+                  AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
+                  SubjectConsented, ChoiceWithdrawn, SessionOpened, EmergencyEnded, TicketEnded, NoticesAcknowledged,
+                  QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched, EscrowStored, HandoverStarted,
+                  HandoverStopped, EscrowRehearsed, RecoverySettled, SignInMailed, SubjectsRecreated> auto&) const {}
 
  private:
   Ledger::State& state_;

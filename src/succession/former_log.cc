@@ -66,10 +66,10 @@ Result<std::optional<FormerLog>> append_former_log(storage::Store& restored, con
   for (std::uint64_t next = before; next < size; next = own->log().size()) {
     std::vector<evidence::Entry> entries;
     HF_CHECK(source.visit(next, std::min(size, next + kEntriesTogether),
-                            [&](std::uint64_t, ByteView record) -> Result<bool> {
-                              HF_TRY(entries.emplace_back(), evidence::Entry::decode(record));
-                              return true;
-                            }));
+                          [&](std::uint64_t, ByteView record) -> Result<bool> {
+                            HF_TRY(entries.emplace_back(), evidence::Entry::decode(record));
+                            return true;
+                          }));
     HF_CHECK(own->import_entries(std::move(entries), trustee::documents_in(*longest->store)));
   }
   return std::optional(FormerLog{longest->folder, size - before});

@@ -39,7 +39,7 @@ struct Trustee::Impl {
   TrustedClock clock;
   TrusteeOptions options;
   std::atomic<bool> stopping = false;                     ///< long work checks it and gives up
-  std::atomic<bool> is_log_unconfirmed = false;  ///< after a restore, nothing is released (upkeep/recovery.h)
+  std::atomic<bool> is_log_unconfirmed = false;           ///< after a restore, nothing is released (upkeep/recovery.h)
   std::atomic<std::shared_ptr<const Error>> log_failure;  ///< null while the log takes entries
   std::atomic<std::size_t> import_bytes = 0;              ///< of streams, that imports have memory for
   std::atomic<std::uint32_t> schema_version = 0;  ///< of the agreement whose references and indexes the vault knows

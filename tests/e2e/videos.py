@@ -7,7 +7,7 @@ from typing import Any, Iterator
 
 import pytest
 
-from holdfast import Holdfast, run
+from holdfast import RECREATE, Holdfast, run
 from media import Media
 from test_files_lifecycle import Site, serve
 
@@ -152,7 +152,7 @@ class Videos(Media):
     def write_thread(self, key: str) -> None:
         """One record on each level. All have this key, and belong to the subjects "KEY-COLLECTION"."""
         for collection, fields in zip(LEVELS, ({"caption": key}, {"post": key, "text": key}, {"comment": key}, {"stars": 1})):
-            self.put(collection, f"{key}-{collection}", key, **fields)
+            self.row("PUT", collection, f"{key}-{collection}", key, fields, headers=RECREATE)
 
     def is_visible(self, collection: str, subject: str, key: str) -> bool:
         """Every kind of read must agree. The subject must have no other record in the collection."""

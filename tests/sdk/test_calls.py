@@ -260,5 +260,8 @@ def test_somebody_is_found_and_their_erasure_is_told(start, tmp_path):
         assert hf.check_notice(hf.notices()[0], (one.dir / "keys/log.vkey").read_text())["subject"] == found["pseudonym"]
         assert hf.receipt(found, private=True).get("private") is None, "the agreement names no auditors"
         assert (hf.acknowledge(done), hf.acknowledge(done), hf.notices()) == (1, 0, [])
+        with pytest.raises(Problem, match="subject.erased"):
+            hf.put("profile", "u-1", ADA)
+        hf.put("profile", "u-1", ADA, recreate=True)
     finally:
         one.stop()

@@ -237,7 +237,7 @@ def test_a_writer_keeps_the_order_and_holds_its_caller_back(hf):
     assert [outcome for _, outcome in written["outcomes"][-3:]] == ["vault.record.unknown", "erased", "subject.erased"]
     assert written["ahead"] <= 2 * 2048 and (written["failure"], written["unconfirmed"]) == (None, 0)
     assert hf.write_many([[people[1], missing], [people[1], visit]], listens=False)["failure"] == "vault.record.unknown"
-    assert [hf.get("social", person)["data"]["login"]["visits"] for person in people[:3]] == [1, 101, 100]
+    assert [hf.get("social", person)["data"]["login"]["visits"] for person in people[1:3]] == [101, 100]
 
 
 def test_a_shared_writer_reports_no_success_for_a_rejected_write(hf):

@@ -86,7 +86,8 @@ std::vector<Waiver> list_unprotected(const Plan& plan, Waiver::Of of) {
       if (plan.auditors.empty()) out.push_back({of, "", "", 1});
       break;
     case Waiver::Of::staff:
-      add_workloads([](const Workload& app, const PublishedPort& port) { return !app.staff && port.is_for_subjects(); });
+      add_workloads(
+          [](const Workload& app, const PublishedPort& port) { return !app.staff && port.is_for_subjects(); });
       break;
     case Waiver::Of::isolated:
       add_workloads([](const Workload&, const PublishedPort& port) { return port.https && !port.https->is_isolated; });
@@ -139,8 +140,8 @@ std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs) {
       if (find_waiver(plan, of, each.target) || (of == newest_rules && !is_superseded(plan, each.target, packs)))
         continue;
       out.push_back({kUndecided, each.line, 1,
-                     fmt::format("{}. {}, or accept this under 'waivers': {{of: {}, {}reason: …}}", consequence_of(each),
-                                 remedy_for(each), to_string(of),
+                     fmt::format("{}. {}, or accept this under 'waivers': {{of: {}, {}reason: …}}",
+                                 consequence_of(each), remedy_for(each), to_string(of),
                                  each.target.empty() ? "" : fmt::format("for: {}, ", each.target))});
     }
   }
@@ -157,7 +158,8 @@ Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_v
   std::string what = open.front().message;
   for (std::size_t i = 1; i < open.size() && i < kShown; ++i)
     what += fmt::format("\n{}:{}: {}", open[i].line, open[i].column, open[i].message);
-  if (open.size() > kShown) what += fmt::format("\nand {} more, which 'holdfast agreement check' lists", open.size() - kShown);
+  if (open.size() > kShown)
+    what += fmt::format("\nand {} more, which 'holdfast agreement check' lists", open.size() - kShown);
   return fail(Code::invalid, "agreement.undecided", fmt::format("{}:{}", open.front().line, open.front().column),
               std::move(what));
 }

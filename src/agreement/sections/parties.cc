@@ -189,10 +189,9 @@ void read_parties(const Node& node, const Node* subjects, Draft& draft) {
 }
 
 void read_subjects(const Node& node, Draft& draft) {
-  const Terms terms(
-      node, "subjects",
-      {"country", "region", "served-by", "id-category", "mirrored-by", "mail-sign-in", "remember-erased"},
-      draft.findings);
+  const Terms terms(node, "subjects",
+                    {"country", "region", "served-by", "id-category", "mirrored-by", "mail-sign-in", "remember-erased"},
+                    draft.findings);
   if (const Node* country = terms.required("country", "the subjects' country code, such as US")) {
     draft.plan.subjects_country = read_own_country(*country, "the subjects", kUnknownCountry, draft);
   }

@@ -661,25 +661,25 @@ class Page {
                        {"entry", change.entry}}});
     }
     for (const Upkeep& doing : report_.upkeep) {
-      const std::string_view what = doing.kind == "server.started"      ? "Server started"
-                                    : doing.kind == "root-key.rotated"  ? "Root key rotated"
-                                    : doing.kind == "backup.taken"      ? "Backup taken"
-                                    : doing.kind == "certificate.used"  ? "Certificate first used"
-                                    : doing.kind == "order.given"       ? "Order issued"
-                                    : doing.kind == "emergency.ended"   ? "Emergency ended"
-                                    : doing.kind == "workload.checked"  ? "Cluster checked"
-                                    : doing.kind == "workload.accessed" ? "Workload accessed"
-                                    : doing.kind == "notices.reported"  ? "Erasure outcome"
-                                    : doing.kind == "escrow.fetched"    ? "Backup sent to escrow"
-                                    : doing.kind == "escrow.rehearsed"  ? "Recovery rehearsed"
-                                    : doing.kind == "recovery.settled"  ? "Recovery settled"
+      const std::string_view what = doing.kind == "server.started"       ? "Server started"
+                                    : doing.kind == "root-key.rotated"   ? "Root key rotated"
+                                    : doing.kind == "backup.taken"       ? "Backup taken"
+                                    : doing.kind == "certificate.used"   ? "Certificate first used"
+                                    : doing.kind == "order.given"        ? "Order issued"
+                                    : doing.kind == "emergency.ended"    ? "Emergency ended"
+                                    : doing.kind == "workload.checked"   ? "Cluster checked"
+                                    : doing.kind == "workload.accessed"  ? "Workload accessed"
+                                    : doing.kind == "notices.reported"   ? "Erasure outcome"
+                                    : doing.kind == "escrow.fetched"     ? "Backup sent to escrow"
+                                    : doing.kind == "escrow.rehearsed"   ? "Recovery rehearsed"
+                                    : doing.kind == "recovery.settled"   ? "Recovery settled"
                                     : doing.kind == "subjects.recreated" ? "Erased ids used again"
-                                    : doing.kind == "workload.saved"    ? "Snapshot"
-                                    : doing.kind == "workload.restored" ? "Snapshot restored"
-                                    : doing.kind == "workload.tested"   ? "Snapshot tested"
-                                    : doing.kind == "handover.started"  ? "Handover started"
-                                    : doing.kind == "handover.stopped"  ? "Stopped for the handover"
-                                                                        : std::string_view(doing.kind);
+                                    : doing.kind == "workload.saved"     ? "Snapshot"
+                                    : doing.kind == "workload.restored"  ? "Snapshot restored"
+                                    : doing.kind == "workload.tested"    ? "Snapshot tested"
+                                    : doing.kind == "handover.started"   ? "Handover started"
+                                    : doing.kind == "handover.stopped"   ? "Stopped for the handover"
+                                                                         : std::string_view(doing.kind);
       rows.push_back({doing.entry,
                       {{"at", minute_text(doing.at)},
                        {"what", what},

@@ -50,9 +50,9 @@ void Counter::count(const Heard& heard, const evidence::RecoverySettled&) {
 }
 
 void Counter::count(const Heard& heard, const evidence::SubjectsRecreated& recreated) {
-  upkeep(heard, fmt::format("{} used {} again, in {}", heard.entry.party,
-                            counted(recreated.subjects, "erased person's id", "erased people's ids"),
-                            recreated.collection));
+  upkeep(heard,
+         fmt::format("{} used {} again, in {}", heard.entry.party,
+                     counted(recreated.subjects, "erased person's id", "erased people's ids"), recreated.collection));
 }
 
 void Counter::add_custody(const ledger::Ledger& ledger, UnixMillis at) {

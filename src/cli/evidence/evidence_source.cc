@@ -47,8 +47,9 @@ void add_evidence_source(CLI::App& command, EvidenceSource& source) {
                      "with the keys of the first agreement that you signed)");
   add_evidence_keys(command, source);
   add_evidence_auditor(command, source);
-  command.add_flag("--keep-state", source.keeps_state,
-                   "Check the log against what was verified before, but do not remember it, as for a restore rehearsal");
+  command.add_flag(
+      "--keep-state", source.keeps_state,
+      "Check the log against what was verified before, but do not remember it, as for a restore rehearsal");
   command.parse_complete_callback([&source] {
     if (const auto done = source.log.empty() ? complete_from_profile(source) : Result<void>(); !done) {
       throw CLI::ValidationError(done.error().text());

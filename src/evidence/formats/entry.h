@@ -429,18 +429,16 @@ struct HandoverStopped {  // "handover.stopped": the trustee has stopped serving
   Successor successor;
 };
 
-using EventKinds =
-    std::variant<AgreementAdopted, ServerStarted, Deposited, Released, Refused, SubjectExported, SubjectRestricted,
-                 SubjectUnrestricted, ErasureAsked, ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken,
-                 ModuleSubmitted, ModuleShown, ModuleReleased, ModuleWithdrawn, RunFailed, ModuleLogRead, JobStarted,
-                 JobFinished, JobFailed, JobCancelled, AggregateReleased, RecordCorrected, RecordRemoved,
-                 SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
-                 OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
-                 WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
-                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
-                 EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights,
-                 SubjectsRecreated>;
+using EventKinds = std::variant<
+    AgreementAdopted, ServerStarted, Deposited, Released, Refused, SubjectExported, SubjectRestricted,
+    SubjectUnrestricted, ErasureAsked, ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted,
+    ModuleShown, ModuleReleased, ModuleWithdrawn, RunFailed, ModuleLogRead, JobStarted, JobFinished, JobFailed,
+    JobCancelled, AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
+    SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded, TicketAsked, TicketEnded,
+    NoticesAcknowledged, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic,
+    WorkloadBlocked, WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
+    EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored, EscrowRehearsed,
+    RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights, SubjectsRecreated>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

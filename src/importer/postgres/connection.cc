@@ -113,7 +113,8 @@ Parameters default_tls(const Parameters& given) {
   if (is_local) return {};
   Parameters out{{"sslmode", "verify-full"}};
   const char* const home = std::getenv("HOME");
-  const bool has_own_authority = home != nullptr && ::access((std::string(home) + "/.postgresql/root.crt").c_str(), F_OK) == 0;
+  const bool has_own_authority =
+      home != nullptr && ::access((std::string(home) + "/.postgresql/root.crt").c_str(), F_OK) == 0;
   if (known["sslrootcert"].empty() && !has_own_authority) out.emplace_back("sslrootcert", kSystemAuthorities);
   return out;
 }
@@ -154,13 +155,15 @@ Result<Connection> Connection::open(const std::string& url, const Parameters& fu
       return fail(Code::unauthenticated, "cli.postgres.login", display,
                   message + "; check the user, and give its password in PGPASSWORD or ~/.pgpass");
     }
-    const bool is_about_tls = message.find("SSL") != std::string::npos || message.find("certificate") != std::string::npos;
-    return fail(Code::unavailable, "cli.postgres.connect", display,
-                "cannot connect to the database: " + message +
-                    (tls.empty() || !is_about_tls
-                         ? ""
-                         : ". A database on another host needs verified TLS: add sslrootcert=FILE with its authority to "
-                           "the URL, or sslmode=disable if the network is private"));
+    const bool is_about_tls =
+        message.find("SSL") != std::string::npos || message.find("certificate") != std::string::npos;
+    return fail(
+        Code::unavailable, "cli.postgres.connect", display,
+        "cannot connect to the database: " + message +
+            (tls.empty() || !is_about_tls
+                 ? ""
+                 : ". A database on another host needs verified TLS: add sslrootcert=FILE with its authority to "
+                   "the URL, or sslmode=disable if the network is private"));
   }
   // A notice that a function raises could quote a row.
   PQsetNoticeProcessor(

@@ -377,7 +377,8 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
       (is_fraction_id(shown) && !may_be_version) || (has_thousands(shown) && shown.find(',') != std::string::npos)
           ? "this id or key is formatted as a number, as in 1001.0 or 1,001, so it would differ from the app's 1001"
       : is_long_number(shown) && !target.has_exact_long_id && ends_in_rounded_digits(shown)
-          ? "every long id or key has only zeros after its 15th digit, so a spreadsheet may have made different ones equal"
+          ? "every long id or key has only zeros after its 15th digit, so a spreadsheet may have made different ones "
+            "equal"
           : nullptr;
   if (damage != nullptr && !has_literal_ids_) {
     return fail(Code::invalid, "cli.import.rounded", "",

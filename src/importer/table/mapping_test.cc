@@ -725,7 +725,8 @@ TEST_F(Chunks, lines_and_notes_of_a_printed_table_are_no_rows) {
 }
 
 TEST_F(Chunks, warnings_are_of_rows_that_are_handed_on) {
-  const auto told = read("subject,email,active\n1,5.5E+15,perhaps\n1-Jan,a,\n\"1,002\",M\uFFFDller,\nM\uFFFD,b,\n", with_literal_ids());
+  const auto told = read("subject,email,active\n1,5.5E+15,perhaps\n1-Jan,a,\n\"1,002\",M\uFFFDller,\nM\uFFFD,b,\n",
+                         with_literal_ids());
   ASSERT_TRUE(told);
   EXPECT_TRUE(told->oddities.damaged.empty());
   EXPECT_EQ(told->oddities.days.at("subject"), 1u);

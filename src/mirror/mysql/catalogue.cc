@@ -89,7 +89,8 @@ Result<void> find_key(Connection& source, const std::string& name, Table& table)
 Result<std::string> file_name_of(Connection& source, const std::string& name) {
   if (std::ranges::all_of(name, is_in_plain_name)) return name;
   if (source.mysql().is_mariadb()) {
-    HF_TRY(const auto rows, source.query("SELECT CONVERT(CAST(CONVERT($1 USING filename) AS BINARY) USING ascii)", {name}));
+    HF_TRY(const auto rows,
+           source.query("SELECT CONVERT(CAST(CONVERT($1 USING filename) AS BINARY) USING ascii)", {name}));
     return rows.at(0).at(0).value_or("");
   }
   std::string out;

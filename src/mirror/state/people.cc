@@ -116,7 +116,8 @@ void People::forget_hook_failures() { state_.run("UPDATE people SET problem = NU
 void People::pause_requests() { state_.run("UPDATE people SET hold = 'requests' WHERE stage = 'requested'"); }
 
 bool People::is_majority_deleted() {
-  constexpr const char* kDeleted = "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?";
+  constexpr const char* kDeleted =
+      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?";
   constexpr const char* kLiving =
       "SELECT count(*) FROM (SELECT 1 FROM people WHERE stage IS NULL AND collection = ? LIMIT ?)";
   const auto tables = state_.rows("SELECT DISTINCT collection FROM people WHERE stage = 'deleted' AND hold IS NULL");

@@ -195,7 +195,8 @@ std::string hide_settings(WorkloadSpec& spec, std::string_view workload, const S
   spec.settings.reset();
   // An Ed25519 signature is deterministic (RFC 8032, 5.1.6), and nobody else can compute it.
   const Hash salt = sha256(key.sign(Bytes("holdfast salt of settings\n").append(spec.hash(workload).view())));
-  std::string document = json::serialize(json::object{{"salt", to_hex(salt.view())}, {"containers", spec_to_json(spec)}});
+  std::string document =
+      json::serialize(json::object{{"salt", to_hex(salt.view())}, {"containers", spec_to_json(spec)}});
   spec.settings = sha256(document);
   return document;
 }

@@ -18,6 +18,7 @@
 #include "agreement/agreement.h"
 #include "agreement/checks/decisions.h"
 #include "agreement/errors.h"
+#include "audit/report/custody_text.h"
 #include "base/build_kind.h"
 #include "base/clock.h"
 #include "base/errors.h"
@@ -28,14 +29,11 @@
 #include "base/plain.h"
 #include "base/size_text.h"
 #include "base/span.h"
-#include "workdir/config/config.h"
-#include "workdir/config/rules_folder.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/names.h"
 #include "keys/stored_root_keys.h"
 #include "keys/token_log_key.h"
 #include "ledger/governance/lineage.h"
-#include "audit/report/custody_text.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/console/code_mailer.h"
@@ -51,6 +49,8 @@
 #include "vault/vault.h"
 #include "workdir/certificates.h"
 #include "workdir/client.h"
+#include "workdir/config/config.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/pki/enrolment.h"
 #include "workdir/profile.h"
 #include "workdir/store/store.h"
@@ -224,8 +224,9 @@ void Doctor::examine_root_keys() {
   }
   root_keys_ = *std::move(roots);
   if (std::error_code unknown; std::filesystem::exists(keys::uncopied_mark(config_.root_keys), unknown)) {
-    return bad("root keys", "no copy of the rotated key is confirmed, and new backups cannot be opened without it",
-               "copy " + config_.root_keys + " off this machine, and run: holdfast key rotate-root --confirm-copy COPY");
+    return bad(
+        "root keys", "no copy of the rotated key is confirmed, and new backups cannot be opened without it",
+        "copy " + config_.root_keys + " off this machine, and run: holdfast key rotate-root --confirm-copy COPY");
   }
   const keys::ServerReport report = root_keys_->report();
   if (report.root_uri.empty()) return good("root keys", config_.root_keys);
@@ -652,9 +653,11 @@ bool Doctor::examine_server() {
   }
   const auto plan = read_published_plan(client, *url, config_.rules);
   if (plan) examine_custody(*plan);
-  const auto undecided = plan ? list_undecided(*plan, server::packs_in(config_.rules)) : std::vector<agreement::Finding>();
+  const auto undecided =
+      plan ? list_undecided(*plan, server::packs_in(config_.rules)) : std::vector<agreement::Finding>();
   for (const agreement::Finding& each : undecided)
-    warn("to decide", fmt::format("line {} of the agreement: {}", each.line, each.message), "decide it in the next version");
+    warn("to decide", fmt::format("line {} of the agreement: {}", each.line, each.message),
+         "decide it in the next version");
   examine_mail(plan.get());
   const auto ready = client.get(*url + "/readyz");
   if (ready && ready->ok()) return examine_agreement(metrics ? metrics->body : ""), true;

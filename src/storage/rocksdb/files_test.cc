@@ -251,6 +251,14 @@ TEST(Files, a_manifest_that_was_cut_is_refused_and_nothing_is_changed) {
   EXPECT_EQ(*store->get(Shelf::records, locker(7), "k"), value_of(7));
 }
 
+TEST(Files, a_read_only_store_finds_an_item_again) {
+  const Scratch scratch;
+  run_and_kill(scratch / "store", 20);
+  must_open(scratch / "store");  // This writes the items into tables.
+  const auto store = open_rocksdb(scratch / "store", {.read_only = true}).value();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(*store->get(Shelf::records, locker(7), "k"), value_of(7));
+}
+
 TEST(Files, damage_in_the_last_part_leaves_the_others_as_they_were) {
   const Scratch scratch;
   run_and_kill(scratch / "store", 20);

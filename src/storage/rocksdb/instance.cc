@@ -310,7 +310,8 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
   rocksdb::DBOptions options = database_options(shared);
   if (families.front().kind == FamilyKind::blobs) write_in_steps(options, path);
   // A page of records needs one small item from each of many blocks, so items fit a cache far better than blocks do.
-  if (families.front().kind == FamilyKind::items) options.row_cache = shared.cache;
+  // A read-only database reports an item that it finds in this cache as absent.
+  if (families.front().kind == FamilyKind::items && !shared.read_only) options.row_cache = shared.cache;
   // One compaction thread would limit the rate of events on a large machine (docs/reference/performance.md).
   if (options.row_cache) options.max_subcompactions = std::max(1u, std::thread::hardware_concurrency() / 3);
   const auto all = describe(families, shared);

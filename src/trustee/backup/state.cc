@@ -16,12 +16,10 @@ namespace {
 constexpr std::string_view kStatePrefix = "backup-state/";
 constexpr std::size_t kStateNamesMax = 1000;
 
-constexpr std::pair<const char*, UnixMillis State::*> kStateTimes[] = {{"manual_at", &State::manual_at},
-                                                                       {"first_run_at", &State::first_run_at},
-                                                                       {"expected_since", &State::expected_since},
-                                                                       {"checked_at", &State::checked_at},
-                                                                       {"oldest_at", &State::oldest_at},
-                                                                       {"keep_ms", &State::keep_ms}};
+constexpr std::pair<const char*, UnixMillis State::*> kStateTimes[] = {
+    {"manual_at", &State::manual_at},           {"first_run_at", &State::first_run_at},
+    {"expected_since", &State::expected_since}, {"checked_at", &State::checked_at},
+    {"oldest_at", &State::oldest_at},           {"keep_ms", &State::keep_ms}};
 constexpr std::pair<const char*, std::string State::*> kStateTexts[] = {{"series", &State::series},
                                                                         {"records", &State::records},
                                                                         {"keys", &State::keys},

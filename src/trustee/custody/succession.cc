@@ -253,9 +253,8 @@ Result<void> Succession::may_serve(bool is_for_handover) const {
 
 Result<std::string> Succession::lineage() const {
   return impl_->state->ledger([](const ledger::Ledger& ledger) -> Result<std::string> {
-    // `doctor` finds the agreement in force here, to check the sign-in mail.
-    if (ledger.custody().empty() && !(ledger.plan() && ledger.plan()->mail_sign_in))
-      return fail(Code::not_found, "evidence.lineage.none", "", "this log has had only one key, and has no gap");
+    // `doctor` finds the agreement in force here, so a log with one key and no gap has this file too.
+    if (!ledger.plan()) return fail(Code::not_found, "evidence.lineage.none", "", "no agreement is adopted yet");
     std::string out;
     for (const std::string& path : ledger::lineage_paths(ledger)) out += path + "\n";
     return out;

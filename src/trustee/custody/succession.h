@@ -45,7 +45,7 @@ class Succession {
   /// unavailable "handover.moved" after the stop. `is_for_handover`: only after the confirmation.
   Result<void> may_serve(bool is_for_handover = false) const;
 
-  /// The file `lineage`. not_found "evidence.lineage.none" if the ledger's Custody is empty.
+  /// The file `lineage`. not_found "evidence.lineage.none" before the first agreement.
   Result<std::string> lineage() const;
 
  private:

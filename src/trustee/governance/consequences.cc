@@ -231,8 +231,8 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
   for (const agreement::Workload& was : now.workloads) {
     const agreement::Workload* const kept = next.find_workload(was.name);
     if (!was.snapshots || (kept && kept->snapshots)) continue;
-    out.all.push_back(
-        {Consequence::Kind::snapshots, was.name, 0, 0, fmt::format("destroys all snapshots of workload '{}'", was.name)});
+    out.all.push_back({Consequence::Kind::snapshots, was.name, 0, 0,
+                       fmt::format("destroys all snapshots of workload '{}'", was.name)});
   }
   std::vector<Consequence> warnings;
   std::ranges::remove_copy_if(out.all, std::back_inserter(warnings), &Consequence::destroys);
@@ -255,8 +255,9 @@ Result<void> require_harmless(const Consequences& consequences) {
 }
 
 std::string consequences_json(const Consequences& consequences) {
-  static constexpr std::array<std::string_view, 10> kKindNames{
-      "expired", "orphaned", "removed", "snapshots", "replaced", "hidden", "tokens", "unfindable", "shared", "truncated"};
+  static constexpr std::array<std::string_view, 10> kKindNames{"expired",  "orphaned", "removed", "snapshots",
+                                                               "replaced", "hidden",   "tokens",  "unfindable",
+                                                               "shared",   "truncated"};
   boost::json::array converted, all;
   for (const HeldField& each : consequences.converted) {
     converted.push_back(boost::json::object{{"field", each.field},

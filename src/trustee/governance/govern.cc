@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/decisions.h"
 #include "agreement/signing/succession.h"
 #include "analysis/compare.h"
 #include "base/errors.h"
@@ -22,7 +23,6 @@
 #include "trustee/governance/governance.h"
 #include "trustee/governance/orders.h"
 #include "trustee/governance/unfit.h"
-#include "agreement/checks/decisions.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/key_monitor.h"
 #include "trustee/upkeep/recovered_rights.h"

@@ -126,7 +126,8 @@ Result<void> add_recipients_without_notice(const Trustee::Impl& self, const Decl
   return self.role.leader().subject_index->search(who, [&](std::uint64_t, ByteView record) {
     const auto entry = evidence::Entry::decode(record);
     const auto* const release = entry ? std::get_if<evidence::Released>(&entry->event) : nullptr;
-    if (release && release->subject == who && flows.contains({entry->agreement, release->flow})) out.insert(release->to);
+    if (release && release->subject == who && flows.contains({entry->agreement, release->flow}))
+      out.insert(release->to);
   });
 }
 
@@ -140,7 +141,8 @@ Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::
   for (const TokenContent& token : tokens) {
     HF_TRY(const evidence::Entry entry, logged_erasure(self.log(), token.done, token.pseudonym_start));
     erased = std::max(erased, entry.at);
-    if (const auto plan = declared->plans.find(entry.agreement); (token.flags & kHasMark) != 0 && plan != declared->plans.end())
+    if (const auto plan = declared->plans.find(entry.agreement);
+        (token.flags & kHasMark) != 0 && plan != declared->plans.end())
       refused_until = std::max(refused_until, vault::end_of_mark(entry.at, plan->second->remember_erased) - 1);
     HF_CHECK(add_recipients_without_notice(self, *declared, *entry.subject(), unnotified));
     const auto notified = self.state->ledger([&](const ledger::Ledger& ledger) {

@@ -7,8 +7,8 @@
 #include "storage/shared.h"
 #include "trustee/backup/folder.h"
 #include "trustee/impl.h"
-#include "trustee/upkeep/backups.h"
 #include "trustee/upkeep/backup_check.h"
+#include "trustee/upkeep/backups.h"
 #include "vault/files/completeness.h"
 #include "vault/files/decryption.h"
 #include "vault/files/snapshot_shelf.h"
@@ -189,8 +189,8 @@ Result<void> Backups::Rotation::note_folders() {
   const backups::Part good = found.good.value_or(backups::Part());
   const backups::Part oldest =
       found.all.empty() ? backups::Part() : std::ranges::min(found.all, {}, &backups::Part::at);
-  const bool shares_disk = backups::share_a_disk(records_.path(), options_.data) ||
-                           backups::share_a_disk(keys_.path(), options_.data);
+  const bool shares_disk =
+      backups::share_a_disk(records_.path(), options_.data) || backups::share_a_disk(keys_.path(), options_.data);
   owner_.change([&](backups::State& state) {
     state.checked_at = good.at;
     state.records = good.path;

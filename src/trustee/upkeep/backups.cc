@@ -46,7 +46,8 @@ Result<void> Backups::load() {
 void Backups::expect() {
   if (!self_.options.backups.has_timer || self_.options.is_trial || !self_.clock.known()) return;
   const UnixMillis now = self_.clock.now();
-  change([now](backups::State& state) { state.expected_since = state.expected_since != 0 ? state.expected_since : now; });
+  change(
+      [now](backups::State& state) { state.expected_since = state.expected_since != 0 ? state.expected_since : now; });
 }
 
 backups::State Backups::state() const {

@@ -135,7 +135,8 @@ Result<void> describe_settings(const Trustee::Impl& self, const agreement::Plan&
   }
   // A damaged release must not prevent the one that replaces it.
   const std::optional<Hash> last = last_released_statement(self, statement.name);
-  const auto before = last ? load_statement(self, *last).value_or(sealed::ModuleStatement()) : sealed::ModuleStatement();
+  const auto before =
+      last ? load_statement(self, *last).value_or(sealed::ModuleStatement()) : sealed::ModuleStatement();
   if (!before.workload || !before.workload->settings) return {};
   if (const auto document = self.module_files->get(*before.workload->settings)) out["settings_in_force"] = *document;
   return {};

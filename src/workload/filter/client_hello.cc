@@ -77,8 +77,9 @@ std::size_t StartTlsFinder::find(ByteView next) {
     if (verb_.size() == 4 || (verb_.empty() && (at_line_start_ || next[at] == '\r'))) continue;
     verb_ += ascii_lower(next.substr(at, 1));
     constexpr std::array<std::string_view, 6> kBeforeTls{"ehlo", "helo", "star", "noop", "rset", "quit"};
-    has_plain_mail_ = has_plain_mail_ ||
-                      std::ranges::none_of(kBeforeTls, [this](std::string_view each) { return each.starts_with(verb_); });
+    has_plain_mail_ = has_plain_mail_ || std::ranges::none_of(kBeforeTls, [this](std::string_view each) {
+                        return each.starts_with(verb_);
+                      });
   }
   return ByteView::npos;
 }

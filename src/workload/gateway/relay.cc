@@ -155,7 +155,8 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
       count_blocked("not-tls " + connection->endpoint->rule.name);
       // RFC 3207, 4. The app's own log then shows the cause.
       constexpr std::string_view kRefusal = "530 5.7.0 Must issue a STARTTLS command first\r\n";
-      static_cast<void>(::send(connection->inside.native_handle(), kRefusal.data(), kRefusal.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+      static_cast<void>(
+          ::send(connection->inside.native_handle(), kRefusal.data(), kRefusal.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
       break;
     }
     if (at != ByteView::npos) {

@@ -56,7 +56,8 @@ bool is_access_control(const std::string& key, const std::string& value) {
     return std::ranges::any_of(words, [&text](std::string_view word) { return text.find(word) != std::string::npos; });
   };
   const std::string name = ascii_lower(key.substr(key.rfind('/') + 1));
-  if (has_any(name, {"snippet"})) return has_any(value, {"auth_", "deny", "allow ", "satisfy", "return 40", "internal"});
+  if (has_any(name, {"snippet"}))
+    return has_any(value, {"auth_", "deny", "allow ", "satisfy", "return 40", "internal"});
   if (name == "scheme") return value == "internal";
   if (name.find("author") != std::string::npos && name.find("authoriz") == std::string::npos) return false;
   return has_any(name, {"auth", "whitelist", "allowlist", "allow-list", "denylist", "deny-list", "blacklist",
@@ -171,9 +172,9 @@ class IngressReader {
         out_.access_controls.push_back(fmt::format("{}: {}", name_, annotations.back()));
     }
     if (!annotations.empty()) {
-      out_.warnings.push_back(fmt::format(
-          "{}: these annotations have no effect, so the app itself must do any rewriting: {}", name_,
-          fmt::join(annotations, ", ")));
+      out_.warnings.push_back(
+          fmt::format("{}: these annotations have no effect, so the app itself must do any rewriting: {}", name_,
+                      fmt::join(annotations, ", ")));
     }
     if (!json_items(json_member(ingress, "spec"), "tls").empty())
       out_.warnings.push_back(name_ + ": spec.tls has no effect, because the trustee provides the certificate");

@@ -88,7 +88,6 @@ def test_shares_count_together(draft, text, who, other):
 def test_a_workload_can_pass_a_share_on(draft):
     text = DRAFT + """\
   module: {signed-by: [operator, trustee]}
-auditors: [keeper]
 workloads:
   site:
     runs-as: agent

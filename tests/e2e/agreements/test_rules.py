@@ -27,7 +27,8 @@ rules:
 
 
 def under(text, pack=LAW, name="small-law@1"):
-    if (RULES / f"{name.split('@')[0]}@{int(name.split('@')[1]) + 1}.yaml").exists():
+    law, version = re.match(r"(.*)@(\d+)", name).groups()
+    if (RULES / f"{law}@{int(version) + 1}.yaml").exists():
         text = text.replace("waivers: [", "waivers: [{of: newest-rules, reason: The test is about this version.}, ")
     return text + f"under: [{{rules: {name}, sha256: {hashlib.sha256(pack.encode()).hexdigest()}}}]\n"
 

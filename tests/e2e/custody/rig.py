@@ -187,7 +187,7 @@ class Successor(Trustee):
                 "--server", server or self.old.url, "--cert", f"{own}.crt", "--key", f"{own}.key", "--ca", self.old.dir / "tls/ca.crt"]
 
     def take_over(self, *words, **options):
-        if "--confirm" in words and self.process:
+        if "--confirm" in words and self.process and self.process.poll() is None:
             run("backup", "--rotate", "--if-due", "--dir", self.dir)
         return run(*self.takeover_words(), *words, **options)
 

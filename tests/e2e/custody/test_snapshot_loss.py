@@ -24,7 +24,7 @@ def test_a_rehearsal_needs_a_snapshot_and_renaming_warns(tmp_path):
         gateway.client.close()
 
         before, warning = server.in_force, "renaming or removing workload 'site' destroys all its snapshots"
-        assert warning in server.adopt(2, "--yes", edit=lambda text: text.replace("\n  site:", "\n  shop:")).stderr
+        assert "destroys all snapshots" in server.adopt(2, "--yes", edit=lambda text: text.replace("\n  site:", "\n  shop:")).stdout
         assert warning in run("agreement", "diff", before, server.in_force, check=False).stdout
 
 

@@ -131,6 +131,7 @@ def test_no_upload_brings_an_erased_person_back_and_only_a_finished_one_creates_
     before = set(stored_files(server))
     erased = app.create_upload(AVATAR, "new", 3)
     assert "held" not in app.erase("new")
+    app.join("new")
     assert app.send(app.create_upload(AVATAR, "new", 3), 0, b"new").status == 204
     assert app.send(erased, 0, b"old").code == "file.link.ended"
     assert (app.download(AVATAR, "new").body, late_writes()) == (b"new", (201, 201))

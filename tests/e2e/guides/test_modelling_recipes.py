@@ -140,7 +140,7 @@ def test_a_record_about_a_hidden_person_is_found_without_fields_and_can_be_remov
     pair = (f"{collection}.pair", {"subject": scene.bob, field: scene.ann})
     scene.change_ann(state)
     (found,) = scene.records(*pair)
-    assert found.keys() == {"subject", "key", "receipt", "salt", "data"}
+    assert found.keys() == {"subject", "pseudonym", "key", "receipt", "salt", "data"}
     assert (found["subject"], found["key"], found["data"]) == (scene.bob, key, {})
     assert scene.records(pair[0], {"subject": scene.cem, field: scene.ann}) == []
     assert scene.records(pair[0], {"subject": scene.bob, field: [scene.ann, scene.cem]}) == [], "an array is no existence check"

@@ -8,7 +8,7 @@ import re
 import subprocess
 from typing import NamedTuple
 
-from holdfast import HANG_SECONDS, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
+from holdfast import HANG_SECONDS, RECREATE, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
 
 from . import linked
 from .activity import GATEWAY, Activity
@@ -182,7 +182,7 @@ class Search:
             if collection in KEYS:
                 method, path = "POST", f"{path}/records/{world.key(person, collection).text}"
             record = {SPARE: "planted", **{field: world.marker(person, collection, field).text for field in fields}}
-            self.must(world.collections[collection]["from"][0], method, path, json.dumps(record), JSON)
+            self.must(world.collections[collection]["from"][0], method, path, json.dumps(record), JSON | RECREATE)
         self.files.plant(person)
 
     def fetch_anonymously(self, path):
@@ -306,7 +306,7 @@ class Search:
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
         excused |= {"registerSubjects", "reportMirror", "confirmMirrorPause"}  # Few of these agreements have a mirror; see the two-world test.
-        excused |= set() if "escrow" in self.world.document else {*NEED_ESCROW, "lineage"}
+        excused |= set() if "escrow" in self.world.document else NEED_ESCROW
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"

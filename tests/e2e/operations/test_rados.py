@@ -284,6 +284,7 @@ def test_a_follower_does_the_work_and_what_the_leader_acknowledged_holds_there_a
         assert there.call("DELETE", "/v1/subjects/una").status == 200
         assert disclose(here, "account", "una").status == 404
 
+    assert follower.deposit(here, "una").code == "subject.erased" and follower.deposit(here, "una", RECREATE).status == 201
     bring_in(here, "views", [{"subject": "una", "event": "e1", "video": "v1"}])
     for number, flags, status in ((1, '-DTELL="ranked"', 200), (2, "-DCODE=3", 500)):
         leader.release_module(built(tmp_path, flags), number)
@@ -700,7 +701,8 @@ def test_files_are_striped_and_outlast_a_failover_a_backup_and_copies(servers, c
         follower.stop()
 
     serves(copy_of(follower, "--to", follower.dir / "copied")["configuration"], has_una=False)
-    shutil.rmtree(follower.dir / "data")
+    for former in "data", "copied":  # A restore would repeat their erasure.
+        shutil.rmtree(follower.dir / former)
     run("restore", tmp_path / "b", "--keys", tmp_path / "k", "--to", follower.dir / "data")
     serves(["data: data"], has_una=True, is_restored=True)
     assert len(stored_files(follower)) == 2

@@ -52,7 +52,7 @@ def test_newer_keys_complete_the_erasures_that_the_log_has_lost(scenario):
     assert scenario.operator.call("POST", f"/v1/notices/{notices[-1]['notice']}/acknowledgement").json()["acknowledged"] == 2
     for subject in ("erased", "returned", "newcomer"):
         assert scenario.read(subject).code == "vault.subject.unknown"
-        assert (scenario.put(subject, language="en").status == 409) == (subject == "erased")
+        assert (scenario.put(subject, language="en").status == 409) == (subject != "newcomer")
         assert scenario.put(subject, RECREATE, email=f"{subject}@example.org").status < 300
     assert scenario.read("stays").status == 200 and scenario.verify().returncode == 0
 

@@ -10,7 +10,7 @@ import threading
 
 import pytest
 import yaml
-from holdfast import ROOT, disclose, run
+from holdfast import RECREATE, ROOT, disclose, run
 
 
 class Load(threading.Thread):
@@ -125,7 +125,7 @@ def test_keys_of_before_an_erasure_do_not_bring_an_erased_subject_back(holdfast)
         client = other.client("app-us")
         other.wait_for(lambda: disclose(client, "account", "una").code == "vault.subject.unknown")
         assert disclose(client, "account", "vic").status == 200
-        other.wait_for(lambda: other.deposit(client, "una").status == 201)  # somebody new
+        other.wait_for(lambda: other.deposit(client, "una", RECREATE).status == 201)  # somebody new
         assert other.verify().returncode == 0
     finally:
         other.stop()

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from holdfast import BINARY, ROOT, Holdfast, bring_in, disclose, run
+from holdfast import BINARY, RECREATE, ROOT, Holdfast, bring_in, disclose, run
 
 sys.path.insert(0, str(ROOT / "tests/rados"))
 from cluster import Cluster  # noqa: E402
@@ -62,7 +62,7 @@ def test_an_export_is_complete_after_a_crash_a_restore_and_an_erasure(tmp_path):
 
         app = server.client("app-us")
         assert app.call("DELETE", "/v1/subjects/rare").status == 200
-        assert server.deposit(app, "rare").status < 300
+        assert server.deposit(app, "rare", RECREATE).status < 300
         check(server, 0)
     finally:
         server.stop()

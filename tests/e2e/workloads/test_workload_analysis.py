@@ -98,7 +98,7 @@ def test_every_form_of_show_has_the_workload(document, edit):
         else:
             assert "serves only subjects" in shown
     told = agreement("show", path)[1]
-    assert told["workloads"] == [{
+    assert told["workloads"][0].pop("staff")["rights"] == "none" and told["workloads"] == [{
         "name": "site", "runs_as": "app-us", "collects": ["user.contact.phone_number"],
         "destinations": [{"name": "mail", "host": "mail.example", "port": 587, "protocol": "smtp", "party": "mailer",
                           "use": "essential.service.notifications", "limit": "10MiB per day"}],

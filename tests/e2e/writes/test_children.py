@@ -8,7 +8,7 @@ from typing import Any, Callable, Iterator
 
 import pytest
 
-from holdfast import ROOT, bring_in, run
+from holdfast import RECREATE, ROOT, bring_in, run
 from media import TUS, stored_files, upload_path
 from test_social_lifecycle import back_up, restore
 from test_write_stream import brief, line
@@ -77,7 +77,7 @@ def test_three_levels_are_hidden_at_once_and_deleted_later_and_a_new_parent_inhe
     ENDS[key](app, key)
     assert not site.works(link) and app.total("comments.by-words", search=key) == 0 and app.thread(key) == ()
     assert app.row("PUT", "likes", "latecomer", key, {"stars": 1}, status=409).code == UNKNOWN
-    app.put("posts", f"{key}-posts", key, caption=key)
+    app.row("PUT", "posts", f"{key}-posts", key, {"caption": key}, headers=RECREATE)
     assert app.thread(key) == ("posts",)
     site.wait_until_freed(files)
     for collection, cursor in cursors.items():
@@ -284,7 +284,7 @@ def test_a_legal_hold_keeps_children_for_its_time_after_they_lose_their_parent(f
     ENDS[end](app, "bad")
     assert held() == ["ana", "ben", "cy"] and not app.is_visible("flags", "ana", "ana")
     faulty.wait_for(lambda: stored_files(faulty) == proof)
-    app.put("posts", "bad-posts", "bad", caption="again")
+    app.row("PUT", "posts", "bad-posts", "bad", {"caption": "again"}, headers=RECREATE)
     app.row("PATCH", "flags", "ana", "ana", {"text": "fraud"})
     refusals = [app.upload("flags.proof", "ana", b"x", "ana", status=(403, 409)),
                 *(app.row(method, "flags", "ana", "ana", {"post": post}, status=(403, 409))

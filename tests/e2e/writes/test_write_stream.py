@@ -176,12 +176,12 @@ def test_erasures_keep_their_place_and_a_retry_neither_repeats_nor_undoes_them(a
     app.join("troll")
     lines = [visit("ana"), line("ana", "put", "reports", "r", accused="troll"), line("ana", "erase"), visit("ana"), visit("ben")]
     first = app.stream(lines, "k")
-    assert brief(first) == ["created", "created", "erased", "created", "created"] and first[2]["kept"][0]["records"] == 1
+    assert brief(first) == ["created", "created", "erased", "subject.erased", "created"] and first[2]["kept"][0]["records"] == 1
     app.erase("ben")
     again = app.stream(lines, "k")
-    assert again[:4] == [*first[:2], {**first[2], "replayed": True}, first[3]] and brief(again[4:]) == ["subject.erased"]
-    assert visits(app, "ana") == 1
-    app.call("GET", "/v1/subjects/ben/export", status=404)
+    assert again[:3] == [*first[:2], {**first[2], "replayed": True}] and brief(again[3:]) == ["subject.erased"] * 2
+    for subject in "ana", "ben":
+        app.call("GET", f"/v1/subjects/{subject}/export", status=404)
     hold = first[2]["kept"][0]["hold"]
     assert brief(app.stream([line(hold, "merge", "reports", "r", text="x"), line(hold, "put", "reports", "new", text="x")])) == [
         "replaced", "vault.hold.closed"]

@@ -49,8 +49,8 @@ Result<int> backup(const BackupOptions& options, bool as_json) {
     print_json(places);
     return exit_ok;
   }
-  print_line(fmt::format("backed up and checked: records in {}, keys in {}, on the server's disk", absolute(options.directory),
-                         absolute(options.keys)));
+  print_line(fmt::format("backed up and checked: records in {}, keys in {}, on the server's disk",
+                         absolute(options.directory), absolute(options.keys)));
   print_line(
       "Store the two separately, and delete old key backups promptly: together they can recover people who are erased "
       "later. The root key file is in neither.");

@@ -34,8 +34,9 @@ Result<int> rotate_root_key(const RootKeyOptions& options, bool as_json) {
   print_line("the root key was rotated, and the new one wraps every subject's data key");
   print_line(options.discards_old ? "The earlier root keys are destroyed, so take a backup now."
                                   : "The old key stays beside the key file for as long as backups need it.");
-  print_line("New backups need the new key. Copy the folder 'keys' off this machine, and then run: holdfast key "
-             "rotate-root --confirm-copy COPY");
+  print_line(
+      "New backups need the new key. Copy the folder 'keys' off this machine, and then run: holdfast key "
+      "rotate-root --confirm-copy COPY");
   return exit_ok;
 }
 
@@ -68,15 +69,17 @@ Result<int> confirm_root_key_copy(const RootKeyOptions& options, bool as_json) {
 
 void add_key_rotate_root(CLI::App& group, Session& session) {
   const auto options = std::make_shared<RootKeyOptions>();
-  CLI::App* command = add_command(group, session, "rotate-root", "Rotate the server's root key without rewriting any records",
-                                  "  holdfast key rotate-root --as oracle\n"
-                                  "  holdfast key rotate-root --confirm-copy workdir.tar --dir /srv/holdfast",
-                                  [&session, options] {
-                                    return options->copy.empty() ? rotate_root_key(*options, session.json)
-                                                                 : confirm_root_key_copy(*options, session.json);
-                                  });
-  CLI::Option* const discards = command->add_flag(
-      "--discard-old", options->discards_old, "After a theft: also destroy the earlier root keys, which earlier backups need");
+  CLI::App* command =
+      add_command(group, session, "rotate-root", "Rotate the server's root key without rewriting any records",
+                  "  holdfast key rotate-root --as oracle\n"
+                  "  holdfast key rotate-root --confirm-copy workdir.tar --dir /srv/holdfast",
+                  [&session, options] {
+                    return options->copy.empty() ? rotate_root_key(*options, session.json)
+                                                 : confirm_root_key_copy(*options, session.json);
+                  });
+  CLI::Option* const discards =
+      command->add_flag("--discard-old", options->discards_old,
+                        "After a theft: also destroy the earlier root keys, which earlier backups need");
   command->add_option("--confirm-copy", options->copy, "Rotate nothing, and check this copy of the root key file")
       ->excludes(discards);
   add_client_options(*command, options->client);

@@ -14,7 +14,6 @@
 #include "cli/commands/orders/order.h"
 #include "cli/frame/client.h"
 #include "cli/frame/progress.h"
-#include "workdir/config/rules_folder.h"
 #include "escrow/transfer_key.h"
 #include "keys/files.h"
 #include "keys/stored_root_keys.h"
@@ -25,6 +24,7 @@
 #include "succession/witness_query.h"
 #include "trustee/upkeep/recovery.h"
 #include "vault/vault.h"
+#include "workdir/config/rules_folder.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"
 
@@ -89,7 +89,8 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
     HF_CHECK(log_copy::append_missing(*log, copy, show_progress("log", "entries")));
     HF_TRY(result["missing_writes"], log_copy::writes_since(log->log(), before));
     is_confirmed = copy.checkpoint.size >= before;
-    if (!is_confirmed) print_warning("this copy is older than the store, so it shows nothing of what the store has lost");
+    if (!is_confirmed)
+      print_warning("this copy is older than the store, so it shows nothing of what the store has lost");
   }
   const WitnessPolicy witnesses = log->ledger().plan() ? log->ledger().plan()->witnesses : WitnessPolicy();
   if (!options.order.empty()) {
@@ -165,9 +166,10 @@ Result<std::string> mark_restored_backup(const std::string& data, bool has_curre
            "--log COPY. Otherwise start the server, repeat them, and run: holdfast store settle.";
   }
   HF_CHECK(trustee::set_log_unconfirmed(*store, false));
-  return fmt::format("Appended {} from the log of the former store {}, so erasures, restrictions and suspensions apply "
-                     "again. Data that was deposited since the backup is lost.",
-                     counted(former->appended, "entry", "entries"), former->folder);
+  return fmt::format(
+      "Appended {} from the log of the former store {}, so erasures, restrictions and suspensions apply "
+      "again. Data that was deposited since the backup is lost.",
+      counted(former->appended, "entry", "entries"), former->folder);
 }
 
 Result<int> adopt_offline(const std::string& path, const std::string& folder, bool as_json) {

@@ -23,6 +23,7 @@
 #include "analysis/lint.h"
 #include "analysis/notes.h"
 #include "analysis/reach.h"
+#include "audit/page/agreement_sheet.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/plain.h"
@@ -36,7 +37,6 @@
 #include "cli/commands/agreement/show_workloads.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "audit/page/agreement_sheet.h"
 #include "workdir/config/rules_folder.h"
 
 namespace holdfast::cli {
@@ -142,7 +142,8 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
   const Plan& plan = *checked.plan;
   // Like a missing key, a blank only makes the document a draft.
   if (const auto open = agreement::list_undecided(plan, server::packs_in(rules)); open.size() > plan.blanks.size())
-    return report_findings(path, {checked.plan, open, nullptr, checked.rules}, as_json, newer, "to decide before you sign");
+    return report_findings(path, {checked.plan, open, nullptr, checked.rules}, as_json, newer,
+                           "to decide before you sign");
   std::vector<std::string> waivers;
   for (const agreement::Waiver& each : plan.waivers) waivers.push_back(describe(each));
   if (strict) {
@@ -150,30 +151,30 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
     if (code != exit_ok) return code;
   }
   if (as_json) {
-    print_json(json::object{{"ok", true},
-                            {"file", path},
-                            {"agreement", plan.agreement},
-                            {"version", plan.version},
-                            {"sha256", to_hex(plan.hash.view())},
-                            {"parties", plan.parties.size()},
-                            {"collections", plan.collections.size()},
-                            {"flows", plan.flows.size()},
-                            {"limits", plan.limits.size()},
-                            {"abroad", plan.blanks.empty() ? json::value(analysis::ways_json(ways_abroad(checked.plan)))
-                                                           : json::value()},
-                            {"waivers", json::value_from(waivers)},
-                            {"blanks", findings_as_json(plan.blanks)},
-                            {"notes", json::value_from(analysis::check_notes(plan))},
-                            {"keys_needed", findings_as_json(keys_needed)},
-                            {"rules", rules_as_json(checked.rules, &plan)},
-                            {"newer_rules", newer_rules_as_json(newer)}});
+    print_json(json::object{
+        {"ok", true},
+        {"file", path},
+        {"agreement", plan.agreement},
+        {"version", plan.version},
+        {"sha256", to_hex(plan.hash.view())},
+        {"parties", plan.parties.size()},
+        {"collections", plan.collections.size()},
+        {"flows", plan.flows.size()},
+        {"limits", plan.limits.size()},
+        {"abroad", plan.blanks.empty() ? json::value(analysis::ways_json(ways_abroad(checked.plan))) : json::value()},
+        {"waivers", json::value_from(waivers)},
+        {"blanks", findings_as_json(plan.blanks)},
+        {"notes", json::value_from(analysis::check_notes(plan))},
+        {"keys_needed", findings_as_json(keys_needed)},
+        {"rules", rules_as_json(checked.rules, &plan)},
+        {"newer_rules", newer_rules_as_json(newer)}});
     return exit_ok;
   }
-  const std::string verdict = !plan.blanks.empty() ? "; its prohibitions and rules are unchecked until each country is stated"
-                              : plan.workloads.empty()
-                                  ? "; no flow breaks a prohibition"
-                                  : fmt::format(", {}; no flow or destination breaks a prohibition",
-                                                counted(plan.workloads.size(), "workload", "workloads"));
+  const std::string verdict =
+      !plan.blanks.empty()     ? "; its prohibitions and rules are unchecked until each country is stated"
+      : plan.workloads.empty() ? "; no flow breaks a prohibition"
+                               : fmt::format(", {}; no flow or destination breaks a prohibition",
+                                             counted(plan.workloads.size(), "workload", "workloads"));
   print_line(fmt::format(
       "{}: agreement {} version {} holds: {}, {}, {}, {}{}", path, plan.agreement, plan.version,
       counted(plan.parties.size(), "party", "parties"), counted(plan.collections.size(), "collection", "collections"),

@@ -180,9 +180,10 @@ std::vector<importer::draft::Remark> remarks_on_abroad(const importer::draft::An
     if (party.country.empty()) blank.push_back(party.name);
   }
   if (!blank.empty()) {
-    out.push_back({"parties", fmt::format("the country of {} is blank, so nobody can sign yet. Fill it in. If a party is "
-                                          "abroad, draft again with --party-country PARTY=CODE, which keeps data from it",
-                                          importer::list_names(blank))});
+    out.push_back(
+        {"parties", fmt::format("the country of {} is blank, so nobody can sign yet. Fill it in. If a party is "
+                                "abroad, draft again with --party-country PARTY=CODE, which keeps data from it",
+                                importer::list_names(blank))});
   }
   for (const analysis::Way& way : ways_abroad(plan)) out.push_back({"abroad", way.text});
   if (answers.withholds_from_depositor()) {

@@ -204,7 +204,8 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
       "Party that imports and reads the data (default: app, or an operator at home if only it has a certificate)");
   add("--name", flags.name, "Name of the agreement (default: that of the database or the first file)");
   add("--keep", flags.keep, "Retention period of all collections (default: 5y)");
-  add("--party-country", flags.countries, "A party's country, as PARTY=CODE (default: blank, which nobody can sign); may be repeated");
+  add("--party-country", flags.countries,
+      "A party's country, as PARTY=CODE (default: blank, which nobody can sign); may be repeated");
   add("--legal-name", flags.legal_names, "A party's legal name, as PARTY=TEXT; may be repeated");
   add("--contact", flags.contacts, "A party's contact, as PARTY=TEXT; may be repeated");
   command.add_flag("--no-input", flags.no_input, "Ask nothing, and use the defaults")->group("Answers");

@@ -20,7 +20,8 @@ using agreement::PartyIndex;
 std::vector<std::string> candidate_staff_terms(const agreement::Plan& plan) {
   std::vector<PartyIndex> parties, approvers{plan.trustee()};
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {
-    if (plan.parties[i].role == agreement::Role::operator_ && plan.blanks.empty()) parties.push_back(static_cast<PartyIndex>(i));
+    if (plan.parties[i].role == agreement::Role::operator_ && plan.blanks.empty())
+      parties.push_back(static_cast<PartyIndex>(i));
   }
   parties.push_back(plan.trustee());
   approvers.insert(approvers.end(), plan.auditors.begin(), plan.auditors.end());
@@ -83,11 +84,12 @@ std::string propose_staff_term(const DraftTarget& target, const std::string& doc
     }
     remarks.insert(remarks.begin(), {sql->columns, std::move(what)});
   } else if (!workload->staff || workload->staff->has_rights) {
-    remarks.push_back({"administrators", fmt::format("no column certainly marks them, so write 'staff' under 'people' "
-                                                     "in the mapping. Without it, {}",
-                                                     workload->staff ? "'rights: mirror' keeps the ports closed"
-                                                                     : "the agreement needs 'staff' with a port 'to: staff', or a "
-                                                                       "waiver of it")});
+    remarks.push_back(
+        {"administrators", fmt::format("no column certainly marks them, so write 'staff' under 'people' "
+                                       "in the mapping. Without it, {}",
+                                       workload->staff ? "'rights: mirror' keeps the ports closed"
+                                                       : "the agreement needs 'staff' with a port 'to: staff', or a "
+                                                         "waiver of it")});
   }
   proposal.doubts.insert(proposal.doubts.end(), remarks.begin(), remarks.end());
   return term.empty() ? document : importer::draft::with_staff_term(document, workload->name, term);

@@ -338,8 +338,9 @@ void add_verify(CLI::App& program, Session& session) {
   command->add_option("--state", options->state,
                       "Save the verified state in this file and resume from it on the next run (default: a profile "
                       "remembers its last checkpoint)");
-  command->add_option("--forget", options->forget,
-                      "Discard what the state file recorded from this URL or directory, because it was a restored copy");
+  command->add_option(
+      "--forget", options->forget,
+      "Discard what the state file recorded from this URL or directory, because it was a restored copy");
   command
       ->add_option("--also", options->also,
                    "Check consistency with another view of the log: a URL, directory or checkpoint file")

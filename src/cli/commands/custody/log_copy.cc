@@ -25,8 +25,7 @@ void print_missing_writes(const boost::json::array& writes) {
   print_line("Writes that were in progress at the moment of the backup can be missing too.");
   print_line("A workload's snapshots from after the backup are lost. 'holdfast status' shows whether the last one is.");
   print_line(
-      "Repeat them within a day of the first start, as batches, as imports or with idempotency keys: those do not "
-      "recreate erased people.\n"
+      "Repeat them. That recreates no erased person of the backup.\n"
       "If the log has rights of people who are not in the backup, flows withhold all such people. 'holdfast status' "
       "then lists the requests to repeat before 'holdfast store settle'.");
 }

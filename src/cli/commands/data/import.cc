@@ -290,8 +290,8 @@ Result<void> require_file(const ImportOptions& options) {
                 "the only URLs that can be imported begin with postgres:// or postgresql://");
   }
   if (!database.source.table.empty() || !database.source.query.empty() || !database.sync.folder.empty() ||
-      database.sync.full || database.sync.first_run || options.row_security ||
-      database.is_people || database.delete_max > 0) {
+      database.sync.full || database.sync.first_run || options.row_security || database.is_people ||
+      database.delete_max > 0) {
     return fail(Code::invalid, "cli.import.source", "",
                 "--table, --query, --row-security, --state, --full, --first-run, --delete and --people "
                 "need a postgres:// URL in place of the file");
@@ -307,10 +307,10 @@ Result<void> prepare_database(ImportOptions& options) {
   const importer::MappingOptions& mapping = options.mapping;
   if (!(options.format + mapping.separator + mapping.quotes + mapping.sheet + mapping.encoding).empty() ||
       mapping.keep_apostrophes || mapping.has_literal_ids || mapping.last_wins) {
-    return fail(
-        Code::invalid, "cli.import.source", "",
-        "--format, --separator, --quotes, --sheet, --encoding, --keep-apostrophes, --literal-ids and --last-wins are for "
-        "files; leave them out");
+    return fail(Code::invalid, "cli.import.source", "",
+                "--format, --separator, --quotes, --sheet, --encoding, --keep-apostrophes, --literal-ids and "
+                "--last-wins are for "
+                "files; leave them out");
   }
   HF_CHECK(importer::postgres::parse_url(options.file));
   // A core file would hold the password.

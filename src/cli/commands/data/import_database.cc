@@ -158,11 +158,12 @@ Result<void> DatabaseImport::settle_deletions(mirror::VaultClient vault, const a
                                    : collection.key  ? "removes their records"
                                                      : "clears their values, or with --people erases these people"));
     HF_CHECK(state.finish(Keep::listed));
-    return fail(Code::conflict, "cli.import.deletions", "--delete",
-                options.delete_max == 0
-                    ? "flows still give records that the source has deleted; check the source, and use this option"
-                    : "the source lacks more rows than this option allows, so nothing was deleted; check the source, or "
-                      "raise the number");
+    return fail(
+        Code::conflict, "cli.import.deletions", "--delete",
+        options.delete_max == 0
+            ? "flows still give records that the source has deleted; check the source, and use this option"
+            : "the source lacks more rows than this option allows, so nothing was deleted; check the source, or "
+              "raise the number");
   }
   HF_CHECK(state.write_ahead());
   std::vector<std::string> people;

@@ -49,7 +49,8 @@ void print_progress(const json::object& told) {
   print_line(fmt::format("erased in the vault on {}{}", json_text(told, "erased"),
                          json_member(told, "legal_hold") == true ? ", except for records under a legal hold" : ""));
   if (told.contains("id_refused_until"))
-    print_line("the id cannot be used again until " + json_text(told, "id_refused_until") + ", unless the app recreates it");
+    print_line("the id cannot be used again until " + json_text(told, "id_refused_until") +
+               ", unless the app recreates it");
   for (const json::value& party : json_items(told, "unnotified"))
     print_line(fmt::format("  {}: NOT NOTIFIED, because its flow has no 'erase-within'", to_plain(json_string(party))));
   std::string caveat;

@@ -37,9 +37,9 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "workdir/certificates.h"
 #include "workdir/config/config.h"
 #include "workdir/config/rules_folder.h"
-#include "workdir/certificates.h"
 #include "workload/sandbox/pod.h"
 
 namespace holdfast::cli {

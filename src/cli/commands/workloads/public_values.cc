@@ -60,12 +60,10 @@ Result<void> check_public_values(Client& client, const workload::WorkloadFile& f
           ? "List the variable or the file's source under 'secrets'. In a command, write ${NAME} with such a variable"
           : "Write {secret: NAME} in place of the value or file, or {template: \"postgres://app:${NAME:url}@db\"} for "
             "a part of a value, and give the secret to the trustee";
-  return fail(
-      Code::invalid, "workload.secret.public", fmt::format("{}", fmt::join(places, ", ")),
-      fmt::format(
-          "this looks like a password or key, and every signer would see it. Nothing was submitted. "
-          "{}. To show it on purpose, pass --public {}",
-          remedy, fmt::join(places, " --public ")));
+  return fail(Code::invalid, "workload.secret.public", fmt::format("{}", fmt::join(places, ", ")),
+              fmt::format("this looks like a password or key, and every signer would see it. Nothing was submitted. "
+                          "{}. To show it on purpose, pass --public {}",
+                          remedy, fmt::join(places, " --public ")));
 }
 
 }  // namespace holdfast::cli

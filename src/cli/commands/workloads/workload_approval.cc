@@ -222,8 +222,8 @@ Result<boost::json::array> fetch_objects_in_force(Client& client, const std::str
   return json_items(manifests, "objects");
 }
 
-Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options,
-                                           workload::WorkloadFile file, const SigningKey& key) {
+Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options, workload::WorkloadFile file,
+                                           const SigningKey& key) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_CHECK(check_public_values(client, file, options.public_values));
   std::error_code ignored;
@@ -320,8 +320,9 @@ bool needs_preview(const workload::WorkloadFile& file) {
 
 /// Scripts are not asked.
 Result<void> preview_submission(const WorkloadSubmission& submission, const ApprovalOptions& options) {
-  if (submission.manifests.empty()) 
-    print_line("The signers will see the following. The public log has only the containers' names, images and volumes:");
+  if (submission.manifests.empty())
+    print_line(
+        "The signers will see the following. The public log has only the containers' names, images and volumes:");
   HF_CHECK(print_release(submission.statement, submission.manifests, {}));
   if (const auto secrets = secrets_of_release(submission.statement.workload.value_or(sealed::WorkloadSpec{}));
       !secrets.empty())
@@ -445,7 +446,8 @@ boost::json::value with_changes(Client& client, const sealed::ModuleStatement& s
   if (json_text(shown, "state") != "submitted" || !in_force.is_object()) return shown;
   if (statement.cluster() && json_number(shown, "compared_with") != json_number(in_force, "version")) return shown;
   // A damaged release must not prevent the one that replaces it.
-  const Result<sealed::WorkloadSpec> before = fetch_released_spec(client, in_force, json_string(shown, "settings_in_force"));
+  const Result<sealed::WorkloadSpec> before =
+      fetch_released_spec(client, in_force, json_string(shown, "settings_in_force"));
   if (!before) {
     print_warning("the release in force cannot be compared with this one, so review every setting: " +
                   before.error().text());
