@@ -1,6 +1,7 @@
 """The Holdfast that is measured: the agreement of the end-to-end tests without its limit, people, views, and loads."""
 import contextlib
 import json
+import re
 import shutil
 import signal
 import subprocess
@@ -16,11 +17,18 @@ DEPOSIT = '{"name":"Zoë 東","email":"person{n}@example.org","zip":"94105","bir
 IMPORT_PEOPLE = 100_000  # of one file
 
 
+def in_known_terms(text: str) -> str:
+    """A program from before 0.8.0, as AGAINST can name, needs no decisions and rejects their terms."""
+    if "waivers" in run("agreement", "check", "/dev/null", check=False).stdout:
+        return text
+    return re.sub(r"(?m)^waivers:.*\n|sees: all, ", "", text)
+
+
 class Ours:
     def __init__(self, folder, build, subjects, edit=lambda text: text, config=""):
         folder.mkdir(parents=True)
         self.folder, self.build, self.subjects, self.serial = folder, build, subjects, 0
-        self.edit = lambda text: edit(text.replace(f"    limit: {LIMIT}\n", ""))
+        self.edit = lambda text: in_known_terms(edit(text.replace(f"    limit: {LIMIT}\n", "")))
         self.holdfast = holdfast = Holdfast(folder, limit=LIMIT)
         with open(holdfast.dir / "holdfast.yaml", "a") as file:
             file.write(f"threads: 1\nbounds:\n  connections: 2000\n{config}")

@@ -66,7 +66,7 @@ TEST(Decisions, ABlankCountryGivesNoAssurance) {
 
 TEST(Decisions, AWaiverOfStaffIsAChannelToTheOperator) {
   const std::string waived = with_site("waivers: [{of: staff, reason: Its administrators are trusted.}]\n");
-  EXPECT_THAT(describe_abroad(reach_of(waived).plan), Contains(HasSubstr("administers workload 'site'")));
+  EXPECT_THAT(describe_abroad(reach_of(waived).plan), Contains(HasSubstr("by administering workload 'site'")));
   std::string prohibited = waived;
   prohibited.insert(prohibited.find("  - {never"), "  - {never: user.name, to: {country: CN}}\n");
   EXPECT_EQ(agreement::check(prohibited).findings.at(0).slug, "agreement.prohibition.broken");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/checks/decisions.h"
 #include "agreement/span.h"
 #include "analysis/abroad.h"
 
@@ -77,10 +78,12 @@ void add_staff_guarantees(const Plan& plan, const Workload& workload, std::vecto
 
 void add_staff_limits(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
   if (has_uncounted_administrators(workload)) {
+    const bool is_waived = find_waiver(plan, agreement::Waiver::Of::staff, workload.name) != nullptr;
     out.push_back({false, fmt::format("The administrators of workload '{}' can read people's data through the app's "
-                                      "own pages, from any country. No log entry counts those people, and no "
-                                      "prohibition applies. With the term 'staff', administrators need a ticket.",
-                                      workload.name)});
+                                      "own pages, from any country. No log entry counts those people, and {}. With "
+                                      "the term 'staff', administrators need a ticket.",
+                                      workload.name,
+                                      is_waived ? "prohibitions see only the operator" : "no prohibition applies")});
   }
   if (!workload.staff) return;
   const StaffAccess& staff = *workload.staff;

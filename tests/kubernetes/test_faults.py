@@ -284,5 +284,6 @@ def test_after_a_restore_the_cluster_returns_to_the_release_in_the_log(site):
     snapshot.rename(data)
     site.holdfast("store", "mark-restored")
     site.start_server()
+    site.holdfast("store", "settle", "--as", TRUSTEE)
     site.wait(lambda: page() == "hello" and site.word() == "ready")
     assert "ConfigMap/forgotten" not in site.objects("configmaps")

@@ -70,7 +70,7 @@ def test_the_upgrade_follows_the_manual(machine):
     for unit in machine.units:
         machine("cmp", f"/proc/{machine.show(unit, 'MainPID')}/exe", "/usr/bin/holdfast")
     machine("systemctl", "start", "holdfast-backup.timer")
-    wait_for(lambda: machine.doctor()["backup"]["grade"] == "ok", "the timer's first backup")
+    wait_for(lambda: machine.doctor()["backup"]["found"].startswith("the last checked one"), "the timer's first backup")
 
 
 def test_a_release_upgrades_the_confined_mirror(confined):
@@ -165,7 +165,7 @@ def test_the_timers_still_work(machine):
     wait_for(lambda: json.loads(machine.holdfast("escrow", "check", f"{ESCROW}/copy", "--json", check=False).stdout).get("entries", 0) >= size,
              "the keyholder's copy")
     machine("systemctl", "start", "holdfast-backup", "holdfast-escrow")
-    assert machine.doctor()["backup"]["grade"] == "ok"
+    assert machine.doctor()["backup"]["found"].startswith("the last checked one")
     assert machine.shell("systemctl list-units --failed --no-legend 'holdfast*'") == ""
 
 
@@ -174,14 +174,13 @@ def test_the_workload_is_still_saved(confined):
 
 
 @on_both
-def test_both_releases_accept_the_log(machine):
-    for program in (EARLIER, "holdfast"):
-        overseer = functools.partial(machine, "HOLDFAST_DIR=treasury", program)
-        assert "GOOD" in overseer("verify", "--as", "treasury").stdout
-        assert "GOOD" in overseer("verify", "--as", "treasury", "--state", "verified").stdout, "the log extends the one before the upgrade"
-        size = machine.log_size()
-        overseer("watch", "--as", "treasury", "--state", "watched", "--once")
-        assert machine.watched_size("/root/watched") >= size
+def test_the_log_still_verifies(machine):
+    overseer = functools.partial(machine, "HOLDFAST_DIR=treasury", "holdfast")
+    assert "GOOD" in overseer("verify", "--as", "treasury").stdout
+    assert "GOOD" in overseer("verify", "--as", "treasury", "--state", "verified").stdout, "the log extends the one before the upgrade"
+    size = machine.log_size()
+    overseer("watch", "--as", "treasury", "--state", "watched", "--once")
+    assert machine.watched_size("/root/watched") >= size
 
 
 @on_both

@@ -139,7 +139,6 @@ class Confined(Installation):
             runs-as: site-us
             collects: [user.name]
             snapshots: {every: 1d, keep: 7d}
-            staff: {to: [oracle], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}
             ports: {web: {port: 8000, to: subjects, limit: 100MiB per address and hour}}
         """)
 

@@ -27,6 +27,7 @@ start_server() {
   if grep /usr/bin/holdfast /etc/systemd/system/holdfast*; then return 1; fi
   sysctl -qw user.max_user_namespaces=0
   runuser -u holdfast -- holdfast init $HOLDFAST_DIR --trustee custodian --party company --party auditor >/dev/null
+  echo 'backups: {timer: off}' >>$HOLDFAST_DIR/holdfast.yaml # The guest has only one disk.
   systemctl enable -q --now holdfast
   expect "the server runs without user namespaces, and doctor names the setting" holdfast doctor user.max_user_namespaces
   sysctl -qw user.max_user_namespaces=10000

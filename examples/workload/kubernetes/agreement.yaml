@@ -1,4 +1,4 @@
-# The agreement of the runc demo, with a cluster, logs by ticket, and fewer signatures for a release.
+# The agreement of the runc demo, with a cluster, logs by ticket, fewer signatures for a release, and a waiver.
 holdfast: 1
 agreement: django-site
 version: 1
@@ -45,8 +45,9 @@ flows:
     gives: {account: {email: token}}
     erase-within: 14d
 
-prohibitions:
-  - {never: user, to: {country: CN}, unless: token}
+# This counts as giving the operator all that the site holds, so it rules out the runc demo's prohibition for CN.
+waivers:
+  - {of: staff, for: site, reason: The demo's administrator signs in on the public port.}
 
 changes:
   agreement: {signed-by: [operator, trustee, overseer]}

@@ -253,8 +253,7 @@ TEST(Files, a_manifest_that_was_cut_is_refused_and_nothing_is_changed) {
 
 TEST(Files, a_read_only_store_finds_an_item_again) {
   const Scratch scratch;
-  run_and_kill(scratch / "store", 20);
-  must_open(scratch / "store");  // This writes the items into tables.
+  fill_table(scratch / "store");
   const auto store = open_rocksdb(scratch / "store", {.read_only = true}).value();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(*store->get(Shelf::records, locker(7), "k"), value_of(7));
 }

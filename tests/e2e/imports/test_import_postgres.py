@@ -185,7 +185,7 @@ def test_another_run_sends_only_changes(job):
     assert job.read("c2").get("zip") is None and job.run("profile", code=1)["source"]["deleted"] == 0
     assert counts(job.run("views"), "changed", "unchanged", "emptied") == (1, 1, 1)
     assert sorted((view["video"], view.get("at")) for view in job.read("c1", "history", "views")) == [("b", None), ("z", None)]
-    assert counts(job.run("profile", "--full"), "changed", "unchanged") == (1, 2) and job.read("c1")["name"] == "Ann"
+    assert counts(job.run("profile", "--full", code=1), "changed", "unchanged") == (1, 2) and job.read("c1")["name"] == "Ann"
 
 
 def test_a_refused_change_does_not_hold_up_the_subjects_other_rows(job):
@@ -206,7 +206,7 @@ def test_erased_people_stay_erased_and_restricted_people_restricted(job):
     job.server.cli("restrict", "restricted-1")
     job.sql("UPDATE profile SET zip = '1'; INSERT INTO views VALUES ('erased-1 ', 1, 'a')")
     assert counts(job.run("profile"), "changed", "erased", "rejected") == (1, 2, 0)
-    assert job.run("views")["erased"] == 1 and job.run("profile", "--full")["erased"] == 2
+    assert job.run("views")["erased"] == 1 and job.run("profile", "--full", code=1)["erased"] == 2
     assert [job.read(subject) for subject in ("erased-1", "erased-early", "restricted-1")] == [404, 404, 403]
 
     state = b"".join(path.read_bytes() + path.name.encode() for path in job.state.rglob("*") if path.is_file())

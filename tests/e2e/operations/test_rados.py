@@ -293,7 +293,7 @@ def test_a_follower_does_the_work_and_what_the_leader_acknowledged_holds_there_a
     follower.wait_for(follower.workers)
     assert "ranked" in leader.cli("module", "log", "feed-ranker", profile="oracle").stdout
 
-    assert leader.deposit(there, "una").status == 201
+    assert leader.deposit(there, "una").status == 200
     abroad = follower.client("bytedance")
     for method, status in (("PUT", 403), ("DELETE", 200)) * 3:
         assert there.call(method, "/v1/subjects/una/restriction").status == 200

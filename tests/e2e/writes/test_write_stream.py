@@ -179,7 +179,7 @@ def test_erasures_keep_their_place_and_a_retry_neither_repeats_nor_undoes_them(a
     assert brief(first) == ["created", "created", "erased", "subject.erased", "created"] and first[2]["kept"][0]["records"] == 1
     app.erase("ben")
     again = app.stream(lines, "k")
-    assert again[:3] == [*first[:2], {**first[2], "replayed": True}] and brief(again[3:]) == ["subject.erased"] * 2
+    assert again[:3] == [*first[:2], {**first[2], "replayed": True}] and again[3:] == first[3:]
     for subject in "ana", "ben":
         app.call("GET", f"/v1/subjects/{subject}/export", status=404)
     hold = first[2]["kept"][0]["hold"]
