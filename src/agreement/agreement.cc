@@ -1,5 +1,6 @@
 #include "agreement/agreement.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 
 #include "agreement/checks/channels.h"

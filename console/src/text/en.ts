@@ -1022,7 +1022,7 @@ export const en = {
       affects: "This affects stored data",
       text: "The new version removes or overwrites stored data. This cannot be undone:",
       kinds: {
-        snapshots: (_some: string, _held: string) => "all snapshots of this workload will be destroyed",
+        snapshots: () => "all snapshots of this workload will be destroyed",
         expired: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "is", "are")} older than the new retention period, and will be removed`,
         orphaned: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "belongs", "belong")} to a parent that does not exist, and will be removed with any child records`,
         truncated: (some: string, held: string, count: number) => `${some} of ${n(held, "value")} ${s(count, "is", "are")} too long for the search index, so a search finds only the first words`,

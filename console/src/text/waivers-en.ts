@@ -3,7 +3,7 @@ export const waivers = {
   title: "Protections that the parties have waived",
   reason: (reason: string): string => `Their reason: “${reason}”`,
   means: {
-    auditors: (_name: string): string => "Anybody can link one person’s entries in the public log, by a pseudonym.",
+    auditors: (): string => "Anybody can link one person’s entries in the public log, by a pseudonym.",
     staff: (name: string): string =>
       `The administrators of ${name ? `“${name}”` : "the app"} can read everybody’s data without a ticket, from any country.`,
     isolated: (name: string): string => `${name ? `“${name}”` : "The app"} can let other sites read its pages in a visitor’s browser.`,

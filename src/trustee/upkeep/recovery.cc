@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "ledger/governance/custody.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/recovered_rights.h"
 #include "vault/keys/key_maintenance.h"

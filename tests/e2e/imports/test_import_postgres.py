@@ -164,12 +164,6 @@ def test_a_database_on_another_host_needs_tls(job):
     assert job.run("profile", url=remote + "?sslmode=disable")["rows"] == 0
 
 
-def test_a_database_on_another_host_needs_tls(job):
-    remote = job.url.replace("127.0.0.1", "0.0.0.0")  # Linux connects this to loopback, but its name does not say so.
-    assert "sslmode=disable" in job.run("profile", url=remote, code=3)["error"]["detail"]
-    assert job.run("profile", url=remote + "?sslmode=disable")["rows"] == 0
-
-
 def test_another_run_sends_only_changes(job):
     job.sql("""INSERT INTO profile VALUES ('c1', 'Ann', '1'), ('c2', 'Bob', '2'), ('c3', 'Cy', '3');
                INSERT INTO views VALUES ('c1', 1, 'a', now()), ('c1', 2, 'b', NULL);""")

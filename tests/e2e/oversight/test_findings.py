@@ -67,5 +67,6 @@ def test_the_manual_lists_every_kind():
     manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", section, re.M))
     assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
     unstaged = {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")}
-    assert unstaged == {"agreement.undecided", "erasure.unfinished", "recovery.unsettled", "backup.overdue", "certificate.expiring", "snapshot.lost", "snapshot.untested",
+    assert unstaged == {"agreement.undecided", "erasure.unfinished", "recovery.unsettled",
+                        "backup.overdue", "certificate.expiring", "snapshot.lost", "snapshot.untested",
                         "staff.admitted", "staff.unticketed", "staff.unconfirmed", "staff.unwatched"}

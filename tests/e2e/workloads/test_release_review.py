@@ -4,7 +4,6 @@ import contextlib
 import json
 import pathlib
 
-from holdfast import run
 from workload_api import Release, approve, container, with_workload
 from workload_rig import Image, Site, needs_root
 
