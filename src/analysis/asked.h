@@ -10,6 +10,9 @@
 
 namespace holdfast::analysis {
 
+/// Whether the text of a way names all that it carries, or only the first few.
+enum class Detail : std::uint8_t { brief, full };
+
 /// A question with its names looked up in one agreement. Borrows the reach.
 struct Asked {
   const Question* question = nullptr;
@@ -25,6 +28,7 @@ struct Asked {
   bool cannot_open(const agreement::Channel& channel) const {
     return channel.kind == agreement::Channel::Kind::escrow && !counts.empty() && !shares.can_open;
   }
+  Detail detail = Detail::brief;
 };
 
 /// Errors: invalid analysis.party.unknown, analysis.category.unknown, analysis.form.unknown, analysis.flow.unknown.

@@ -34,8 +34,11 @@ std::vector<std::string> list_recipients(const Reach& reach) {
   Asked asked;
   asked.question = &everything;
   asked.shares.can_open = true;
+  asked.detail = Detail::full;
+  std::vector<Way> ways = list_ways(asked, reach);
+  std::ranges::stable_sort(ways, {}, &Way::to);
   std::vector<std::string> out;
-  for (Way& way : list_ways(asked, reach)) {
+  for (Way& way : ways) {
     if (!way.text.empty()) out.push_back(std::move(way.text));
   }
   return out;
@@ -43,7 +46,7 @@ std::vector<std::string> list_recipients(const Reach& reach) {
 
 }  // namespace
 
-std::vector<Way> ways_abroad(const agreement::PlanPtr& plan) {
+std::vector<Way> ways_abroad(const agreement::PlanPtr& plan, Detail detail) {
   std::set<std::string> countries;
   for (const agreement::Party& party : plan->parties) countries.insert(party.countries.begin(), party.countries.end());
   std::erase_if(countries, [&](const std::string& each) { return plan->is_home(each); });
@@ -52,6 +55,7 @@ std::vector<Way> ways_abroad(const agreement::PlanPtr& plan) {
   const Question everything;
   Asked asked;
   asked.question = &everything;
+  asked.detail = detail;
   asked.concern.countries.assign(countries.begin(), countries.end());
   asked.counts = agreement::find_control(plan->parties, asked.concern);
   asked.shares = agreement::shares_reaching(*plan, reach.spread,
@@ -63,10 +67,10 @@ std::vector<Way> ways_abroad(const agreement::PlanPtr& plan) {
   return ways;
 }
 
-std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan) {
+std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan, Detail detail) {
   std::vector<std::string> out;
   if (!plan->blanks.empty()) out.emplace_back("not known until each country is stated");
-  for (Way& way : ways_abroad(plan)) out.push_back(std::move(way.text));
+  for (Way& way : ways_abroad(plan, detail)) out.push_back(std::move(way.text));
   for (const std::string& port : ports_with_external_links(*plan))
     out.push_back("the external links of " + port + " can carry any data to any country, despite any prohibition");
   for (const agreement::Workload& workload : plan->workloads) {
@@ -96,7 +100,7 @@ std::vector<PreviewSection> preview(const agreement::PlanPtr& in_force, const ag
   for (const agreement::Waiver& waiver : next->waivers) waivers.push_back(describe(waiver));
   return {{"stored", "What is stored", list_stored(*next)},
           {"recipients", "Who gets what", list_recipients(reach)},
-          {"abroad", "What goes abroad", describe_abroad(next)},
+          {"abroad", "What goes abroad", describe_abroad(next, Detail::full)},
           {"destroyed", "What its adoption destroys", std::move(destroyed)},
           {"waivers", "Protections that it waives", std::move(waivers)}};
 }

@@ -10,9 +10,9 @@
 namespace holdfast::analysis {
 
 /// Every way to a party outside the home region, directly or through others, and every way that is open to anybody.
-std::vector<Way> ways_abroad(const agreement::PlanPtr& plan);
+std::vector<Way> ways_abroad(const agreement::PlanPtr& plan, Detail detail = Detail::brief);
 /// A sentence for each of those ways, and for what else can get abroad. Never empty.
-std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan);
+std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan, Detail detail = Detail::brief);
 
 /// "'views', for 400 days, from app-us: video, watched (user.behavior), …".
 std::string describe_stored(const agreement::Plan& plan, const agreement::Collection& collection);

@@ -119,7 +119,7 @@ class WayLister {
           shown.push_back(text + (is_own ? " (its own)" : is_other ? " (uncategorised)" : ""));
       }
     }
-    if (shown.size() > kItemsShownMax) {
+    if (shown.size() > kItemsShownMax && asked_.detail == Detail::brief) {
       const std::size_t more = shown.size() - kItemsShownMax + 1;
       shown.resize(kItemsShownMax);
       shown.back() = fmt::format("and {} more (--json lists all)", more);

@@ -104,7 +104,7 @@ def test_the_commands_state_the_gap_and_then_who_had_rights(server, tmp_path):
     held = json.loads(export("--json"))
     assert [(one["by"], one.get("to"), "last-day" in one) for one in held["staff-access"]] == [
         ("unrecorded", None, True), ("ticket", "support-ie", True), ("unticketed", None, True)]
-    assert [one["channel"] for one in held["workloads"][0]["destinations"]] == ["workload-staff"] and "employee" not in str(held)
+    assert [one["channel"] for one in held["workloads"][0]["destinations"]] == ["workload-staff", "administrators"] and "employee" not in str(held)
     assert re.search(r"Staff of support-ie \(IE, abroad\) could see your data (on|from) \d{4}-", text_of(export("--html")))
     assert "employee 4711" in audit(server, "report", "--json") and "employee 4711" not in server.report("--json")
 

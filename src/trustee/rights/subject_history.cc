@@ -291,7 +291,8 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
     }
     for (const agreement::Channel& channel : plan.channels) {
       const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port ||
-                             needs_workload_ticket(channel) || channel.kind == Kind::browser_origin;
+                             needs_workload_ticket(channel) || channel.kind == Kind::browser_origin ||
+                             channel.kind == Kind::administrators;
       if (!is_outlet || !channel.workload || !channel.to) continue;
       const agreement::Workload& workload = plan.workloads[*channel.workload];
       json::object item = describe_destination(plan, channel, workload, *channel.to);

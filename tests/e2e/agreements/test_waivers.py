@@ -27,7 +27,7 @@ def test_an_undecided_version_is_neither_signed_nor_proposed_nor_adopted(holdfas
     draft = holdfast.folder / "draft.yaml"
     draft.write_text(holdfast.agreement(2, waiving("{of: erase-within, for: [account, history], reason: It keeps no copy.}")))
     checked = run("agreement", "check", draft, check=False)
-    assert checked.returncode == 1 and "{of: auditors, reason" in checked.stderr and "for: support, reason" in checked.stderr
+    assert checked.returncode == 1 and "{of: auditors, reason" in checked.stdout and "for: support, reason" in checked.stdout
     signed = run("agreement", "sign", draft, "--key", holdfast.folder / "oracle.key", "--in-force", holdfast.folder / "agreement-1.signed",
                  "-o", holdfast.folder / "out", check=False)
     assert "agreement.undecided" in signed.stderr and not (holdfast.folder / "out").exists()
@@ -50,6 +50,7 @@ def test_signers_overseers_and_the_person_see_a_waiver(holdfast):
     shown = run("agreement", "sign", draft, "--key", holdfast.folder / "oracle.key", "-o", holdfast.folder / "out").stderr
     assert re.findall(r"(?m)^(\w[^:]*):", shown)[:5] == ["What is stored", "Who gets what", "What goes abroad", "What its adoption destroys",
                                                          "Protections that it waives"]
+    assert "profile.id-number" in shown and "--json" not in shown
     assert "The log is studied." in shown and "The log is studied." in run("agreement", "check", draft).stdout
     holdfast.adopt(2, edit=edit)
     assert any("The law says so." in each for each in json.loads(holdfast.report("--json"))["waivers"])
@@ -59,6 +60,7 @@ def test_signers_overseers_and_the_person_see_a_waiver(holdfast):
     assert disclose(holdfast.client("bytedance"), "support", "ida").status == 200
     waivers = app.call("GET", "/v1/subjects/ida/export").json()["waivers"]
     assert [(each["of"], each["for"]) for each in waivers] == [("auditors", ""), ("erase-within", "support")]
+    assert "The law says so." in holdfast.cli("export", "ida", "--html").stdout
     token = app.call("DELETE", "/v1/subjects/ida").json()["token"]
     assert app.call("GET", f"/v1/erasures/{token}").json()["unnotified"] == ["bytedance"]
 

@@ -4,7 +4,8 @@ import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { Checked } from "./draft";
 
-const SECTIONS = ["stored", "recipients", "abroad", "destroyed", "waivers"] as const;
+/** The short sections with the greatest consequences come first. */
+const SECTIONS = ["waivers", "destroyed", "abroad", "stored", "recipients"] as const;
 
 /** What a signer agrees to with the whole version. */
 export function Preview({ sections }: { sections: Checked["preview"] }): VNode | null {
