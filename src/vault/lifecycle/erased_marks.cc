@@ -44,15 +44,15 @@ std::vector<storage::Item> Vault::Impl::marks_of(std::span<const Erasure> erasur
 }
 
 Result<std::vector<bool>> Vault::Impl::are_marked(std::span<const LockerId> lockers) const {
-  std::vector<Bytes> keys;
-  keys.reserve(lockers.size());
-  for (const LockerId& locker : lockers) keys.push_back(mark_item(batch_key, locker));
-  const storage::LockerRead read{kBatchLocker, keys};
+  std::vector<Bytes> names;
+  names.reserve(lockers.size());
+  for (const LockerId& locker : lockers) names.push_back(mark_item(batch_key, locker));
+  const storage::LockerRead read{kBatchLocker, names};
   HF_TRY(const storage::LockerContent content, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
-  std::vector<bool> out(keys.size());
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    const auto item = std::ranges::lower_bound(content.items, keys[i], {}, &storage::Item::key);
-    if (item == content.items.end() || item->key != keys[i]) continue;
+  std::vector<bool> out(names.size());
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto item = std::ranges::lower_bound(content.items, names[i], {}, &storage::Item::key);
+    if (item == content.items.end() || item->key != names[i]) continue;
     HF_CHECK(unseal_answer(batch_key, kBatchLocker, item->key, item->value));
     HF_TRY(const UnixMillis end, read_answer_created(kBatchLocker, item->key, item->value));
     out[i] = end > expired_until({});
