@@ -200,7 +200,7 @@ def test_erased_people_stay_erased_and_restricted_people_restricted(job):
     job.server.cli("restrict", "restricted-1")
     job.sql("UPDATE profile SET zip = '1'; INSERT INTO views VALUES ('erased-1 ', 1, 'a')")
     assert counts(job.run("profile"), "changed", "erased", "rejected") == (1, 2, 0)
-    assert job.run("views")["erased"] == 1 and job.run("profile", "--full", code=1)["erased"] == 2
+    assert job.run("views")["erased"] == 1 and job.run("profile", "--full")["erased"] == 2
     assert [job.read(subject) for subject in ("erased-1", "erased-early", "restricted-1")] == [404, 404, 403]
 
     state = b"".join(path.read_bytes() + path.name.encode() for path in job.state.rglob("*") if path.is_file())
