@@ -115,6 +115,12 @@ def test_a_rotation_keeps_the_old_root_key_until_its_backups_expire(server):
     assert retired() == []
 
 
+def test_a_damaged_manual_backup_fails(server):
+    reverse(stored_files(server)[0])
+    done = server.cli("backup", server.folder / "records", "--keys", server.folder / "keys", profile="oracle", check=False)
+    assert done.returncode == 1 and "failed its check" in done.stderr
+
+
 def test_the_service_starts_the_timer_unless_it_is_off(server):
     assert re.search(r"(?m)^Wants=.*holdfast-backup\.timer", (ROOT / "packaging/systemd/holdfast.service").read_text())
     configure(server, "{timer: off}")

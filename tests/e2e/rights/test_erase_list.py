@@ -61,8 +61,9 @@ def test_an_id_inside_pasted_text_fails_and_so_do_several(shared, tmp_path):
     assert "line 4: not erased: it contains the ids of several subjects" in done.stderr
 
 
-def test_a_list_of_addresses_that_are_no_ids_is_warned_of(shared, tmp_path):
-    assert "NOT erased; 'holdfast find'" in erase_list(shared, tmp_path, "in-a-field@x.org\n").stderr
+def test_a_list_of_addresses_that_are_no_ids_fails(shared, tmp_path):
+    done = erase_list(shared, tmp_path, "in-a-field@x.org\n")
+    assert done.returncode == 1 and "NOT erased; 'holdfast find'" in done.stderr
 
 
 @pytest.mark.parametrize("id, cause", [("7.20001E+06", "exponent"), ("7200012345678910000", "15th digit"), ("#REF!", "error message")])
