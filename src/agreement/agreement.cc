@@ -1,7 +1,8 @@
 #include "agreement/agreement.h"
 
-#include <algorithm>
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "agreement/checks/channels.h"
 #include "agreement/checks/rehearser.h"

@@ -23,12 +23,12 @@ struct Asked {
   std::optional<agreement::Level> level;  ///< of `form`, or asked for by its own name ("generalised")
   std::optional<agreement::FlowIndex> flow;
   agreement::Shares shares;  ///< that reach those asked about
+  Detail detail = Detail::brief;
 
   /// True for an escrow channel if too few shares reach those asked about.
   bool cannot_open(const agreement::Channel& channel) const {
     return channel.kind == agreement::Channel::Kind::escrow && !counts.empty() && !shares.can_open;
   }
-  Detail detail = Detail::brief;
 };
 
 /// Errors: invalid analysis.party.unknown, analysis.category.unknown, analysis.form.unknown, analysis.flow.unknown.

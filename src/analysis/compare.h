@@ -54,6 +54,10 @@ std::vector<std::string> obstacles(const agreement::Plan& before, const agreemen
 /// The collections that `after` has no more, and what becomes of what is held in them: a sentence each.
 std::vector<std::string> dropped(const agreement::Plan& before, const agreement::Plan& after);
 
+/// The workloads of `before` whose snapshots an adoption of `after` destroys.
+std::vector<const agreement::Workload*> workloads_losing_snapshots(const agreement::Plan& before,
+                                                                   const agreement::Plan& after);
+
 /// {"opens": bool, "changes": [{"kind", "text", "path", "line", "old_line"}], "notes": [text]}.
 std::string changes_json(const std::vector<Change>& changes, const std::vector<std::string>& notes);
 

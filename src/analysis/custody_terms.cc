@@ -138,14 +138,22 @@ void compare_custody(const Reach& before, const Reach& after, std::vector<Change
     out.push_back(unbound(Kind::alters, "this version declares " + declared_gap_text(*gap), 0, 0));
   compare_escrow(before, after, out);
   for (const Workload& each : plan.workloads) compare_snapshots(old_plan, plan, each, out);
-  for (const Workload& was : old_plan.workloads) {
-    const Workload* const next = plan.find_workload(was.name);
-    if (!was.snapshots || (next && next->snapshots)) continue;
+  for (const Workload* const was : workloads_losing_snapshots(old_plan, plan)) {
+    const Workload* const next = plan.find_workload(was->name);
     out.push_back(term(Kind::destroys,
                        fmt::format("{} workload '{}' destroys all its snapshots",
-                                   next ? "removing 'snapshots' from" : "renaming or removing", was.name),
-                       next ? next->line : 0, was.snapshots->line));
+                                   next ? "removing 'snapshots' from" : "renaming or removing", was->name),
+                       next ? next->line : 0, was->snapshots ? was->snapshots->line : 0));
   }
+}
+
+std::vector<const Workload*> workloads_losing_snapshots(const Plan& before, const Plan& after) {
+  std::vector<const Workload*> out;
+  for (const Workload& was : before.workloads) {
+    const Workload* const next = after.find_workload(was.name);
+    if (was.snapshots && !(next && next->snapshots)) out.push_back(&was);
+  }
+  return out;
 }
 
 std::vector<Finding> find_escrow_warnings(const Plan& plan) {

@@ -77,10 +77,12 @@ std::string draft_json(const agreement::Checked& draft, const agreement::PlanPtr
   if (plan && in_force) {
     std::vector<std::string> notes = obstacles(*in_force, *plan);
     std::ranges::move(dropped(*in_force, *plan), std::back_inserter(notes));
-    const json::value changes = json::parse(changes_json(compare(analyse(in_force), analyse(plan)), notes));
-    for (const auto& [name, value] : changes.as_object()) out[name] = value;
+    const Reach reach = analyse(plan);
+    const std::vector<Change> changes = compare(analyse(in_force), reach);
+    const json::value members = json::parse(changes_json(changes, notes));
+    for (const auto& [name, value] : members.as_object()) out[name] = value;
     json::object sections;
-    for (const PreviewSection& each : preview(in_force, plan)) sections[each.kind] = json::value_from(each.lines);
+    for (const PreviewSection& each : preview(reach, changes)) sections[each.kind] = json::value_from(each.lines);
     out["preview"] = std::move(sections);
   }
   return json::serialize(out);

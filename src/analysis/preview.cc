@@ -11,7 +11,6 @@
 #include "analysis/abroad.h"
 #include "analysis/assurances.h"
 #include "analysis/browser_border.h"
-#include "analysis/compare.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -44,14 +43,12 @@ std::vector<std::string> list_recipients(const Reach& reach) {
   return out;
 }
 
-}  // namespace
-
-std::vector<Way> ways_abroad(const agreement::PlanPtr& plan, Detail detail) {
+std::vector<Way> list_ways_abroad(const Reach& reach, Detail detail) {
+  const agreement::PlanPtr& plan = reach.plan;
   std::set<std::string> countries;
   for (const agreement::Party& party : plan->parties) countries.insert(party.countries.begin(), party.countries.end());
   std::erase_if(countries, [&](const std::string& each) { return plan->is_home(each); });
 
-  const Reach reach = analyse(plan);
   const Question everything;
   Asked asked;
   asked.question = &everything;
@@ -67,10 +64,11 @@ std::vector<Way> ways_abroad(const agreement::PlanPtr& plan, Detail detail) {
   return ways;
 }
 
-std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan, Detail detail) {
+std::vector<std::string> list_abroad(const Reach& reach, Detail detail) {
+  const agreement::PlanPtr& plan = reach.plan;
   std::vector<std::string> out;
   if (!plan->blanks.empty()) out.emplace_back("not known until each country is stated");
-  for (Way& way : ways_abroad(plan, detail)) out.push_back(std::move(way.text));
+  for (Way& way : list_ways_abroad(reach, detail)) out.push_back(std::move(way.text));
   for (const std::string& port : ports_with_external_links(*plan))
     out.push_back("the external links of " + port + " can carry any data to any country, despite any prohibition");
   for (const agreement::Workload& workload : plan->workloads) {
@@ -79,6 +77,14 @@ std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan, Detail 
   }
   if (out.empty()) out.push_back("no channel carries personal data out of " + plan->home_name);
   return out;
+}
+
+}  // namespace
+
+std::vector<Way> ways_abroad(const agreement::PlanPtr& plan) { return list_ways_abroad(analyse(plan), Detail::brief); }
+
+std::vector<std::string> describe_abroad(const agreement::PlanPtr& plan) {
+  return list_abroad(analyse(plan), Detail::brief);
 }
 
 std::string describe_stored(const agreement::Plan& plan, const agreement::Collection& collection) {
@@ -90,17 +96,16 @@ std::string describe_stored(const agreement::Plan& plan, const agreement::Collec
                      fmt::join(agreement::names_of(plan, collection.depositors), ", "), fmt::join(fields, ", "));
 }
 
-std::vector<PreviewSection> preview(const agreement::PlanPtr& in_force, const agreement::PlanPtr& next) {
-  const Reach reach = analyse(next);
+std::vector<PreviewSection> preview(const Reach& next, const std::vector<Change>& changes) {
   std::vector<std::string> destroyed, waivers;
-  for (Change& change : in_force ? compare(analyse(in_force), reach) : std::vector<Change>()) {
-    if (change.kind == Change::Kind::destroys) destroyed.push_back(std::move(change.text));
+  for (const Change& change : changes) {
+    if (change.kind == Change::Kind::destroys) destroyed.push_back(change.text);
   }
-  waivers.reserve(next->waivers.size());
-  for (const agreement::Waiver& waiver : next->waivers) waivers.push_back(describe(waiver));
-  return {{"stored", "What is stored", list_stored(*next)},
-          {"recipients", "Who gets what", list_recipients(reach)},
-          {"abroad", "What goes abroad", describe_abroad(next, Detail::full)},
+  waivers.reserve(next.plan->waivers.size());
+  for (const agreement::Waiver& waiver : next.plan->waivers) waivers.push_back(describe(waiver));
+  return {{"stored", "What is stored", list_stored(*next.plan)},
+          {"recipients", "Who gets what", list_recipients(next)},
+          {"abroad", "What goes abroad", list_abroad(next, Detail::full)},
           {"destroyed", "What its adoption destroys", std::move(destroyed)},
           {"waivers", "Protections that it waives", std::move(waivers)}};
 }

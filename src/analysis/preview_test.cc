@@ -73,7 +73,7 @@ TEST(Decisions, AWaiverOfStaffIsAChannelToTheOperator) {
 }
 
 TEST(Preview, AFirstVersionShowsItsConsequences) {
-  const auto sections = preview(nullptr, reach_of(base_document() + "waivers: [{of: auditors, reason: Open.}]\n").plan);
+  const auto sections = preview(reach_of(base_document() + "waivers: [{of: auditors, reason: Open.}]\n"), {});
   EXPECT_THAT(sections.at(0).lines, ElementsAre(HasSubstr("'profile', for 5 years"), HasSubstr("'visits'")));
   EXPECT_THAT(sections.at(1).lines, Contains(HasSubstr("flow 'account'")));
   EXPECT_THAT(sections.at(2).lines, Contains(HasSubstr("flow 'support'")));
@@ -86,7 +86,7 @@ TEST(Preview, ALaterVersionShowsNewDataAndWhatItDestroys) {
   const Reach after = reach_of(base_document(
       {{"keep: 5y", "keep: 1y"},
        {"flows:", "  notes: {from: [desk], keep: 1y, fields: {text: {type: text, category: user.content}}}\nflows:"}}));
-  EXPECT_THAT(preview(before.plan, after.plan).at(3).lines, ElementsAre(HasSubstr("profile")));
+  EXPECT_THAT(preview(after, compare(before, after)).at(3).lines, ElementsAre(HasSubstr("profile")));
   EXPECT_THAT(compare(before, after), Contains(testing::Field(&Change::text, HasSubstr("'notes'"))));
 }
 

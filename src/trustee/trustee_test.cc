@@ -1304,9 +1304,9 @@ TEST_F(TrusteeTest, rows_that_came_before_an_erasure_do_not_bring_the_subject_ba
     EXPECT_EQ(run(again->finish())->rejected, 1u);
     EXPECT_FALSE(is_there("u2"));
   }
-  auto anew = begin("k2");
-  ASSERT_TRUE(run(anew->write(row("u2", "2"))));
-  EXPECT_EQ(run(anew->finish())->rejected, 1u) << "another request, after the erasure";
+  auto later = begin("k2");
+  ASSERT_TRUE(run(later->write(row("u2", "2"))));
+  EXPECT_EQ(run(later->finish())->rejected, 1u) << "another request, after the erasure";
 }
 
 TEST_F(TrusteeTest, a_row_that_is_sent_again_after_an_erasure_does_not_bring_the_subject_back) {

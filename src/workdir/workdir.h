@@ -30,9 +30,9 @@ class WorkDir {
   std::string enrolled_key(const std::string& profile) const { return path_ + "/clients/" + profile + ".tls.key"; }
   std::string signing_key(const std::string& party) const { return path_ + "/signing/" + party + ".signing.key"; }
   std::string profile() const { return path_ + "/profile.json"; }
-  /// The public keys of the first agreement's signers, one on each line, as this party saw them when it signed.
   /// The last checkpoint that `verify` or `report` has checked for this profile.
   std::string verified_state() const { return path_ + "/verified.state"; }
+  /// The public keys of the first agreement's signers, one on each line, as this party saw them when it signed.
   std::string first_signers() const { return path_ + "/keys/first-signers.vkeys"; }
   /// NAME.vkey and NAME.crt of each enrolled party.
   std::string parties() const { return path_ + "/parties"; }

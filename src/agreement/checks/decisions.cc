@@ -135,7 +135,7 @@ std::string describe(const Waiver& waiver) {
 std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs) {
   using enum Waiver::Of;
   std::vector<Finding> out = plan.blanks;
-  for (const Waiver::Of of : {auditors, staff, isolated, erase_within, newest_rules}) {
+  for (const Waiver::Of of : kWaivable) {
     for (const Waiver& each : list_unprotected(plan, of)) {
       if (find_waiver(plan, of, each.target) || (of == newest_rules && !is_superseded(plan, each.target, packs)))
         continue;

@@ -2,6 +2,7 @@
 // because one that is in force keeps its meaning.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,6 +10,9 @@
 #include "agreement/agreement.h"
 
 namespace holdfast::agreement {
+
+inline constexpr std::array kWaivable{Waiver::Of::auditors, Waiver::Of::staff, Waiver::Of::isolated,
+                                      Waiver::Of::erase_within, Waiver::Of::newest_rules};
 
 /// The word in `waivers`: "auditors", "staff", "isolated", "erase-within" or "newest-rules".
 std::string_view to_string(Waiver::Of of);

@@ -13,14 +13,12 @@ namespace {
 constexpr std::size_t kWaiversMax = 200;
 
 std::optional<Waiver::Of> read_waived_protection(const Terms& terms, Findings& findings) {
-  using enum Waiver::Of;
-  constexpr std::array kAll{auditors, staff, isolated, erase_within, newest_rules};
-  std::array<std::string_view, kAll.size()> names;
-  std::ranges::transform(kAll, names.begin(), [](Waiver::Of of) { return to_string(of); });
+  std::array<std::string_view, kWaivable.size()> names;
+  std::ranges::transform(kWaivable, names.begin(), [](Waiver::Of of) { return to_string(of); });
   const Node* const node = terms.required("of", one_of(names));
   const std::string* const text = node ? text_of(*node, one_of(names), findings) : nullptr;
   if (!text) return std::nullopt;
-  for (const Waiver::Of of : kAll) {
+  for (const Waiver::Of of : kWaivable) {
     if (to_string(of) == *text) return of;
   }
   findings.add_unknown("agreement.term.unknown", node->at, *text, "cannot be waived; expected " + one_of(names), names);

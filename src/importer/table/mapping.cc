@@ -110,7 +110,7 @@ constexpr std::size_t kVersionBytesMax = 4;  ///< "12.0" may be one
 
 /// One more digit than a spreadsheet keeps is too often a zero by chance.
 bool is_long_number(std::string_view text) {
-  return text.size() > kSpreadsheetDigits + 1 && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+  return text.size() > kSpreadsheetDigits + 1 && std::ranges::all_of(text, is_digit);
 }
 
 bool ends_in_rounded_digits(std::string_view number) {
@@ -395,12 +395,11 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
 
 /// Of a number that is kept as a text.
 void RowMapper::note_number(const Target& target, std::string_view value) {
-  constexpr std::size_t kept = kSpreadsheetDigits;
-  if (value.size() < kept + 2 && !(target.zip && (value.size() == 4 || value.size() == 5))) return;
-  if (!std::ranges::all_of(value, is_digit)) return;
+  const bool is_zip = target.zip && (value.size() == 4 || value.size() == 5) && std::ranges::all_of(value, is_digit);
+  if (!is_zip && !is_long_number(value)) return;
   NumberForms& forms = oddities_.numbers[target.reader.name()];
-  if (value.size() > kept) {
-    ++(value.find_first_not_of('0', kept) == std::string_view::npos ? forms.rounded : forms.exact);
+  if (!is_zip) {
+    ++(ends_in_rounded_digits(value) ? forms.rounded : forms.exact);
   } else if (value.size() == 4) {
     ++forms.short_zips;
   } else {

@@ -228,11 +228,9 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
   report_conversions(out.converted, out.all);
   for (CollectionTally& tally : tallies) tally.report(out.all);
   orphans.report(out.all);
-  for (const agreement::Workload& was : now.workloads) {
-    const agreement::Workload* const kept = next.find_workload(was.name);
-    if (!was.snapshots || (kept && kept->snapshots)) continue;
-    out.all.push_back({Consequence::Kind::snapshots, was.name, 0, 0,
-                       fmt::format("destroys all snapshots of workload '{}'", was.name)});
+  for (const agreement::Workload* const was : analysis::workloads_losing_snapshots(now, next)) {
+    out.all.push_back({Consequence::Kind::snapshots, was->name, 0, 0,
+                       fmt::format("destroys all snapshots of workload '{}'", was->name)});
   }
   std::vector<Consequence> warnings;
   std::ranges::remove_copy_if(out.all, std::back_inserter(warnings), &Consequence::destroys);

@@ -9,8 +9,6 @@
 #include "trustee/impl.h"
 #include "trustee/upkeep/backup_check.h"
 #include "trustee/upkeep/backups.h"
-#include "vault/files/completeness.h"
-#include "vault/files/decryption.h"
 #include "vault/files/snapshot_shelf.h"
 #include "vault/lifecycle/lifecycle.h"
 

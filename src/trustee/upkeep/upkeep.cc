@@ -11,8 +11,8 @@ Task<std::uint64_t> Upkeep::rotate_root_key(Caller caller, bool discards_old) {
     HF_TRY(const vault::Rotation done, impl_->vault->keys().rotate_root_key());
     HF_CHECK(impl_->append_now(caller.name,
                                evidence::RootKeyRotated{to_hex(done.from.view()), to_hex(done.to.view()), done.keys}));
-    for (const vault::RootKeyId& id : impl_->roots.retired_ids()) {
-      if (discards_old) HF_CHECK(impl_->roots.destroy_retired(id));
+    if (discards_old) {
+      for (const vault::RootKeyId& id : impl_->roots.retired_ids()) HF_CHECK(impl_->roots.destroy_retired(id));
     }
     return done.keys;
   });

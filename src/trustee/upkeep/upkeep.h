@@ -15,7 +15,7 @@ class Upkeep {
  public:
   explicit Upkeep(Trustee::Impl& impl) : impl_(&impl) {}
 
-  /// Trustee only. Answers how many data keys were wrapped anew. With `discards_old`, all earlier root keys are
+  /// Trustee only. Returns how many data keys were rewrapped. With `discards_old`, all earlier root keys are
   /// destroyed, and the backups that need them no longer open.
   Task<std::uint64_t> rotate_root_key(Caller caller, bool discards_old = false);
   /// Trustee only: a consistent copy, keys apart.

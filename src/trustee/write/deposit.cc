@@ -175,9 +175,10 @@ Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest&
   if (opened || !vault::is_unknown(opened.error())) co_return opened;
   if (if_unknown) co_return of_write(*if_unknown, 0, request.writes.size());
   const auto create = [&]() -> Result<vault::Subject> {
-    const LockerId locker = self.vault->locker_of(request.subject);
-    if (request.recreates)
+    if (request.recreates) {
+      const LockerId locker = self.vault->locker_of(request.subject);
       HF_CHECK(allow_recreation(self, request.party, request.writes.front().collection().name, {&locker, 1}));
+    }
     return self.vault->open_or_create(request.subject);
   };
   co_return co_await await_job(self.jobs, create);

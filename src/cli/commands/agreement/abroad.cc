@@ -1,7 +1,5 @@
 #include "cli/commands/agreement/abroad.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 
