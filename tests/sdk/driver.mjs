@@ -71,7 +71,6 @@ class Mixed {
   name = "Ada";
   save = () => undefined;
   get email() { return "ada@example.org"; }
-  get greeting() { return `Dear ${this.name}`; }
 }
 class Misnamed {
   name = "Eve";

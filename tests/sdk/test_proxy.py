@@ -86,18 +86,10 @@ def test_what_no_proxy_matches(start):
     assert [pair for pair in exempt + others if hf.is_exempt(*pair)] == exempt
 
 
-def test_a_proxy_of_the_environment_that_opens_no_tunnel_is_skipped(start, get, mock, proxy):
-    hf = start(HTTPS_PROXY=proxy.with_password)
-    for proxy.answer in (403, 502, "drop", "inspect", "hang"):
-        get(hf, **({"timeout": 2} if proxy.answer == "hang" else {}))
-    mock.answers = [("drop",), RELEASED]
-    assert proxy.url in failure(hf.get, "account", "u-1").detail
-    hf.get("account", "u-1")
-    assert len(proxy.seen) == 5, "the next connection does not wait for the proxy again"
-    proxy.close()
-    mock.close()
-    error = failure(get, hf)
-    assert error.code == "client.refused" and proxy.url in error.detail and "NO_PROXY" in error.detail
+def test_a_proxy_of_the_environment_that_opens_no_tunnel_is_an_error(start, get, mock, proxy):
+    proxy.answer = 403
+    error = failure(get, start(HTTPS_PROXY=proxy.with_password))
+    assert error.code == "client.proxy" and "correct HTTPS_PROXY" in error.detail and mock.connections == 0
 
 
 def test_a_proxy_of_another_kind_in_the_environment_is_skipped(start, get, mock, proxy):

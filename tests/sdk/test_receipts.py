@@ -2,8 +2,6 @@
 import base64
 import hashlib
 import json
-import subprocess
-import sys
 
 import pytest
 
@@ -95,32 +93,3 @@ def test_another_logs_key(hf, received, log_key, tmp_path):
     for wrong in ("keys/log.vkey", log_key.replace("+", "+0", 1), ""):
         with pytest.raises(Problem, match="client.log-key"):
             hf.check_receipt(receipt, wrong)
-
-
-def test_ed25519_is_openssls(installed, tmp_path):
-    """Python's own reading of signatures, against OpenSSL's: right ones, and those that differ in a bit."""
-    key, message, signature = tmp_path / "key.pem", tmp_path / "message", tmp_path / "signature"
-    cases = []
-    for number in range(20):
-        subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", key], check=True)
-        public = subprocess.run(["openssl", "pkey", "-in", key, "-pubout", "-outform", "DER"], check=True, capture_output=True).stdout[-32:]
-        message.write_bytes(b"m" * (number + 1))  # OpenSSL 3.0 signs nothing of no length
-        subprocess.run(["openssl", "pkeyutl", "-sign", "-rawin", "-inkey", key, "-in", message, "-out", signature], check=True)
-        cases.append([public.hex(), message.read_bytes().hex(), signature.read_bytes().hex()])
-    code = """if True:
-        import json, sys
-        from holdfast.ed25519 import ORDER, verifies
-        for number, case in enumerate(json.load(sys.stdin)):
-            key, message, signature = map(bytes.fromhex, case)
-            assert verifies(key, message, signature)
-            for place in (number, 32 + number):
-                other = bytearray(signature); other[place] ^= 1 << number % 8
-                assert not verifies(key, message, bytes(other))
-            assert not verifies(key, message + b"x", signature) and not verifies(key, message, signature[:-1])
-            again = (int.from_bytes(signature[32:], "little") + ORDER).to_bytes(32, "little")
-            assert not verifies(key, message, signature[:32] + again)
-        print("held")
-    """
-    done = subprocess.run([sys.executable, "-c", code], input=json.dumps(cases), capture_output=True, text=True,
-                          env={"PYTHONPATH": str(installed / "python")})
-    assert done.stdout == "held\n", done.stderr

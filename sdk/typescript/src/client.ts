@@ -4,7 +4,7 @@ import { type Credentials, Files } from "./credentials.js";
 import { type Archive, type Download, type DownloadOptions, archiveOf, downloadOf, rangeHeaders } from "./download.js";
 import { type HoldfastError, Invalid, NotFound, Refused, errorOf } from "./errors.js";
 import type { SubjectExport } from "./export.js";
-import { isImplied, mayBeComputed } from "./fields.js";
+import { isImplied } from "./fields.js";
 import { type FileLink, type FileLinkOptions, type LinkOptions, type Linked, type UploadLink, fileLinkOf, linksIn, wantedLinks } from "./files.js";
 import { idText, parsed, recordFields, recordText, requireText, selectionText, whyNoText } from "./json.js";
 import { requireOptions } from "./options.js";
@@ -32,7 +32,7 @@ export interface Options extends Credentials {
   timeoutMs?: number;
   /** For how long a call is tried again while the server is not there, or asks to wait. 30 seconds; 0: never. */
   retryForMs?: number;
-  /** The URL of an HTTP proxy, or null for none. Without it HTTPS_PROXY counts, and a direct connection follows if that proxy fails. */
+  /** The URL of an HTTP proxy, or null for none. Without it HTTPS_PROXY counts. */
   proxy?: string | URL | null | undefined;
 }
 
@@ -798,19 +798,12 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     return parsed<Value>((await this.#transport.send(call, options)).body.toString());
   }
 
-  /**
-   * Only the server knows whether a getter is a field or a computed value. One that it does not know is left out, as earlier
-   * releases left out all getters. If it resembles a field it is probably misnamed, and leaving it out would remove the held value.
-   */
-  async #write(method: string, path: string, record: unknown, options: DepositOptions, fields = recordFields(record)): Promise<Deposit> {
+  async #write(method: string, path: string, record: unknown, options: DepositOptions): Promise<Deposit> {
+    const fields = recordFields(record);
     try {
       return await this.#deposit({ method, path, headers: JSON_TYPE, body: recordText(fields) }, options);
     } catch (error) {
       if (!(error instanceof Invalid && error.code === "record.field.unknown" && isImplied(record as object, error.where ?? ""))) throw error;
-      const name = error.where ?? "";
-      if (Object.hasOwn(fields, name) && mayBeComputed(record as object, name) && !error.detail.includes("did you mean")) {
-        return this.#write(method, path, record, options, Object.fromEntries(Object.entries(fields).filter(([each]) => each !== name)));
-      }
       const { status, code, where, traceparent } = error;
       const advice = `'${where}' is a getter or an inherited property: correct its name, or give the class a toJSON that returns only the fields`;
       throw new Invalid({ status, code, where, traceparent, detail: `${error.detail}; ${advice}` });

@@ -1,4 +1,4 @@
-// A person's export. Members that an older server does not send are optional, and a newer server may send more.
+// A person's export. An export that an earlier release saved can lack the optional members.
 
 /** What one party received in one way, and how often. */
 export interface ExportRecipient {
@@ -46,7 +46,7 @@ export interface ExportChannel {
   flow?: string;
   collection?: string;
   "in-force": boolean;
-  /** What the channel can disclose, such as "profile.email" or "subject ids". Absent in exports of older servers. */
+  /** What the channel can disclose, such as "profile.email" or "subject ids". */
   carries?: string[];
 }
 

@@ -41,8 +41,3 @@ export function fieldsOf(record: object): Record<string, unknown> | undefined {
 export function isImplied(record: object, name: string): boolean {
   return !("toJSON" in record) && impliedNames(record).includes(name);
 }
-
-/** True if this is a getter or inherited property beside fields of the record's own, such as `fullName` beside `name`. */
-export function mayBeComputed(record: object, name: string): boolean {
-  return isImplied(record, name) && Object.values(record).some((value) => value !== undefined && typeof value !== "function");
-}

@@ -10,10 +10,6 @@ import { type HoldfastError, Misconfigured, Unavailable } from "./errors.js";
 /** The first that is set counts. */
 const VARIABLES = ["https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
 const DEFAULT_PORT = 1080;
-/** A proxy of the environment has half of the timeout and at most this long, so that time is left for a direct connection. */
-const TUNNEL_MS = 10_000;
-/** After a proxy of the environment failed and a direct connection worked, new connections are direct for this long. */
-const DIRECT_MS = 60_000;
 const LOOPBACK = ["localhost", "127.0.0.0/8", "::1", "::ffff:127.0.0.0/104"];
 
 interface Proxy {
@@ -86,11 +82,10 @@ function noTunnel(detail: string, cause: unknown): HoldfastError {
 export class Route {
   /** What an error adds about the proxy of the newest connection; empty if there was none. */
   note = "";
-  /** Undefined: the proxy was an option, and there is no fallback. */
+  /** Undefined: the proxy was an option. */
   readonly #variable: string | undefined;
   readonly #proxy: Proxy | undefined;
   readonly #noProxy: string;
-  #directUntil = 0;
 
   constructor(proxy: string | URL | null | undefined, environment: NodeJS.ProcessEnv = process.env) {
     this.#variable = proxy === undefined ? VARIABLES.find((name) => environment[name]) : undefined;
@@ -116,12 +111,6 @@ export class Route {
       this.note = ` The proxy in ${this.#variable} was not used, because it is not an http:// URL: correct it, or ${advice}.`;
       return secure();
     }
-    if (performance.now() < this.#directUntil) {
-      return secure().catch((error: unknown) => {
-        this.#directUntil = 0;
-        throw error;
-      });
-    }
     const { name } = this.#proxy;
     const target = `${server.hostname}:${server.port || 443}`;
     this.note = ` The proxy ${name} was used: ${advice}.`;
@@ -130,22 +119,16 @@ export class Route {
     const timer = setTimeout(() => {
       late.abort(new Error("timed out"));
       tunnel?.destroy(late.signal.reason as Error);
-    }, this.#variable ? Math.min(timeoutMs / 2, TUNNEL_MS) : timeoutMs);
+    }, timeoutMs);
     try {
       tunnel = await openTunnel(this.#proxy, target, late.signal);
       return await secure(tunnel);
     } catch (error) {
       tunnel?.destroy();
-      if (!this.#variable) {
-        throw tunnel ? error : noTunnel(`the proxy ${name} did not open a tunnel to ${target} (${reasonOf(error)}): correct \`proxy\`, or ${advice}`, error);
-      }
-      // A proxy that inspects TLS fails in the handshake. No request was sent yet.
-      this.note = ` The proxy ${name} in ${this.#variable} failed (${reasonOf(error)}), so the connection was direct: correct it, or ${advice}.`;
+      const setting = this.#variable ?? "`proxy`";
+      throw tunnel ? error : noTunnel(`the proxy ${name} did not open a tunnel to ${target} (${reasonOf(error)}): correct ${setting}, or ${advice}`, error);
     } finally {
       clearTimeout(timer);
     }
-    const connection = await secure();
-    this.#directUntil = performance.now() + DIRECT_MS;
-    return connection;
   }
 }

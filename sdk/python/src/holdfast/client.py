@@ -383,7 +383,7 @@ class Holdfast:
     party: whose certificate in `folder`, where it has several: a file's name without `.crt`. HOLDFAST_PARTY.
     timeout: how many seconds one try may wait for the server.
     retry_for: for how many seconds a call is tried again while the server is not there, or asks to wait; 0: never.
-    proxy: the URL of an HTTP proxy, or None for none. Without it HTTPS_PROXY counts, and a direct connection follows if that proxy fails.
+    proxy: the URL of an HTTP proxy, or None for none. Without it HTTPS_PROXY counts.
     """
 
     def __init__(self, *, server: Optional[str] = None, cert: Optional[Place] = None, key: Optional[Place] = None,

@@ -46,6 +46,17 @@ def parse_key(text: str, key_type: int) -> Optional[VerifierKey]:
     return VerifierKey(parts[1], key_id, typed[1:]) if key_id.hex() == parts[2] else None
 
 
+def verifies(key: VerifierKey, message: bytes, signature: bytes) -> bool:
+    # Loading the library takes longer than loading this client, and most programs check no signature.
+    from cryptography.exceptions import InvalidSignature
+    from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+    try:
+        Ed25519PublicKey.from_public_bytes(key.material).verify(signature, message)
+    except InvalidSignature:
+        return False
+    return True
+
+
 def parse_note(note: str) -> Note:
     text, blank, lines = note.rpartition("\n\n")
     return Note(text + "\n", lines.split("\n") if blank else [])

@@ -12,7 +12,6 @@ import os
 import re
 import socket
 import ssl
-import time
 import urllib.parse
 from typing import Mapping, Optional, Union
 
@@ -21,10 +20,6 @@ from .errors import HoldfastError, Misconfigured, Unavailable
 #: The first that is set counts.
 VARIABLES = ("https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY")
 DEFAULT_PORT = 1080
-#: A proxy of the environment has half of the timeout and at most this long, so that time is left for a direct connection.
-TUNNEL_S = 10.0
-#: After a proxy of the environment failed and a direct connection worked, new connections are direct for this long.
-DIRECT_S = 60.0
 
 
 class Default(enum.Enum):
@@ -101,7 +96,7 @@ class Route:
     """How one client reaches its server. The environment is read once."""
 
     def __init__(self, proxy: Union[str, None, Default], environment: Mapping[str, str] = os.environ) -> None:
-        self._variable: Optional[str] = None  # None: the proxy was an argument, and there is no fallback.
+        self._variable: Optional[str] = None  # None: the proxy was an argument.
         if proxy is Default.ENVIRONMENT:
             self._variable = next((name for name in VARIABLES if environment.get(name)), None)
             given = environment[self._variable] if self._variable else ""
@@ -111,7 +106,6 @@ class Route:
         if given and not self._proxy and not self._variable:  # The URL may hold a password, so it is not repeated.
             raise Misconfigured(0, "client.proxy", "`proxy` must be a URL such as http://proxy.example:3128, or None; percent-encode its password")
         self._no_proxy = environment.get("no_proxy") or environment.get("NO_PROXY") or ""
-        self._direct_until = 0.0
         #: What an error adds about the proxy of the newest connection; empty if there was none.
         self.note = ""
 
@@ -133,28 +127,15 @@ class Route:
         if not self._proxy:
             self.note = f" The proxy in {self._variable} was not used, because it is not an http:// URL: correct it, or {advice}."
             return direct()
-        if time.monotonic() < self._direct_until:
-            try:
-                return direct()
-            except OSError:
-                self._direct_until = 0.0
-                raise
         name = f"http://{_host_and_port(str(self._proxy.hostname), self._proxy.port or DEFAULT_PORT)}"
         target = _host_and_port(_ascii(host), port)
         self.note = f" The proxy {name} was used: {advice}."
-        if not self._variable:
-            try:
-                tunnel = _open_tunnel(self._proxy, target, timeout)
-            except OSError as error:
-                raise _no_tunnel(f"the proxy {name} did not open a tunnel to {target} ({error}): correct `proxy`, or {advice}", error) from error
-            return secure(tunnel)
         try:
-            return secure(_open_tunnel(self._proxy, target, min(timeout / 2, TUNNEL_S)))
-        except OSError as error:  # A proxy that inspects TLS fails in the handshake. No request was sent yet.
-            self.note = f" The proxy {name} in {self._variable} failed ({error}), so the connection was direct: correct it, or {advice}."
-        connection = direct()
-        self._direct_until = time.monotonic() + DIRECT_S
-        return connection
+            tunnel = _open_tunnel(self._proxy, target, timeout)
+        except OSError as error:
+            setting = self._variable or "`proxy`"
+            raise _no_tunnel(f"the proxy {name} did not open a tunnel to {target} ({error}): correct {setting}, or {advice}", error) from error
+        return secure(tunnel)
 
 
 def _no_tunnel(detail: str, cause: OSError) -> HoldfastError:

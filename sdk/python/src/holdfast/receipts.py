@@ -7,9 +7,8 @@ import re
 from dataclasses import dataclass
 from typing import Any, Dict, List, Optional, Tuple
 
-from . import ed25519
 from .errors import Forged, Invalid
-from .note import LOG_KEY, Note, from_base64, parse_key, parse_note, sha256, signatures_by
+from .note import LOG_KEY, Note, from_base64, parse_key, parse_note, sha256, signatures_by, verifies
 from .witnesses import Witnesses, read_policy, require_quorum
 
 
@@ -63,7 +62,7 @@ def _open_checkpoint(note: Note, log_key: str) -> Tuple[int, bytes]:
         raise Invalid(0, "client.log-key", "invalid log key: pass the whole text of log.vkey, one line such as name+1a2b3c4d+AQOhB7…, "
                       "and not its path")
     signatures = signatures_by(log, note)
-    if not signatures or not all(ed25519.verifies(log.material, note.text.encode(), one) for one in signatures):
+    if not signatures or not all(verifies(log, note.text.encode(), one) for one in signatures):
         raise _forged("signature", f"the checkpoint is not signed by this key of the log {log.name}, or was changed after signing. "
                       "If the log's key has changed, pass the one that was in force when the receipt was fetched")
     origin, size, root = (note.text.split("\n") + ["", ""])[:3]

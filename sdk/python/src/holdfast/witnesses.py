@@ -3,9 +3,8 @@ from __future__ import annotations
 
 from typing import Any, Dict, List, Mapping, NamedTuple, Set, Union
 
-from . import ed25519
 from .errors import Forged, Invalid
-from .note import WITNESS_KEY, Note, VerifierKey, parse_key, signatures_by
+from .note import WITNESS_KEY, Note, VerifierKey, parse_key, signatures_by, verifies
 
 #: Who must have cosigned a checkpoint: the section `witnesses` of the agreement, with `keys`, `quorum` and optionally `groups`.
 Witnesses = Mapping[str, Any]
@@ -70,7 +69,7 @@ def read_policy(given: Witnesses) -> Group:
 def _has_cosigned(key: VerifierKey, note: Note) -> bool:
     for raw in signatures_by(key, note):
         time = int.from_bytes(raw[:TIME_BYTES], "big", signed=True)  # The specification allows at most 2^63 - 1.
-        if time >= 0 and ed25519.verifies(key.material, f"cosignature/v1\ntime {time}\n{note.text}".encode(), raw[TIME_BYTES:]):
+        if time >= 0 and verifies(key, f"cosignature/v1\ntime {time}\n{note.text}".encode(), raw[TIME_BYTES:]):
             return True
     return False
 
