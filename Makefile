@@ -206,7 +206,7 @@ test-packages:
 	@$(MAKE) --no-print-directory test-image
 	@$(MAKE) --no-print-directory test-reproducible
 
-LAST_RELEASE := 876d351b
+LAST_RELEASE := f1b85e0d
 EARLIER_DEB ?= build/systemd/holdfast-$(LAST_RELEASE).deb
 TESTED_DEB = $(or $(DEB),build/release/holdfast_$(PACKAGE_SUFFIX).deb)
 

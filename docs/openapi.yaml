@@ -43,7 +43,7 @@ tags:
   - {name: subjects, description: Data subject rights under the GDPR}
   - {name: modules, description: 'Submit, review and release sealed modules (the operator''s sandboxed code)'}
   - {name: workloads, description: 'Submit and oversee confined workloads (the operator''s containers)'}
-  - {name: gateways, description: 'The calls that `holdfast workload run` makes, with a gateway certificate and its proof'}
+  - {name: gateways, description: 'The calls that `holdfast workload run` and `holdfast mirror run` make. They can change with any release'}
   - {name: governing, description: 'Manage the agreement, orders, tickets, keys and server state'}
   - {name: custody, description: The calls that `holdfast escrow fetch` and `holdfast takeover` make}
   - {name: jobs, description: Run sealed modules over all subjects to make products}
@@ -2277,6 +2277,7 @@ paths:
                 required: [workloads, sees_activity, sees_rollout]
                 properties:
                   workloads: {type: array, items: {$ref: '#/components/schemas/Workload'}}
+                  protocol: {type: integer, description: The server's protocol for gateways and mirrors}
                   sees_activity: {type: boolean, description: True if the caller may read each workload's activity}
                   sees_rollout: {type: boolean, description: True if the caller may read the status of rollouts}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -2292,7 +2293,7 @@ paths:
         The statement becomes public, but not the envelope's `settings`. The predicate `urn:holdfast:workload:1` publishes the settings too. The images are not uploaded. The release is then shown, released and withdrawn under
         `/v1/modules/{hash}`, where the hash is the digest of the statement's subject. `holdfast workload submit` sends this request.
 
-        For Kubernetes, the predicate is `urn:holdfast:kubernetes-workload:1`, and the body also has the manifests. They do not become
+        For Kubernetes, the predicate is `urn:holdfast:kubernetes-workload:2`, and the body also has the manifests. They do not become
         public. Manifests that fail the checks get 400 `workload.manifest`.
       requestBody:
         required: true
@@ -2533,15 +2534,7 @@ paths:
       description: Once the entry is on disk, the policy lists the session until the ticket ends or the server restarts.
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [link, session]
-              properties:
-                link: {type: string, description: The link's secret}
-                session: {type: string, description: The SHA-256 of the new cookie's value in hex}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '201': *module_receipt
         '400': {$ref: '#/components/responses/Invalid'}
@@ -2564,17 +2557,7 @@ paths:
         earlier instance of the workload on the same machine.
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [version, hash, images, machine]
-              properties:
-                version: {type: integer}
-                hash: {type: string, pattern: '^[0-9a-f]{64}$'}
-                images: {type: array, description: The images in the statement's order, items: {type: string, pattern: '^sha256:[0-9a-f]{64}$'}}
-                machine: {type: string, pattern: '^[A-Za-z0-9._-]{1,253}$', description: It appears in the public log}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '201': *module_receipt
         '400': {$ref: '#/components/responses/Invalid'}
@@ -2586,61 +2569,6 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{workload}/instances/{instance}:
     parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
-    get:
-      tags: [gateways]
-      operationId: instancePolicy
-      summary: Get the destinations and ports that an instance may use now
-      description: |
-        A gateway repeats this request continuously, and relays nothing while it fails. The errors include 403 `workload.release`
-        (another release or none is in force), 404 `workload.instance.unknown` (for example after a restore), and 409
-        `workload.instance.stopped` or `workload.instance.replaced`.
-      parameters:
-        - {$ref: '#/components/parameters/GatewayProof'}
-        - {name: machine, in: query, required: true, description: The name with which the instance started, schema: {type: string}}
-        - {name: seen, in: query, description: 'The `tag` of the last response. If it is still current, the server waits up to a second for a change', schema: {type: string}}
-        - {name: containers, in: query, description: 'At most 16 of `NAME:STATE:RESTARTS`, separated by commas. The workload''s activity shows them', schema: {type: string}}
-        - {name: rollout, in: query, description: The status word of a cluster's deployer, schema: {enum: [pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}}
-        - {name: prepared, in: query, description: 'At most 9 of `HASH:IMAGES:SECRETS`, separated by commas, with the words of an instance''s `prepared`', schema: {type: string}}
-        - {name: outcome, in: query, description: 'Under runc, the first result of the instance''s release', schema: {enum: [ready, failed]}}
-        - {name: certificates, in: query, description: 'The validity of each HTTPS certificate in use, as START-END in Unix seconds, separated by commas', schema: {type: string}}
-        - {name: staff_ports, in: query, description: 'Where each staff port listens, as NAME:NUMBER, separated by commas. Links get that number', schema: {type: string}}
-        - {name: unstartable, in: query, description: The hash of a newer release whose containers cannot be created, schema: {type: string}}
-        - name: serving
-          in: query
-          description: |
-            The hash of the release whose containers run. Under runc, it gets `workload.release` once that release is withdrawn, or was
-            replaced more than ten minutes ago.
-          schema: {type: string}
-        - name: grace
-          in: query
-          description: |
-            With `true`, an instance whose release was replaced in the last ten minutes, and not withdrawn, gets a policy instead of
-            `workload.release`. That policy has `superseded`, and under runc without `serving` its destinations are closed.
-          schema: {type: boolean}
-      responses:
-        '200':
-          description: The policy.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [agreement, tag, runs_on, destinations, ports]
-                properties:
-                  agreement: {type: integer, description: The version of the agreement in force}
-                  tag: {type: string}
-                  superseded: {type: boolean, description: Present and true if a newer release is in force}
-                  snapshot: {enum: ['off', none, due, test, final, frozen], description: 'With `final` and `frozen`, a handover needs the writers stopped'}
-                  runs_on: {enum: [runc, kubernetes]}
-                  dns: {enum: [agreed-only, answer-all]}
-                  reads: {type: array, description: Reads that wait for this gateway. Each is sent once, items: {$ref: '#/components/schemas/OutputRequest'}}
-                  destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
-                  ports: {type: array, items: {$ref: '#/components/schemas/PublishedPort'}}
-        '400': {$ref: '#/components/responses/Invalid'}
-        '401': {$ref: '#/components/responses/Unauthenticated'}
-        '403': {$ref: '#/components/responses/Refused'}
-        '404': {$ref: '#/components/responses/NotFound'}
-        '409': {$ref: '#/components/responses/Conflict'}
-        '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [workloads]
       operationId: stopInstance
@@ -2654,6 +2582,33 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}/policy:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: instancePolicy
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Report an instance's state, and get the destinations and ports that it may use now
+      description: |
+        A gateway repeats this request continuously, and relays nothing while it fails. The errors include 403 `workload.release`
+        (its release is withdrawn, or was replaced over ten minutes ago), 404 `workload.instance.unknown` (for example after a restore), and 409
+        `workload.instance.stopped` or `workload.instance.replaced`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
+      responses:
+        '200':
+          description: The policy.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{workload}/instances/{instance}/connections:
     parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
     post:
@@ -2664,30 +2619,11 @@ paths:
       description: A gateway that still has reserved bytes asks for none.
       requestBody: &reservation
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [destination, agreement, bytes]
-              properties:
-                destination: {type: string}
-                agreement: {type: integer, description: 'The version in the policy. Another version is refused with 409 `agreement.version.stale`'}
-                bytes: {type: integer, minimum: 0}
-            example: {destination: mail, agreement: 3, bytes: 40960}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses: &grant
         '201':
           description: The entry is durable. The grant is smaller than the request if the limit has less left.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [receipt, bytes, window_end, valid_ms]
-                properties:
-                  receipt: {type: integer}
-                  bytes: {type: integer, description: The bytes that were granted}
-                  window_end: {type: integer, format: int64, description: 'The end of the limit''s window, in milliseconds since 1970'}
-                  valid_ms: {type: integer, format: int64, description: The time from the entry until the grant expires}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -2719,36 +2655,7 @@ paths:
         are also accepted during a suspension and after a stop.
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [traffic, blocked]
-              properties:
-                traffic:
-                  type: array
-                  maxItems: 128
-                  items:
-                    type: object
-                    additionalProperties: false
-                    required: [name, connections, sent_bytes, received_bytes, returned_bytes]
-                    properties:
-                      name: {type: string, description: A destination or a published port}
-                      connections: {type: integer, description: Counted only for a published port}
-                      sent_bytes: {type: integer}
-                      received_bytes: {type: integer}
-                      returned_bytes: {type: integer, description: Reserved bytes that the instance did not send and gives back}
-                blocked:
-                  type: array
-                  maxItems: 64
-                  items:
-                    type: object
-                    additionalProperties: false
-                    required: [attempt, count]
-                    properties:
-                      attempt: {type: string, maxLength: 300, description: One line of text}
-                      count: {type: integer}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '201':
           description: The report was logged.
@@ -2798,19 +2705,7 @@ paths:
       summary: Complete a snapshot, or record its failure, restoration or test
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [result]
-              properties:
-                result: {enum: [saved, final, marked, failed, restored, tested]}
-                serving: {type: string, description: 'The hash of the saved release, if it is not that of the instance'}
-                test: {enum: [passed, failed, skipped], description: Only with `tested`. A skipped test is not logged}
-                untested: {type: array, items: {type: string}, description: Only with `tested`}
-                proven: {enum: [1], description: Only with a test that has passed and compared everything}
-                batches: {type: integer, description: The number of accepted batches. Not with `restored` or `tested`}
-                snapshot: {type: integer, description: Only with `restored` and `tested`}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '201':
           description: It is logged. The receipt is the number of a new snapshot.
@@ -2836,7 +2731,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [snapshots, machines]
+                required: [snapshots]
                 properties:
                   logged: {type: integer, description: 'The last snapshot in the log, which may have expired. 0 if there is none'}
                   replaced: {type: object, additionalProperties: {type: integer}, description: 'By machine, the entry of the last restore that replaced its volumes, or 0'}
@@ -2865,6 +2760,7 @@ paths:
                         marked: {type: boolean, description: It may be inconsistent}
                         handed_over: {type: boolean, description: It is a final snapshot of the previous trustee}
                         restored: {type: boolean}
+                        machine_running: {type: boolean}
                         gaps: {type: array, items: {type: string}, description: 'What it lacks, such as `instant` or `unlisted/VOLUME`'}
                         parts: {type: array, items: {type: string}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -3533,7 +3429,7 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/mirror/reports:
     post:
-      tags: [governing]
+      tags: [gateways]
       operationId: reportMirror
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: State whom to withhold, and what fails or waits (the party in `mirrored-by` only)
@@ -3543,37 +3439,11 @@ paths:
         `can_erase` and `failing_statement`, which are all that the operator's status has.
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [pauses, failing]
-              properties:
-                pauses: {type: object, additionalProperties: {type: integer}, description: How many wait in each pause. Unknown names are ignored}
-                failing: {type: boolean, description: An erasure fails in the app}
-                health:
-                  type: object
-                  description: |
-                    The counts `pending_erasures`, `incomplete_erasures`, `failed_erasures`, `overdue_erasures`, `failed_files`, `rejected_rows`,
-                    `problems` and `attention`. `can_erase` is false if the mapping does not fit the schema, and `failing_statement` then says where.
-                copying: {type: boolean, description: The mirror does not know yet what is missing}
-                withheld:
-                  type: object
-                  description: A page of the list of people to withhold (`subject.withheld`). With its last page, the list replaces the stored one.
-                  required: [ids]
-                  properties:
-                    ids: {type: array, items: {type: string}}
-                    offset: {type: integer, description: The number of ids in the earlier pages}
-                    more: {type: boolean, description: Another page follows}
-                    partial: {type: boolean, description: The list is added to the stored one}
-            example: {pauses: {missing-people: 1}, failing: false, withheld: {ids: [person-1]}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '200':
           description: The counts that the trustee has confirmed since the last report, by pause.
-          content:
-            application/json:
-              schema: {type: object, required: [confirmed], properties: {confirmed: {type: object, additionalProperties: {type: integer}}}}
-              example: {confirmed: {missing-people: 1}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -3581,7 +3451,7 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/mirror/rights:
     post:
-      tags: [governing]
+      tags: [gateways]
       operationId: reportRights
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: List the app's administrators, and learn which rights to change (the party in `mirrored-by` only)
@@ -3590,33 +3460,11 @@ paths:
         last report as `mirror.staff`, with `enforced`, `administrators`, `other_administrators`, `failing` and `age_seconds`.
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              required: [holders]
-              properties:
-                holders: {type: array, maxItems: 1000, items: {type: string}, description: The ids of the accounts that have rights}
-                more: {type: boolean, description: The list is incomplete}
-                round: {type: string, description: 'That of the last response, if the list was read after its changes. Only such a report confirms an end of rights'}
-                restored: {type: boolean, description: 'The database has come from a snapshot, so its rights raise no finding'}
-                failing: {enum: [when, grant, revoke], description: 'The part of the mapping that fails. With `when`, the list means nothing'}
-            example: {holders: ['7']}
+        content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
       responses:
         '200':
           description: What the mirror must do.
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [round, enforced, check, grant, revoke]
-                properties:
-                  round: {type: string}
-                  enforced: {type: boolean, description: 'The agreement has `rights: mirror`'}
-                  check: {type: boolean, description: The server waits for a report with this round}
-                  grant: {type: array, items: {type: string}}
-                  revoke: {type: array, items: {type: string}}
-              example: {round: 5f0c2a91d3b47e68, enforced: true, check: false, grant: ['12'], revoke: []}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -4446,11 +4294,15 @@ components:
         services: {type: object, additionalProperties: {type: string}, description: The Service of each published port that has another name}
         trustee_keys: {type: object, additionalProperties: {type: array, items: {type: string}}, description: 'For each Secret, keys that the trustee must provide. A Secret among `objects` has the signed keys'}
         objects: {type: array, items: {type: object, additionalProperties: true}}
+    Message:
+      type: object
+      description: |
+        A message of Holdfast's internal protocol, declared in `src/protocol`. The request has the protocol's number in `Holdfast-Protocol`.
+        Any other number than the server's gets 503 `server.protocol`.
     OutputRequest:
       type: object
       additionalProperties: false
       properties:
-        id: {type: string, readOnly: true, description: Only in a policy}
         machine: {type: string, description: Defaults to any machine that is in contact}
         pod: {type: string, description: 'Without it, a cluster returns its events and pod status'}
         container: {type: string}
@@ -4498,15 +4350,11 @@ components:
           required: [to, from, proxy_protocol]
           properties:
             to: {type: string, description: '`subjects`, `staff`, or a party'}
-            links: {type: array, items: {type: string}, description: "Of a staff port in a gateway's policy: the SHA-256 of each unused link's secret, for the open tickets"}
-            sessions: {type: array, items: {type: string}, description: Likewise of each cookie that the port admits}
             from: {type: array, items: {type: string}, description: The address ranges that may connect. Empty if any address may}
             proxy_protocol: {type: boolean, description: True if the workload gets each client's address}
             https:
               type: object
-              description: |
-                Only for an HTTPS port. In a gateway's policy, the port's state is here and the port's own `open` is always false,
-                so that a gateway without HTTPS support keeps it closed.
+              description: Only for an HTTPS port
               required: [hosts, origins, report_only]
               properties:
                 hosts: {type: array, items: {type: string}}
@@ -4516,20 +4364,6 @@ components:
                 external_links: {const: true, description: Only if pages may navigate to any site}
                 staff: {const: true, description: Only for a staff port}
                 staff_paths: {type: array, items: {type: string}, description: Only if the port closes any}
-                state:
-                  type: object
-                  description: |
-                    The port's state in a gateway's policy, if it is isolated or has redirect targets. `open` beside it is then false,
-                    so that a gateway that does not know these terms keeps the port closed.
-                  properties:
-                    open: {type: boolean}
-                    closed: {type: string}
-                    staff:
-                      type: object
-                      description: In the same way, the state of a staff port, or of a port with staff paths.
-                      properties: {open: {type: boolean}, closed: {type: string}}
-                open: {type: boolean, description: Only in a gateway's policy}
-                closed: {type: string}
                 origins:
                   type: array
                   items:

@@ -39,6 +39,8 @@ holdfast_room(storage_rados_library DIR storage/rados/library USES storage base 
 holdfast_room(agreement FOLDERS syntax sections checks rules signing USES base LIBS yaml-cpp Boost::json fmt::fmt)
 # Of every room that knows flow kinds and forms: where a new one was not thought of, the border might let it through.
 target_compile_options(agreement PUBLIC -Werror=switch)
+# The messages between the server and its gateways and mirrors.
+holdfast_room(protocol USES agreement base LIBS Boost::json)
 holdfast_room(analysis USES agreement base LIBS Boost::json fmt::fmt TESTS_USE disclosure)
 # Types for application code, from a compiled agreement.
 holdfast_room(typegen DIR analysis/typegen USES agreement base LIBS fmt::fmt)
@@ -62,7 +64,7 @@ holdfast_room(disclosure
   USES agreement base
   LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
-holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
+holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS PkgConfig::absl_time Boost::json fmt::fmt)
 # Parses incoming JSON, NDJSON and CSV into records.
 holdfast_room(ingest DIR importer/ingest USES disclosure vault agreement base LIBS Boost::json csv)
 holdfast_headers(sealed_ring DIR sealed/ring)
@@ -89,7 +91,7 @@ holdfast_room(trustee_modules DIR trustee/modules
 holdfast_room(config DIR workdir/config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
 holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json fmt::fmt)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
-holdfast_room(openid DIR server/openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
+holdfast_room(openid DIR server/openid USES fetch base LIBS PkgConfig::cjose Boost::json Boost::url OpenSSL::Crypto)
 holdfast_room(verify DIR audit/verify
   USES ledger agreement evidence_formats fetch base
   LIBS Threads::Threads Boost::json fmt::fmt)
@@ -103,7 +105,7 @@ include(${CMAKE_CURRENT_SOURCE_DIR}/audit/page/files.cmake)
 # A table's rows on their way to an import.
 holdfast_room(importer_table DIR importer/table
   USES written disclosure agreement base
-  LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
+  LIBS PkgConfig::icu Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
 # Rows that wait until the people whom they reference are stored.
 holdfast_room(importer_deferred DIR importer/deferred
   USES importer_table vault base
@@ -124,7 +126,7 @@ holdfast_room(importer_draft DIR importer/draft
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
 holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
-holdfast_headers(workload_host DIR workload/host USES base)
+holdfast_headers(workload_host DIR workload/host USES protocol base)
 holdfast_room(workload_image DIR workload/image
   USES provenance base
   LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
@@ -151,19 +153,19 @@ holdfast_room(trustee_loops DIR trustee/loops
   LIBS Boost::headers Threads::Threads)
 holdfast_room(trustee_backup DIR trustee/backup USES storage base LIBS Boost::json fmt::fmt)
 holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody
-  USES findings escrow ingest workload_manifests trustee_backup trustee_loops trustee_modules sealed sealed_ring sealed_formats
+  USES protocol findings escrow ingest workload_manifests trustee_backup trustee_loops trustee_modules sealed sealed_ring sealed_formats
     provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base
   LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's database. It uses the server's row parser to compare values.
 holdfast_room(mirror FOLDERS source residue state sync erasure rights postgres mysql
-  USES mirror_stores importer_draft importer_sql importer_mysql importer_postgres importer_table written ingest fetch agreement base
+  USES protocol mirror_stores importer_draft importer_sql importer_mysql importer_postgres importer_table written ingest fetch agreement base
   LIBS ZLIB::ZLIB PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster
-  USES findings pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence
+  USES protocol findings pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence
     evidence_formats storage base
   LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core
     spdlog::spdlog fmt::fmt Threads::Threads)
@@ -194,11 +196,11 @@ holdfast_room(workload_https DIR workload/https
   USES workload_sandbox workload_host agreement base
   LIBS OpenSSL::Crypto fmt::fmt)
 holdfast_room(workload_load DIR workload/load
-  USES workload_databases workload_filter workload_host provenance base
-  LIBS PkgConfig::archive ZLIB::ZLIB PkgConfig::zstd Boost::json fmt::fmt)
+  USES workload_image workload_databases workload_filter workload_host provenance base
+  LIBS PkgConfig::archive Boost::json fmt::fmt)
 holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
-    workload_databases workload_load ledger agreement provenance base
+    workload_databases workload_load protocol ledger agreement provenance base
   LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
@@ -208,7 +210,7 @@ holdfast_room(workdir_store DIR workdir/store
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client FOLDERS compose
   USES workload workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workdir config fetch
-    agreement mirror importer_sql importer_mysql importer_postgres provenance base
+    protocol agreement mirror importer_sql importer_mysql importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
@@ -230,12 +232,17 @@ holdfast_room(succession
   USES provenance workload_host log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
     server openid workload_https evidence evidence_formats agreement storage_rocksdb storage base
   LIBS Boost::headers Boost::json Boost::url OpenSSL::SSL OpenSSL::Crypto fmt::fmt)
+holdfast_room(importer_upload DIR importer/upload USES importer_table workdir fetch ledger base LIBS fmt::fmt Threads::Threads)
+holdfast_room(dev
+  USES workload_client workload workload_databases workload_sandbox workload_image mirror importer_draft importer_table
+    workdir config sealed_formats provenance analysis disclosure agreement base
+  LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence
   USES cli_frame workdir log_copy verify ledger agreement evidence_formats base
   LIBS CLI11::CLI11 fmt::fmt)
 holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
-  USES findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
+  USES dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
     workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_sql importer_mysql

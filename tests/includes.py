@@ -7,7 +7,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 SOURCE = ROOT / "src"
 # Third-party headers that one room alone may see, and the files that may.
 ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": "fetch/", "yaml-cpp/": ("agreement/", "workdir/config/config", "workload/manifests/"),
-           "zstd": ("evidence/compress", "vault/files/snapshot_shelf", "workload/image/decompress", "workload/load/input_file"),
+           "zstd": ("evidence/compress", "vault/files/snapshot_shelf", "workload/image/decompress"),
            "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/", "libpq-fe.h": "importer/postgres/",
            "p11-kit/": "keys/pkcs11/", "sqlite3.h": "mirror/state/sqlite"}
 # The last two have files that get no rename (lint-before.txt).

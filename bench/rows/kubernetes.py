@@ -11,7 +11,7 @@ from typing import Any
 import workload_load
 from deployment import OPERATOR, OVERSEER, Deployment, responds, wait_for, write_site_secrets
 from django_session import LOGIN
-from images import IMAGES, build_images, build_mirror_image, python_layer
+from images import IMAGES, build_images, python_layer
 from kube_cluster import Cluster, Network, can_install_tools
 from kube_demo import render_releases
 from machine import LOAD_CORE, SERVER_CORE
@@ -48,7 +48,6 @@ class Site:
         self.deployment = Deployment(bench.build / "bin/holdfast", folder, "hf/parties")
         self.password = write_site_secrets(folder / "secrets/site")
         build_images()
-        build_mirror_image(self.deployment.binary)
         write_layout(IMAGES / "pod-load", [python_layer(), file_layer({pathlib.Path(workload_load.__file__): "/load.py"})],
                      {"Cmd": ["python3", "/load.py", "sender", str(LOAD_CORE), str(CONTROL_PORT), "0.0.0.0"]})
         self.cluster = Cluster(folder, cleanup)
@@ -59,7 +58,7 @@ class Site:
         (folder / "agreement.yaml").write_text(agreement.replace("parties:\n", "parties:\n  sink: {role: recipient, country: US}\n"))
         self.deployment.serve(0, cleanup)
         self.deployment.approve(self.deployment.submit("site", self.write_release(SITE_OBJECTS)))
-        images = [word for name in ("database", "web-1", "mirror", "pod-load") for word in ("--image", f"images/{name}")]
+        images = [word for name in ("database", "web-1", "pod-load") for word in ("--image", f"images/{name}")]
         self.gateway = self.cluster.start_gateway(self.deployment, *images, "--secrets", "secrets",
                                                   "--resolve", f"{SINK_HOST}={SINK_ADDRESS}", "--allow-address", SINK_ADDRESS)
         self.cluster.wait_for_rollout(self.deployment, self.gateway)

@@ -76,7 +76,7 @@ class Demo(SiteDemo):
     def start_site(self) -> None:
         heading("The operator submits rendered manifests. The overseer views them, and the trustee signs them and runs the gateway")
         self.deployment.approve(self.deployment.submit("site", "site-1.yaml"))
-        images = [word for name in ("database", "web-1", "mirror", "web-2") for word in ("--image", f"images/{name}")]
+        images = [word for name in ("database", "web-1", "web-2") for word in ("--image", f"images/{name}")]
         site = self.cluster.start_gateway(self.deployment, *images, "--secrets", "secrets",
                                           "--resolve", f"{mocks.MAIL_HOST}={mocks.MAIL_ADDRESS}", "--allow-address", mocks.MAIL_ADDRESS)
         print("The deployer imports the images and rolls them out. This can take a minute.")

@@ -614,8 +614,9 @@ struct Channel {
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry
-/// is judged under the revision of its time (docs/reference/evidence.md).
-inline constexpr std::uint32_t kRulesRevision = 3;
+/// is judged under the revision of its time (docs/reference/evidence.md). Raise it once in each release that adds to
+/// entries, statements, orders or terms, so that a verifier can tell a newer log from a wrong one.
+inline constexpr std::uint32_t kRulesRevision = 4;
 
 /// A finding of a check that was corrected after agreements had been adopted without it.
 struct Objection {

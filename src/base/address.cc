@@ -71,7 +71,7 @@ std::string IpAddress::text(std::uint16_t port) const {
   return (is_v4() ? text() : "[" + text() + "]") + ":" + std::to_string(port);
 }
 
-std::optional<AddressRange> AddressRange::parse(std::string_view text) {
+std::optional<AddressRange> AddressRange::parse(std::string_view text, bool ignores_host_bits) {
   const std::size_t slash = text.find('/');
   const std::string_view written = text.substr(0, slash);
   const auto first = IpAddress::parse(written);
@@ -82,13 +82,14 @@ std::optional<AddressRange> AddressRange::parse(std::string_view text) {
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), stated);
   if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
   const unsigned bits = stated + (written.find(':') == std::string_view::npos ? kV4PrefixBits : 0);
-  if (bits > kAddressBits || keep_prefix(*first, bits) != *first) return std::nullopt;
-  return AddressRange{*first, bits};
+  if (bits > kAddressBits || (!ignores_host_bits && keep_prefix(*first, bits) != *first)) return std::nullopt;
+  return AddressRange{keep_prefix(*first, bits), bits};
 }
 
 bool AddressRange::contains(const IpAddress& address) const { return keep_prefix(address, prefix_bits) == first; }
 
 bool is_loopback(std::string_view host) {
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   const auto address = IpAddress::parse(host);
   if (!address) return ascii_lower(host) == "localhost";
   return address->is_v4() ? address->bytes[12] == 127 : address == IpAddress::parse("::1");

@@ -32,8 +32,9 @@ struct AddressRange {
   IpAddress first;
   unsigned prefix_bits = 128;  ///< of the 128 bits, also for IPv4
 
-  /// Accepts "192.0.2.0/24", "2001:db8::/32" or one address. Bits after the prefix must be zero.
-  static std::optional<AddressRange> parse(std::string_view text);
+  /// Accepts "192.0.2.0/24", "2001:db8::/32" or one address. Bits after the prefix must be zero, unless they are
+  /// ignored.
+  static std::optional<AddressRange> parse(std::string_view text, bool ignores_host_bits = false);
   bool contains(const IpAddress& address) const;
 };
 
@@ -42,7 +43,7 @@ inline constexpr const char* kVaultHost = "holdfast.internal";
 /// The bundle of the authorities that the system trusts. A confined mirror's image has only this file of its folder.
 inline constexpr const char* kSystemAuthorities = "/etc/ssl/certs/ca-certificates.crt";
 
-/// True for "localhost" and for a loopback address. It resolves no name.
+/// True for "localhost" and for a loopback address, also in a URL's brackets. It resolves no name.
 bool is_loopback(std::string_view host);
 
 /// True for a DNS name in lower case (RFC 1123, 2.1) whose last label is not a number.

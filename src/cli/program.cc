@@ -15,6 +15,7 @@
 #include "base/build_kind.h"
 #include "base/disk_space.h"
 #include "base/near.h"
+#include "base/protocol.h"
 #include "base/service_status.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
@@ -179,7 +180,7 @@ void add_commands_by_user(CLI::App& program, Session& session) {
 
 std::string version_text() {
   const auto warning = quick_build_warning();
-  return "holdfast " HOLDFAST_VERSION + (warning ? fmt::format("\n{}", *warning) : "");
+  return fmt::format("holdfast {}\nprotocol {}", HOLDFAST_VERSION, kProtocol) + (warning ? fmt::format("\n{}", *warning) : "");
 }
 
 bool json_wanted(int argc, char** argv) {

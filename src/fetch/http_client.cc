@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/gateway_proof.h"
 #include "base/key_kind.h"
+#include "base/protocol.h"
 #include "fetch/aws_signature.h"
 #include "fetch/proxy.h"
 
@@ -424,8 +425,10 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
     }
     listed = listed && append(headers, value.empty() ? name + ";" : name + ": " + value);
   }
-  if (credentials && !credentials->gateway_proof.empty())
-    listed = listed && append(headers, std::string(kGatewayProofField) + ": " + credentials->gateway_proof);
+  if (credentials && !credentials->gateway_proof.empty()) {
+    listed = listed && append(headers, std::string(kGatewayProofField) + ": " + credentials->gateway_proof) &&
+             append(headers, std::string(kProtocolField) + ": " + std::to_string(kProtocol));
+  }
   if (!listed) return fail(Code::exhausted, "http.memory", request.url, "out of memory");
   detail[0] = '\0';
   out_of_date.reset();

@@ -8,6 +8,7 @@
 #include <clocale>
 #include <memory>
 
+#include "base/address.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/secret.h"
@@ -95,7 +96,7 @@ void set_mail_transport(CURL* curl, const MailRelay& relay, std::string_view own
   curl_easy_setopt(curl, CURLOPT_PROXY, "");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_TIMEOUT, static_cast<long>(relay.timeout.count()));
-  if (!relay.ca_file.empty() || !is_loopback_host(relay.host)) {
+  if (!relay.ca_file.empty() || !is_loopback(relay.host)) {
     curl_easy_setopt(curl, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
   }
   if (!relay.ca_file.empty()) {

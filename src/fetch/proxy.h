@@ -14,9 +14,6 @@ struct Proxy {
   std::string advice() const;
 };
 
-/// True for localhost and for loopback addresses.
-bool is_loopback_host(std::string_view host);
-
 /// The proxy that the environment names for `url`, by curl's rules: https_proxy or HTTPS_PROXY for https, http_proxy
 /// for http, else all_proxy or ALL_PROXY; none if no_proxy or NO_PROXY lists the host. Unlike in curl, a loopback host
 /// never has a proxy.

@@ -26,6 +26,18 @@ using DocumentReader = std::function<Result<std::string>(DocumentKind kind, cons
 /// Did another agreement come into force before the entry had its turn? Then it is to be judged anew, by that one.
 inline bool is_of_other_agreement(const Error& error) { return error.slug == "agreement.version.stale"; }
 
+/// True if a snapshot has another release's format. The caller must replay the log.
+inline bool is_outdated_snapshot(const Error& error) { return error.slug == "ledger.snapshot.outdated"; }
+
+/// Errors: invalid "evidence.rules.unknown". Nothing under newer rules can be judged, so it is no violation.
+inline Result<void> check_revision_known(std::uint64_t revision) {
+  if (revision <= agreement::kRulesRevision) return {};
+  return fail(Code::invalid, "evidence.rules.unknown", "",
+              "the log continues under revision " + std::to_string(revision) +
+                  " of the rules, which this program does not know, so the rest is unchecked; upgrade Holdfast. If "
+                  "no release knows that revision, ask the trustee");
+}
+
 /// Did another agreement, module or product?
 inline bool is_overtaken(const Error& error) {
   return is_of_other_agreement(error) || error.slug == "release.module" || error.slug == "product.stale";

@@ -367,10 +367,7 @@ class Rules {
                   "the entry states revision " + std::to_string(revision) + " of the rules after revision " +
                       std::to_string(state_.revision) + "; the revision never decreases");
     }
-    if (revision <= agreement::kRulesRevision) return {};
-    return fail(Code::refused, "evidence.rules.unknown", "",
-                "the entry states revision " + std::to_string(revision) +
-                    " of the rules, which this program does not know; check the log with a newer release");
+    return check_revision_known(revision);
   }
   Result<void> has_credentials() const {
     if (!state_.logs_certificates() || !state_.certificates.is_blocked(entry_.party, state_.orders, entry_.at))

@@ -4,20 +4,18 @@
 #include "ledger/state.h"
 
 // The snapshot, in the encodings of base/bytes.h:
-//   u8 6 + parts, modulo 256 | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules
-//   submitted | modules released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders |
-//   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial |
-//   certificates, from revision 3 on | spending of every limit | custody, unless it is empty
-// The eight from choices to the revision are there only if they hold something. `parts` has a bit for each.
-// kIncidentsMark and the incidents precede the newest time. Snapshots of earlier releases lack both.
+//   kSnapshotTitle | parts | revision | is partial | incidents | u64 newest time | adoptions | restricted | erasing |
+//   erased | tallies | modules submitted | modules released | jobs | products | aggregates | numbers of subjects, of
+//   devices | the optional parts | certificates, from revision 3 on | spending of every limit | custody
+// An optional part is there only if it holds something, and `parts` has a bit for each.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
 namespace holdfast::ledger {
 namespace {
 
-constexpr unsigned kVersion = 6, kRevisionPart = 32;
-/// No entry can have these times.
-constexpr UnixMillis kIncidentsMark = std::numeric_limits<UnixMillis>::max(), kStaffMark = kIncidentsMark - 1;
+/// Raise the number when any part's encoding or meaning changes. The log is then replayed once, so no reader of an
+/// earlier layout is needed.
+constexpr std::string_view kSnapshotTitle = "holdfast ledger 7\n";
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>
@@ -27,6 +25,7 @@ void each_optional_part(State& state, Visit visit) {
   visit(state.emergencies, 4u);
   visit(state.tickets, 8u);
   visit(state.notices, 16u);
+  visit(state.staff, 32u);
   visit(state.workloads, 64u);
   visit(state.interruptions, 128u);
 }
@@ -239,15 +238,10 @@ Bytes Ledger::snapshot() const { return join_pieces(freeze()); }
 evidence::FrozenState Ledger::freeze() const {
   unsigned parts = 0;
   each_optional_part(*state_, [&parts](const auto& part, unsigned bit) { parts |= part.empty() ? 0 : bit; });
-  if (state_->revision > 1 || state_->partial) parts |= kRevisionPart;
   SnapshotWriter writer;
   Bytes& out = writer.bytes();
-  out.push_back(static_cast<char>(kVersion + parts));
-  if (!state_->staff.empty()) {
-    put_u64(out, kStaffMark);
-    state_->staff.encode(out);
-  }
-  put_u64(out, kIncidentsMark);
+  out += kSnapshotTitle;
+  for (const unsigned number : {parts, state_->revision, state_->partial ? 1U : 0U}) put_varint(out, number);
   state_->incidents.encode(out);
   put_u64(out, static_cast<std::uint64_t>(state_->newest_at));
   put_varint(out, state_->adoptions.size());
@@ -265,10 +259,9 @@ evidence::FrozenState Ledger::freeze() const {
   each_optional_part(*state_, [&writer](const auto& part, unsigned) {
     if (!part.empty()) put_part(writer, part);
   });
-  if ((parts & kRevisionPart) != 0) put_varint(out, std::uint64_t{state_->revision} * 2 + (state_->partial ? 1 : 0));
   if (state_->logs_certificates()) state_->certificates.encode(out);
   for (const Spending& spending : state_->spendings) spending.encode(writer);
-  if (!state_->custody.empty()) state_->custody.encode(out);
+  state_->custody.encode(out);
   return std::move(writer).finish();
 }
 
@@ -283,19 +276,19 @@ Result<Ledger> Ledger::restore(const evidence::PieceSource& pieces, DocumentRead
 }
 
 Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std::vector<VerifierKey> first_keys) {
-  const unsigned parts = (in.u8() - kVersion) % 256;
+  if (in.take(kSnapshotTitle.size()) != kSnapshotTitle) {
+    return fail(Code::corrupt, "ledger.snapshot.outdated", "",
+                "another release wrote this snapshot, so the log is replayed");
+  }
+  const std::uint64_t parts = in.varint(), revision = in.varint(), partial = in.varint();
+  if (parts > 255 || revision == 0 || revision > std::numeric_limits<std::uint32_t>::max() || partial > 1)
+    return corrupt();
   Ledger out(std::move(documents), std::move(first_keys));
   State& state = *out.state_;
+  state.revision = static_cast<std::uint32_t>(revision);
+  state.partial = partial == 1;
+  state.incidents.decode(in);
   state.newest_at = static_cast<UnixMillis>(in.u64());
-  if (state.newest_at == kStaffMark) {
-    state.staff.decode(in);
-    state.newest_at = static_cast<UnixMillis>(in.u64());
-  }
-  const bool has_incidents = state.newest_at == kIncidentsMark;
-  if (has_incidents) {
-    state.incidents.decode(in);
-    state.newest_at = static_cast<UnixMillis>(in.u64());
-  }
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) state.adoptions.push_back(take_adoption(in));
   state.restricted.decode(in);
   state.erasing = take_erasing(in);
@@ -311,12 +304,6 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
     part.decode(in);
     if (part.empty()) in.fail();  // equal states have equal snapshots
   });
-  if ((parts & kRevisionPart) != 0) {
-    const std::uint64_t packed = in.varint();
-    if (packed < 3 || packed / 2 > std::numeric_limits<std::uint32_t>::max()) return corrupt();
-    state.revision = static_cast<std::uint32_t>(packed / 2);
-    state.partial = packed % 2 == 1;
-  }
   if (state.logs_certificates()) state.certificates.decode(in, state.orders);
   if (!in.ok() || !is_entry_time(state.newest_at)) return corrupt();
   if (!state.adoptions.empty()) {
@@ -328,11 +315,10 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
       state.spendings[i].decode(in, (by_device ? state.devices : state.subjects).numbers.size());
     }
   }
-  if (!in.is_finished()) HF_CHECK(state.custody.decode(in));
-  if (!in.is_finished()) return corrupt();
-  if (state.custody.holders.empty()) HF_CHECK(state.restore_first_trustee());
+  // This moves on to the next piece, if the last list has ended one.
+  if (!in.is_finished()) state.custody.decode(in);
+  if (!in.is_finished() || state.custody.holders.empty() != state.adoptions.empty()) return corrupt();
   state.notices.recount(state.erased);
-  if (!has_incidents) state.incidents.start_late(state.erasing, state.notices, state.custody, state.newest_at);
   return out;
 }
 

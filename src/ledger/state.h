@@ -190,8 +190,6 @@ struct Ledger::State {
 
   // custody.cc, custody_snapshot.cc, rehearsal.cc
   bool is_successor(std::string_view party) const { return custody.successor && custody.successor->to == party; }
-  /// For a snapshot without a history of custody. Errors: outdated_snapshot; those of reading a version.
-  Result<void> restore_first_trustee();
   Result<void> may_rehearse(const Note& note, UnixMillis at) const;
   Result<void> may_report_rehearsal(const evidence::Entry& entry, const evidence::EscrowRehearsed& rehearsed) const;
   Result<void> may_hand_over(const evidence::Successor& successor) const;

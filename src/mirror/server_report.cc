@@ -2,25 +2,27 @@
 
 #include <boost/json.hpp>
 
+#include "base/json_access.h"
 #include "mirror/erasure/erasure_status.h"
+#include "protocol/message.h"
 
 namespace holdfast::mirror {
 namespace {
 
-namespace json = boost::json;
-
 /// The trustee can then tell a quiet mirror from a stopped one.
 constexpr UnixMillis kReportInterval = 60'000;
 
-json::object health_counts(State& state, const Health& health) {
-  json::object out = erasure_counts(state);
-  out.erase("pending_files");  // It changes with each upload, and is no fault.
-  out["rejected_rows"] = state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number;
-  out["problems"] = health.problems.size();
-  out["attention"] = health.attention.size();
-  out["can_erase"] = health.erase_fault.empty();
-  out["failing_statement"] = health.failing_statement;
-  return out;
+protocol::MirrorHealth health_counts(State& state, const Health& health) {
+  const boost::json::object counts = erasure_counts(state);
+  const auto rejected = state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number;
+  return {.pending_erasures = json_count(counts, "pending_erasures"),
+          .incomplete_erasures = json_count(counts, "incomplete_erasures"),
+          .failed_erasures = json_count(counts, "failed_erasures"),
+          .overdue_erasures = json_count(counts, "overdue_erasures"),
+          .failed_files = json_count(counts, "failed_files"),
+          .rejected_rows = static_cast<std::uint64_t>(rejected),
+          .problems = health.problems.size(),
+          .attention = health.attention.size()};
 }
 
 /// The next ids in doubt, as many as fit into a request.
@@ -47,28 +49,21 @@ std::int64_t hash_of_doubts(State& state, bool is_partial) {
   return out;
 }
 
-Result<void> send_report(const std::string& folder, State& state, VaultClient& vault, const json::object& report) {
+Result<void> send_report(const std::string& folder, State& state, VaultClient& vault,
+                         const protocol::MirrorReport& report) {
   HF_CHECK(state.commit());  // A state that has failed reads as empty, which would end every withholding.
-  auto confirmed = vault.report(json::serialize(report));
-  // An older server cannot withhold anybody, which matters only while somebody is in doubt.
-  if (!confirmed && confirmed.error().code == Code::not_found) {
-    if (!report.contains("withheld") || doubted_after(state, "").empty()) return {};
-    return fail(Code::unavailable, "mirror.report", "",
-                "the server cannot withhold the people whose ids are in doubt; upgrade it");
-  }
-  HF_CHECK(confirmed);
-  for (const auto& [pause, count] : *confirmed) HF_CHECK(request_confirmation(folder, pause, count));
+  HF_TRY(const protocol::MirrorReply reply, vault.report(report));
+  for (const auto& [pause, count] : reply.confirmed) HF_CHECK(request_confirmation(folder, pause, count));
   return {};
 }
 
-Result<void> send_doubts(const std::string& folder, State& state, VaultClient& vault, json::object& report,
+Result<void> send_doubts(const std::string& folder, State& state, VaultClient& vault, protocol::MirrorReport report,
                          bool is_partial) {
   std::size_t offset = 0;
   std::vector<std::string> ids = doubted_after(state, "");
   do {
     std::vector<std::string> next = ids.empty() ? ids : doubted_after(state, ids.back());
-    report["withheld"] = json::object{
-        {"ids", json::value_from(ids)}, {"offset", offset}, {"more", !next.empty()}, {"partial", is_partial}};
+    report.withheld = {ids, offset, !next.empty(), is_partial};
     HF_CHECK(send_report(folder, state, vault, report));
     offset += std::exchange(ids, std::move(next)).size();
   } while (!ids.empty());
@@ -80,10 +75,13 @@ Result<void> send_doubts(const std::string& folder, State& state, VaultClient& v
 Result<void> report_to_server(const std::string& folder, State& state, VaultClient& vault, Health& health) {
   const auto pauses = count_pauses(state);
   const bool is_copying = !state.setting("copying").is_null;
-  json::object report{
-      {"pauses", json::value_from(pauses)}, {"failing", !erasure_failures(state).empty()}, {"copying", is_copying}};
-  report["health"] = health_counts(state, health);
-  std::string summary = json::serialize(report);
+  const protocol::MirrorReport report{.pauses = pauses,
+                                      .failing = !erasure_failures(state).empty(),
+                                      .copying = is_copying,
+                                      .can_erase = health.erase_fault.empty(),
+                                      .failing_statement = static_cast<std::uint64_t>(health.failing_statement),
+                                      .health = health_counts(state, health)};
+  std::string summary = protocol::encode(report);
   // Everybody is in doubt until the tables of people have been read, and a new state knows nobody.
   const bool knows_doubts = state.setting("identifying").is_null && !state.setting("position").is_null;
   // A restored state lacks some of the vault's people until it has listed them.

@@ -8,6 +8,7 @@
 #include "mirror/mirror.h"
 #include "mirror/session.h"
 #include "mirror/state/checksums.h"
+#include "mirror/state_migration.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
@@ -43,9 +44,7 @@ Result<void> Session::open_vault() {
 /// A field that the mapping does not name would keep its old values when its column is renamed or dropped.
 Result<void> Session::check_lost_columns(const RowSource& source) {
   const std::string setting = fmt::format("fields {}", source.tag());
-  State::Value filled = state_.setting(setting);
-  // The state of an earlier release has only the columns of the first copy.
-  if (filled.is_null) filled = state_.value("SELECT columns FROM copies WHERE collection = ?", {source.tag()});
+  const State::Value filled = state_.setting(setting);
   const Table& table = *source.tables().front();
   for (const std::string& field : source.unfilled_fields()) {
     if (filled.text.find("\n" + field + "\n") == std::string::npos ||
@@ -226,30 +225,17 @@ Result<void> Session::check_continuity() {
   // A physical backup has the same identifier, but no slot. A slot that is ahead shows that the state is an old one.
   bool is_broken = restoration.is_saved_state() || is_other_database() ||
                    (is_slot_lost() && (slot_.is_usable || slot_.started != state_.setting("started").text));
-  std::set<std::string> upgraded;
   for (const CollectionMapping& people : mirror_.mapping.people()) {
     const std::int64_t tag = agreement::tag_of(people.name), oid = catalogue_.at(people.table).oid;
     if (oid == 0) continue;
     const std::string setting = fmt::format("table {}", tag);
     const State::Value known = state_.setting(setting);
-    // The state of an earlier release has no fingerprints.
-    if (known.is_null) state_.require_copy(tag);
-    if (known.is_null) upgraded.insert(people.name);
     // A dump that is loaded into the same database creates the table again.
     is_broken = is_broken || (!known.is_null && known.number != oid && !catalogue_.at(people.table).is_view);
     state_.set(setting, oid);
   }
   if (!is_broken || state_.setting("position").is_null) return state_.commit();
   restoration.begin();
-  for (const CollectionMapping& people : mirror_.mapping.people()) {
-    // An earlier release trusted every id. Its state keeps that trust for ids that no sequence hands out.
-    if (!upgraded.contains(people.name)) continue;
-    state_.run(
-        "DELETE FROM doubts WHERE subject IN (SELECT subject FROM people WHERE collection = ?) "
-        "AND substr(subject, length(?) + 1) GLOB '*[^0-9]*'",
-        {std::int64_t{agreement::tag_of(people.name)}, people.id_prefix});
-  }
-  state_.people_changed();
   return state_.commit();
 }
 
@@ -333,16 +319,20 @@ Result<void> Session::start() {
   HF_CHECK(open_vault());
   health.problems.clear();
   health.warnings.clear();
-  HF_CHECK(remember_tables(control_, state_, mirror_.mapping, is_first_run));
-  forget_unmapped();
-  recover_sent_rows(state_);
-  wake_earlier_leftovers(state_);
-  state_.run("UPDATE retries SET due = 0");
-  state_.run("UPDATE file_copies SET due = 0 WHERE problem IS NOT NULL");
-  // The database or the agreement may have changed since an inspection.
-  state_.run("UPDATE checks SET outcome = NULL, due = 0");
-  HF_CHECK(open_tables(is_first_run));
-  HF_CHECK(check_continuity());
+  if (is_first_run) {
+    HF_TRY(const std::string tables, engine_of(control_).list_tables(control_, ""));
+    state_.set("known tables", tables);
+  }
+  HF_CHECK(with_migrated_state(state_, control_, mirror_.mapping, [&]() -> Result<void> {
+    forget_unmapped();
+    recover_sent_rows(state_);
+    state_.run("UPDATE retries SET due = 0");
+    state_.run("UPDATE file_copies SET due = 0 WHERE problem IS NOT NULL");
+    // The database or the agreement may have changed since an inspection.
+    state_.run("UPDATE checks SET outcome = NULL, due = 0");
+    HF_CHECK(open_tables(is_first_run));
+    return check_continuity();
+  }));
   HF_CHECK(mirror_.erasures.finish_erasing());
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
   state_.set("copying", 1);

@@ -4,7 +4,6 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <sstream>
 
 #include "base/certificate_serial.h"
 #include "base/certificate_time.h"
@@ -75,13 +74,10 @@ void KnownCertificates::note_client(const Client& client, ByteView der, UnixMill
 }
 
 void KnownCertificates::note_https(const std::string& workload, const std::string& machine,
-                                   const std::string& validities, UnixMillis now) {
+                                   const std::set<protocol::Validity>& validities, UnixMillis now) {
   Reported reported{{}, now};
-  std::istringstream items(validities);
-  for (std::string item; reported.expiries.size() < kKnownPerCallerMax && std::getline(items, item, ',');) {
-    std::istringstream parts(item);
-    std::uint32_t start = 0, end = 0;
-    if (!((parts >> start).ignore() >> end)) continue;
+  for (const auto& [start, end] : validities) {
+    if (reported.expiries.size() == kKnownPerCallerMax) break;
     const UnixMillis until = UnixMillis{end} * 1000;
     reported.expiries.push_back(
         {Expiry::What::https, workload, until - findings::notice_period(until - UnixMillis{start} * 1000), until});

@@ -10,6 +10,7 @@
 
 #include "base/caller.h"
 #include "ledger/findings/renewals.h"
+#include "protocol/gateway.h"
 
 struct ssl_ctx_st;
 struct x509_st;
@@ -33,9 +34,9 @@ class KnownCertificates {
   void set_console(const ssl_ctx_st* tls);
   /// A party or a gateway has made a request with the certificate `der`.
   void note_client(const Client& client, ByteView der, UnixMillis now);
-  /// Replaces what this machine's gateway has reported. `validities` is a list of START-END in Unix seconds.
-  void note_https(const std::string& workload, const std::string& machine, const std::string& validities,
-                  UnixMillis now);
+  /// Replaces what this machine's gateway has reported.
+  void note_https(const std::string& workload, const std::string& machine,
+                  const std::set<protocol::Validity>& validities, UnixMillis now);
 
   /// Those that a person should renew at `now`. `is_accepted` is false for a revoked certificate.
   std::vector<findings::Expiry> due(UnixMillis now, const std::function<bool(const Client&)>& is_accepted) const;

@@ -46,11 +46,11 @@ TEST_F(KnownCertificatesTest, OneIsDueWhileItIsUsedAndNotReplaced) {
 
 TEST_F(KnownCertificatesTest, AShortLivedOneHidesNoOtherOfItsGateway) {
   const auto valid = [&](int from, int to) {
-    return std::to_string(on(from) / 1000) + "-" + std::to_string(on(to) / 1000);
+    return protocol::Validity{static_cast<std::uint32_t>(on(from) / 1000), static_cast<std::uint32_t>(on(to) / 1000)};
   };
-  known.note_https("site", "east", valid(-4, 2) + ",x,," + valid(-345, 20), start);
+  known.note_https("site", "east", {valid(-4, 2), valid(-345, 20)}, start);
   EXPECT_EQ(due(0), 1U);
-  known.note_https("site", "east", valid(-4, 2), start);
+  known.note_https("site", "east", {valid(-4, 2)}, start);
   EXPECT_EQ(due(0), 0U);
 }
 

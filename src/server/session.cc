@@ -405,6 +405,7 @@ Result<void> Session::admit(const Match& match) {
 }
 
 Async<Result<void>> Session::call(Exchange& exchange) {
+  HF_CO_CHECK(check_client_protocol(parser_->get().target(), exchange));
   const Result<void> admitted = admit(exchange.match());
   if (!admitted) co_return tl::unexpected<Error>(admitted.error());
   Shared& shared = core_.shared();

@@ -183,7 +183,16 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
 }
 
 Result<void> Trustee::Impl::open_vault() {
-  HF_TRY(vault, vault::Vault::create(store, roots, clock));
+  unsigned next_percent = 0;
+  const auto report_migration = [&](unsigned percent) {
+    if (!options.notice || percent < next_percent) return;
+    next_percent = percent / 10 * 10 + 10;
+    if (percent == 100) return options.notice({"keys.migrated", "all subjects' keys are in the key tree", false});
+    options.notice({"keys.migrating",
+                    "moving the subjects' keys into the key tree before serving: " + std::to_string(percent) + " % done",
+                    false});
+  };
+  HF_TRY(vault, vault::Vault::create(store, roots, clock, report_migration));
   link_key = vault->derive_secret("links to files");
   query_cursor_key = vault->derive_secret("cursor of queries");
   responses = std::make_unique<StoredResponses>(*vault);

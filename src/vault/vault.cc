@@ -62,18 +62,25 @@ const Lifecycle& Vault::lifecycle() const { return facades_->lifecycle; }
 KeyMaintenance& Vault::keys() { return facades_->keys; }
 const KeyMaintenance& Vault::keys() const { return facades_->keys; }
 
-Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& roots, const Clock& clock) {
+Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& roots, const Clock& clock,
+                                             const std::function<void(unsigned)>& on_migration) {
   auto impl = std::make_unique<Impl>(store, roots, clock);
-  HF_CHECK(impl->start());
+  HF_CHECK(impl->start(on_migration));
   std::unique_ptr<Vault> vault(new Vault(std::move(impl)));
   HF_TRY(const auto unfinished, vault->impl_->stored_erasures());
   for (const Erasure& erasure : unfinished) vault->impl_->erasing.subjects.emplace(erasure.locker, erasure.pseudonym);
   return vault;
 }
 
-Result<void> Vault::Impl::start() {
+Result<void> Vault::check_keys(storage::Store& store, RootKeys& roots) {
+  const SystemClock clock;
+  HF_CHECK(std::make_unique<Impl>(store, roots, clock)->own_key());
+  return KeyTree(store).check();
+}
+
+Result<void> Vault::Impl::start(const std::function<void(unsigned)>& on_migration) {
   HF_TRY(vault_key, own_key());
-  HF_CHECK(wrapped_keys.open());
+  HF_CHECK(wrapped_keys.open(on_migration));
   locator_key = derive_key(vault_key, "holdfast vault locator");
   batch_key = derive_key(vault_key, "holdfast vault batch answers");
   index_key = derive_key(vault_key, "holdfast vault index");
@@ -317,15 +324,6 @@ std::vector<Result<Subject>> Vault::Impl::open_all(std::span<const std::string_v
     if (is_erasing(out[i]->locker())) out[i] = still_erasing(store);
   }
   return out;
-}
-
-Result<void> KeyMaintenance::migrate_keys(const std::function<bool()>& stop) {
-  return impl_->wrapped_keys.migrate(stop);
-}
-
-std::optional<unsigned> KeyMaintenance::key_migration_percent() const {
-  if (impl_->wrapped_keys.is_migrated()) return std::nullopt;
-  return impl_->wrapped_keys.percent_migrated();
 }
 
 }  // namespace holdfast::vault

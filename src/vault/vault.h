@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -100,7 +101,11 @@ class Vault {
   /// Makes the vault's own key at the first start. `store`, `roots` and `clock` must outlive it.
   /// Errors: corrupt "vault.root_key.missing", "vault.keys.missing" (records without their keys: half of
   /// a backup was restored), and those of the store.
-  static Result<std::unique_ptr<Vault>> create(storage::Store& store, RootKeys& roots, const Clock& clock);
+  /// A store of format 6 first has its keys migrated, which writes, and calls `on_migration` with a percentage.
+  static Result<std::unique_ptr<Vault>> create(storage::Store& store, RootKeys& roots, const Clock& clock,
+                                               const std::function<void(unsigned)>& on_migration = {});
+  /// Succeeds if `roots` open the store's keys, and these are whole. It writes nothing to a store that has any.
+  static Result<void> check_keys(storage::Store& store, RootKeys& roots);
   ~Vault();
 
   /// Looks without opening, so without making anything.

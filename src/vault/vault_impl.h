@@ -139,7 +139,7 @@ struct Vault::Impl {
   mutable KeyCache keys;
   mutable WrappedKeys wrapped_keys{store};
 
-  Result<void> start();
+  Result<void> start(const std::function<void(unsigned)>& on_migration);
   Result<Key256> own_key();
   Key256 derive_secret(std::string_view purpose) const;
   Result<std::vector<LockerId>> list(std::optional<LockerId> after, std::size_t count) const;

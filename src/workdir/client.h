@@ -20,6 +20,10 @@ struct ClientOptions {
 
 /// Says that the ids of a request were written by people, or stand in a table: docs/openapi.yaml.
 inline const std::pair<std::string, std::string> kIdsAsWritten{"Holdfast-Subject-Ids", "as-written"};
+/// Of a request that sends an agreement.
+inline const std::pair<std::string, std::string> kTextType{"Content-Type", "text/plain"};
+/// Lets an adoption destroy data that is held.
+inline const std::pair<std::string, std::string> kConfirmsDataLoss{"Holdfast-Confirm", "data-loss"};
 
 /// One caller's connection to a server, over TLS with a client certificate. Not thread-safe.
 class Client {

@@ -51,9 +51,11 @@ class ClusterRuntime final : public Runtime {
 
   void stop() override { thread_ = {}; }
 
-  InstanceState state() const override {
+  std::vector<ContainerState> containers() const override { return {}; }
+
+  std::string_view deployer_status() const override {
     const std::lock_guard lock(mutex_);
-    return {{}, setup_.deploys ? status_ : ""};
+    return setup_.deploys ? status_ : "";
   }
 
   RuntimeHealth health() const override {
@@ -109,7 +111,7 @@ class ClusterRuntime final : public Runtime {
   }
 
   bool is_migrating() const override {
-    if (state().rollout == "rolling-out") return true;
+    if (deployer_status() == "rolling-out") return true;
     const auto jobs = released_jobs(setup_.kubectl);
     return !jobs || std::ranges::count(*jobs, Progress::running, progress_of) > 0;
   }

@@ -94,7 +94,7 @@ std::string InstanceMetrics::render(const Gateway& gateway, const Runtime& runti
     }
   }
   if (launch_.cluster) out.single("cluster_errors", "Steps on the cluster that are failing.", health.failing_steps);
-  if (const std::string_view status = runtime.state().rollout; !status.empty()) {
+  if (const std::string_view status = runtime.deployer_status(); !status.empty()) {
     out.family("rollout", "1 for the deployer's present status.");
     out.sample(1, metric_label("status", status));
   }

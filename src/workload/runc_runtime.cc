@@ -84,7 +84,7 @@ class RuncRuntime final : public Runtime {
   bool is_migrating() const override { return pod_->has_running_task(); }
   bool is_up() const override { return pod_->is_up(); }
   void stop() override { pod_->stop_except({}); }
-  InstanceState state() const override { return {pod_->states()}; }
+  std::vector<ContainerState> containers() const override { return pod_->states(); }
 
   std::string_view awaited_deployer() const override { return {}; }
 
@@ -107,6 +107,11 @@ class RuncRuntime final : public Runtime {
   }
 
  private:
+  Result<UnpackedImage> image_of(const sealed::ContainerSpec& container) const {
+    HF_TRY(const Hash id, container.is_mirror() ? launch_.mirror_image() : container.image);
+    return ImageStore(launch_.images_folder).get(id);
+  }
+
   /// The release that serves keeps its names and ports until the next one starts.
   Result<void> stage_names(const sealed::WorkloadSpec& spec, const Bundles& bundles) {
     std::map<std::string, IpAddress> addresses;
@@ -139,7 +144,8 @@ class RuncRuntime final : public Runtime {
       };
       if (!staged_.empty() && std::ranges::none_of(staged_, is_same)) added.insert(each.name);
     }
-    HF_TRY(std::set<std::string> created, create_volumes(spec, ImageStore(launch_.images_folder), folder, added));
+    HF_TRY(std::set<std::string> created,
+           create_volumes(spec, std::bind_front(&RuncRuntime::image_of, this), folder, added));
     for (const sealed::VolumeSpec& each : spec.volumes) {
       if (each.method == sealed::VolumeSpec::Method::none) created.erase(each.name);
     }
@@ -196,7 +202,7 @@ class RuncRuntime final : public Runtime {
     const auto found =
         std::ranges::find_if(staged_, [&](const auto& each) { return each->spec.name == container.name; });
     std::shared_ptr<const Bundle> old = found == staged_.end() ? nullptr : *found;
-    HF_TRY(const UnpackedImage image, ImageStore(launch_.images_folder).get(container.image));
+    HF_TRY(const UnpackedImage image, image_of(container));
     std::shared_ptr<const SandboxNetwork> own;
     if (container.network.is_bridged) {
       HF_TRY(own, bridge_.namespace_for(container.name));

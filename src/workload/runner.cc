@@ -80,8 +80,10 @@ class Instance {
     ready,      ///< Only containers of the new release remain, and its start is not logged yet.
   };
 
-  InstanceState state() const {
-    InstanceState out = sandbox_.runtime().state();
+  protocol::InstanceState state() const {
+    protocol::InstanceState out{.rollout = std::string(sandbox_.runtime().deployer_status())};
+    for (const ContainerState& each : sandbox_.runtime().containers())
+      out.containers.push_back({each.name, std::string(each.state), each.restarts});
     out.serving = launch_.cluster && snapshots_ ? snapshots_->applied_release().value_or(started_) : started_;
     return out;
   }
@@ -91,7 +93,7 @@ class Instance {
     if (launch_.cluster || upgrade_ != Upgrade::none || has_containers_to_start_ || was_closed_) {
       outcome_ = Readiness::pending;
     } else if (outcome_ == Readiness::pending) {
-      outcome_ = readiness_of(sandbox_.runtime().state().containers);
+      outcome_ = readiness_of(sandbox_.runtime().containers());
       if (outcome_ == Readiness::failed && steady_now() < may_fail_at_) outcome_ = Readiness::pending;
     }
     return outcome_ == Readiness::pending ? "" : outcome_ == Readiness::ready ? "ready" : "failed";
@@ -142,7 +144,7 @@ class Instance {
 
   Result<void> apply_first_policy() {
     const Moment asked = steady_now();
-    HF_TRY(const Policy policy, control_.policy("", state()));
+    HF_TRY(const Policy policy, control_.policy(state()));
     serve_reads(policy);
     return apply(policy, asked);
   }
@@ -195,12 +197,13 @@ class Instance {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
     const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_,
                         certificates = gateway_.certificate_validities(), staff_ports = gateway_.staff_port_numbers()] {
-      InstanceState reported = state();
+      protocol::InstanceState reported = state();
+      reported.seen = seen;
       reported.outcome = outcome;
       reported.unstartable = unstartable;
       reported.certificates = certificates;
       reported.staff_ports = staff_ports;
-      return control_.policy(seen, reported);
+      return control_.policy(std::move(reported));
     };
     const auto register_again = [this] { return log_start(); };
     const Moment asked = steady_now();
@@ -216,7 +219,7 @@ class Instance {
       if (policy->is_superseded) {
         begin_upgrade();
       } else if (upgrade_ == Upgrade::none && std::exchange(has_containers_to_start_, false)) {
-        const bool has_kept = !sandbox_.runtime().state().containers.empty();
+        const bool has_kept = !sandbox_.runtime().containers().empty();
         may_fail_at_ = has_kept ? steady_now() + kKeptRecoverWithin : Moment();
         start_containers();
         start_task(sandbox_.loop().get_executor(), admit_when_up(has_kept));
@@ -427,7 +430,7 @@ class Instance {
   std::string awaited_containers() const {
     if (upgrade_ != Upgrade::none || has_containers_to_start_) return "the new release is being prepared";
     if (was_closed_) return "the data is being loaded";
-    const std::vector<ContainerState> containers = sandbox_.runtime().state().containers;
+    const std::vector<ContainerState> containers = sandbox_.runtime().containers();
     std::string out = containers.empty() ? "the containers have not started" : "";
     for (const ContainerState& each : containers) {
       if (each.state == "finished" || (each.state == "running" && each.has_process)) continue;
@@ -504,7 +507,7 @@ Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& 
   HF_CHECK(sandbox.gateway().apply(policy, Moment::max()));
   const Moment end = duration ? steady_now() + *duration : Moment::max();
   sandbox.runtime().start_staged();
-  while (!progress.is_over(sandbox.runtime().state().containers) && !sandbox.loop().stopped() && steady_now() < end)
+  while (!progress.is_over(sandbox.runtime().containers()) && !sandbox.loop().stopped() && steady_now() < end)
     sandbox.loop().run_for(20ms);
   sandbox.finish();
   sandbox.loop().restart();

@@ -17,7 +17,8 @@ struct SnapshotSetup;
 
 struct Launch {
   sealed::WorkloadSpec spec;
-  std::string images_folder;  ///< an ImageStore that has all images of `spec`
+  std::string images_folder;                     ///< an ImageStore that has all images of `spec`
+  std::function<Result<Hash>()> mirror_image{};  ///< WorkloadImages::require_own
   PodSetup pod;
   GatewayOptions gateway;
   PodEvents events;

@@ -38,8 +38,10 @@ class Runtime {
   virtual void start_staged() = 0;
   /// Stops what runs on this machine, and blocks until it has ended.
   virtual void stop() = 0;
-  virtual InstanceState state() const = 0;
-  virtual RuntimeHealth health() const { return {state().containers}; }
+  virtual std::vector<ContainerState> containers() const = 0;
+  /// The status word of a cluster's deployer; otherwise empty.
+  virtual std::string_view deployer_status() const { return {}; }
+  virtual RuntimeHealth health() const { return {containers()}; }
   /// Why nothing may pass until another machine's deployer has acted; empty if there is no such reason.
   virtual std::string_view awaited_deployer() const = 0;
   /// Also applies to later releases. Once a release has started, it blocks until the held containers have ended.

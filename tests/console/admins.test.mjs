@@ -12,7 +12,8 @@ let round = "";
 /** Plays a mirror whose app has these administrators. The server trusts a report only if it answers an earlier response. */
 async function reportRights(...holders) {
   for (let answer, count = 0; count < 2 || (answer.check && answer.revoke.length === 0); count++) {
-    answer = await callAs("app-us", "/v1/mirror/rights", "POST", { "Content-Type": "application/json" }, JSON.stringify({ holders, round }));
+    const report = JSON.stringify({ holders, more: false, round, restored: false, failing: "" });
+    answer = await callAs("app-us", "/v1/mirror/rights", "POST", { "Content-Type": "application/json", "Holdfast-Protocol": "1" }, report);
     round = answer.round;
     assert.ok(count < 100);
   }

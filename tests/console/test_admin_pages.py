@@ -15,7 +15,7 @@ from browser import needs_browser  # noqa: E402
 from findings_stage import run_in_browser  # noqa: E402
 from holdfast import SIGNERS, Holdfast, run  # noqa: E402
 from watch_rig import Watcher  # noqa: E402
-from workload_api import JSON, Gateway, approve, with_workload  # noqa: E402
+from workload_api import JSON, PROTOCOL, Gateway, approve, rights_report, with_workload  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
 PUBLIC = """workloads:
@@ -43,8 +43,7 @@ def report_rights(server, holders, until):
     mirror, last = server.client("app-us"), {}
 
     def report():
-        body = json.dumps({"holders": holders, "round": last.get("round", "")})
-        last.update(mirror.call("POST", "/v1/mirror/rights", body, JSON).json())
+        last.update(mirror.call("POST", "/v1/mirror/rights", rights_report(holders, last.get("round", "")), JSON | PROTOCOL).json())
         return until(last)
     server.wait_for(report)
 
@@ -96,7 +95,7 @@ def test_the_commands_state_the_gap_and_then_who_had_rights(server, tmp_path):
     run("ticket", "approve", ticket, "--key", server.folder / "oracle.key", "--dir", server.dir)
     report_rights(server, ["7", "12", "13"], lambda response: response["revoke"] == ["13"])
     report_rights(server, ["7", "12"], is_settled)
-    assert gateway.report(desk={"connections": 2, "sent_bytes": 9000}).status < 300
+    assert gateway.report(desk={"connections": 2, "sent": 9000}).status < 300
 
     summary = audit(server, "verify")
     assert "staff: 1 grant of rights, 0 sign-ins to a staff port; 1 account found with rights but no ticket" in summary

@@ -49,7 +49,7 @@ def add_history(holdfast):
         holdfast.deposit(holdfast.client("app-us"), "u-1"),
         gateway.start(release), gateway.connect(4000), gateway.connect(9000, "pay"), gateway.connect(0, "pay"),
         gateway.report({"dns telemetry.example": 3, f"server-name {MARKUP} at pay": 1},
-                       pay={"connections": 2, "sent_bytes": 7000}, web={"connections": 41, "sent_bytes": 250_000}),
+                       pay={"connections": 2, "sent": 7000}, web={"connections": 41, "sent": 250_000}),
         Release(holdfast, 2, [container(environment={"MODE": MARKUP}, files={"/start": {"text": script.format("dump\nupload")}}, **web),
                               database]).submit(),
     ]

@@ -18,7 +18,7 @@ const PARTIAL_MISSES = ["agreement-breaks-its-prohibition-by-record-keys", "entr
 /** The slugs of `verify` that each finding of the browser stands for. */
 const SLUGS_OF_FINDING = {
   forged: ["evidence.entry.forged"], kind: ["evidence.entry.malformed"], members: ["evidence.entry.malformed"], time: ["evidence.time.backwards"],
-  "rules-backwards": ["evidence.rules.backwards"], "rules-unknown": ["evidence.rules.unknown"],
+  "rules-backwards": ["evidence.rules.backwards"],
   "private-exposed": ["evidence.private.exposed"], "private-undeclared": ["evidence.private.undeclared"],
   "no-agreement": ["agreement.none"], version: ["agreement.version.stale"], succession: ["agreement.version.stale"],
   document: ["agreement.document.other", "agreement.document.forged", "agreement.document.missing"],

@@ -15,7 +15,7 @@ import pytest
 
 from custody.rig import Incumbent, Trustee
 from holdfast import ROOT, disclose, run
-from workload_api import JSON, KUBERNETES, SECTION, SERVICE, SNAPSHOTS, Gateway, Release, approve, with_workload
+from workload_api import JSON, KUBERNETES, PROTOCOL, SECTION, SERVICE, SNAPSHOTS, Gateway, Release, approve, mirror_report, with_workload
 
 sys.path.append(str(ROOT / "tests/fault"))
 import campaign  # noqa: E402
@@ -116,8 +116,8 @@ def trouble_workload(server, gateway):
     must(gateway.connect(1_000_000))
     must(gateway.report({f"dns {FREE_TEXT}": 7}))
     snapshot = gateway.save(b"rows")
-    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "restored", "snapshot": snapshot}))
-    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "tested", "test": "failed", "snapshot": snapshot, "untested": ["vault"]}))
+    must(gateway.call("POST", f"{gateway.path}/snapshots", {"restored": snapshot}))
+    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "failed", "snapshot": snapshot, "untested": ["vault"], "is_proven": False}))
     must(gateway.start(approve(server, 2, objects=[SERVICE])))
     gateway.save(b"rows", result="failed")
     post(server, "oracle", "/v1/workloads/site/checks", listener="192.0.2.7:4444", findings=[FREE_TEXT])
@@ -178,7 +178,8 @@ def stages(folder, prepare=lambda server: None):
         give_orders(old)
         for outcome, erasure in zip(("incomplete", "residue-found", "not-checked"), erasures):
             post(old, "app-us", "/v1/notices/outcomes", outcome=outcome, notices=[erasure])
-        post(old, "app-us", "/v1/mirror/reports", pauses={"returned": 1, "missing-people": 1}, failing=True, withheld={"ids": ["lou"]})
+        report = mirror_report(pauses={"returned": 1, "missing-people": 1}, failing=True, withheld={"ids": ["lou"]})
+        must(old.client("app-us").call("POST", "/v1/mirror/reports", report, JSON | PROTOCOL))
         must(old.client("bytedance").call("POST", "/v1/proposals", old.agreement(4), {"Content-Type": "text/plain"}))
         new = start_handover(old)
         yield Stage(old, BUSY, dict(os.environ))

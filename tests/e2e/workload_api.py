@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from holdfast import NO_ADMINISTRATORS, Client, run
 
 JSON = {"Content-Type": "application/json"}
+PROTOCOL = {"Holdfast-Protocol": "1"}
 WORKLOAD, PARTY = "site", "site-us"
 PARTIES = """  site-us: {role: recipient, country: US, operated-by: oracle}
   mailer: {role: recipient, country: US}
@@ -135,6 +136,18 @@ def approve(server, version=1, **options):
     return release
 
 
+def mirror_report(**members):
+    counts = "pending_erasures incomplete_erasures failed_erasures overdue_erasures failed_files rejected_rows problems attention"
+    if "withheld" in members:
+        members["withheld"] = {"offset": 0, "more": False, "partial": False, **members["withheld"]}
+    return json.dumps({"pauses": {}, "failing": False, "copying": False, "can_erase": True, "failing_statement": 0,
+                       "health": dict.fromkeys(counts.split(), 0), "withheld": None, **members})
+
+
+def rights_report(holders, answered=""):
+    return json.dumps({"holders": holders, "more": False, "round": answered, "restored": False, "failing": ""})
+
+
 class Gateway:
     """One machine's gateway. `call` carries the proof; `client.call` is a request of the workload, passed on."""
 
@@ -145,8 +158,8 @@ class Gateway:
             run("key", "certificate", "--gateway", party, "--dir", server.dir)
         key = serialization.load_pem_private_key(key_file.read_bytes(), None)
         signature = key.sign(b"holdfast gateway proof 1", ec.ECDSA(hashes.SHA256()))
-        self.proof = {"Holdfast-Gateway-Proof": base64.urlsafe_b64encode(signature).decode().rstrip("=")}
-        self.instance, self.agreement = None, None
+        self.proof = {"Holdfast-Gateway-Proof": base64.urlsafe_b64encode(signature).decode().rstrip("="), **PROTOCOL}
+        self.instance, self.agreement, self.serving = None, None, "00" * 32
         self.reconnect()
 
     def reconnect(self):
@@ -164,17 +177,24 @@ class Gateway:
 
     def start(self, release, **other):
         """Registers an instance and fetches its policy. `other` replaces members of the request."""
-        body = {"version": release.version, "hash": release.hash, "images": [each["image"] for each in release.containers],
-                "machine": self.machine, **other}
+        body = {"version": release.version, "hash": release.hash, "images": [each["image"][7:] for each in release.containers],
+                "machine": self.machine, "mirror": None, **other}
         answer = self.call("POST", f"/v1/workloads/{self.workload}/instances", body)
         if answer.status == 201:
-            self.instance = answer.json()["receipt"]
+            self.instance, self.serving = answer.json()["receipt"], release.hash
             self.policy()
         return answer
 
-    def policy(self, seen=""):
+    def state(self, **other):
+        return {"machine": self.machine, "seen": "", "containers": [], "rollout": "", "serving": self.serving, "outcome": "",
+                "unstartable": None, "prepared": {}, "certificates": [], "staff_ports": {}, **other}
+
+    def endpoints(self):
+        return {each["rule"]["name"]: each for each in self.policy().json()["endpoints"]}
+
+    def policy(self, seen="", **state):
         """Also notes the agreement's version, which `connect` and `reserve` send."""
-        answer = self.call("GET", f"{self.path}?machine={self.machine}" + (f"&seen={seen}" if seen else ""))
+        answer = self.call("POST", f"{self.path}/policy", self.state(seen=seen, **state))
         if answer.status == 200:
             self.agreement = answer.json()["agreement"]
         return answer
@@ -186,7 +206,7 @@ class Gateway:
             with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(gateway.client):
                 while (policy := gateway.policy(seen)).status == 200:
                     seen = policy.json()["tag"]
-                    for read in policy.json().get("reads", []):
+                    for read in policy.json()["reads"]:
                         gateway.call("PUT", f"/v1/workloads/{self.workload}/output/{read['id']}", {"output": output(), "failed": False})
         own = copy.copy(self)
         own.client = Client(self.server.url, self.server.context(self.profile))
@@ -199,11 +219,10 @@ class Gateway:
         return self.call("POST", f"{self.path}/reservations", {"destination": destination, "agreement": self.agreement, "bytes": size})
 
     def report(self, blocked=None, **traffic):
-        """For example `report({"dns telemetry.example": 3}, mail={"connections": 1, "sent_bytes": 900})`."""
-        zeros = {"connections": 0, "sent_bytes": 0, "received_bytes": 0, "returned_bytes": 0}
+        """For example `report({"dns telemetry.example": 3}, mail={"connections": 1, "sent": 900})`."""
+        zeros = {"connections": 0, "sent": 0, "received": 0, "returned": 0}
         return self.call("POST", f"{self.path}/reports",
-                         {"traffic": [{"name": name, **zeros, **totals} for name, totals in traffic.items()],
-                          "blocked": [{"attempt": attempt, "count": count} for attempt, count in (blocked or {}).items()]})
+                         {"traffic": {name: {**zeros, **totals} for name, totals in traffic.items()}, "blocked": blocked or {}})
 
     def send_pieces(self, batch, *pieces, with_bytes=True):
         body = b"".join(hashlib.sha256(each).digest() + (varint(len(each)) + each if with_bytes else b"\0") for each in pieces)
@@ -216,7 +235,7 @@ class Gateway:
         return answer.json()["receipt"]
 
     def end_snapshot(self, result):
-        return self.call("POST", f"{self.path}/snapshots", {"result": result, "batches": 2})
+        return self.call("POST", f"{self.path}/snapshots", {"result": result, "batches": 2, "serving": self.serving})
 
     def read_snapshot(self, snapshot):
         return self.call("GET", f"/v1/workloads/{self.workload}/snapshots/{snapshot}?part=volume/data&from=0")

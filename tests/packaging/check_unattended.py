@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import sys
+import threading
 import time
 
 import pytest
@@ -21,7 +22,6 @@ sys.path.append(str(ROOT / "tests/e2e"))
 from short_certificates import expiry, shorten  # noqa: E402
 
 LIFETIME_SECONDS = 45
-EARLIER = "earlier/usr/bin/holdfast"
 
 
 @pytest.fixture(scope="module")
@@ -55,29 +55,57 @@ def runs_of(machine):
 def test_the_last_release_serves(machine):
     machine.install(os.environ["EARLIER_DEB"])
     machine.check_serving()
-    machine.shell(f"systemctl start holdfast-escrow; {EARLIER} verify --dir treasury --as treasury --state verified")
+    machine.shell("systemctl start holdfast-escrow; holdfast verify --dir treasury --as treasury --state verified")
+
+
+def test_the_last_release_saves_the_workload_with_its_mirror(confined):
+    confined.holdfast("workload", "snapshot", "site")
+
+
+def longest_outage(machine, done):
+    """In seconds, between two responses of the site."""
+    times = [time.monotonic()]
+    while not done.is_set():
+        if machine.users() is not None:
+            times.append(time.monotonic())
+    return max(later - earlier for earlier, later in zip(times, times[1:]))
 
 
 @on_both
 def test_the_upgrade_follows_the_manual(machine):
     version = sh("dpkg-deb", "--field", os.environ["DEB"], "Version").stdout.strip()
     shutil.copy(os.environ["DEB"], machine.path(f"/root/holdfast_{version}_amd64.deb"))
-    machine.shell(manual("operate/upgrade.md", "Upgrade Holdfast"))
-    machine.shell(manual("operate/upgrade.md", f"To {version}"))
+    done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        outage = pool.submit(longest_outage, machine, done)
+        try:
+            machine.shell(manual("operate/upgrade.md", "Upgrade Holdfast"))
+            machine.check_serving()
+        finally:
+            done.set()
+    print(f"{machine.app_unit}: the site did not respond for {outage.result():.1f} s")
     assert version in machine.holdfast("--version").stdout
     assert machine.path("/etc/ssl/certs/ca-certificates.crt").stat().st_size > 0
-    machine.check_serving()
     for unit in machine.units:
         machine("cmp", f"/proc/{machine.show(unit, 'MainPID')}/exe", "/usr/bin/holdfast")
     machine("systemctl", "start", "holdfast-backup.timer")
     wait_for(lambda: machine.doctor()["backup"]["found"].startswith("the last checked one"), "the timer's first backup")
 
 
-def test_a_release_upgrades_the_confined_mirror(confined):
-    confined.release(2)
-    is_upgraded = 'cmp "/proc/$(pgrep -f "^holdfast mirror run")/exe" /usr/bin/holdfast'
-    wait_for(lambda: confined.succeeds("sh", "-c", is_upgraded), "the new mirror")
+def test_the_earlier_snapshot_restores_with_the_installed_mirror(confined):
+    def check_mirror():
+        confined.shell('cmp "/proc/$(pgrep -f "^holdfast mirror run")/exe" /usr/bin/holdfast')
+        started = [each for each in confined.holdfast("log", "tail", "-n", "999", "--json").stdout.splitlines() if '"workload.started"' in each]
+        assert confined("sha256sum", "/usr/bin/holdfast").stdout[:64] in started[-1]
+    check_mirror()
+    snapshot = json.loads(confined.holdfast("workload", "snapshot", "site", "--list", "--json").stdout)["snapshots"][-1]["snapshot"]
+    settings = confined.path("/etc/holdfast/workloads/site.conf")
+    ordinary = settings.read_text()
+    settings.write_text(ordinary.replace("--dir", f"--restore {snapshot} --dir"))
+    confined.shell(f"systemctl stop {confined.app_unit}; rm -r /var/lib/holdfast-workloads/*; systemctl start {confined.app_unit}")
     confined.check_serving()
+    check_mirror()
+    settings.write_text(ordinary)
 
 
 def test_the_manual_saves_and_restores_the_packaged_mirror(unconfined):

@@ -7,7 +7,7 @@ import sys
 import textwrap
 
 from systemd_machine import HERE, WORK, Machine, wait_for
-from test_package import ROOT, sh
+from test_package import ROOT
 
 sys.path.append(str(ROOT / "examples/workload"))
 from images import postgres_layer  # noqa: E402
@@ -44,7 +44,6 @@ class Installation(Machine):
         self.write("/etc/apt/apt.conf.d/test", 'APT::Get::Assume-Yes "true";\nAPT::Install-Recommends "false";\n')
         self.shell(f"""
             apt install ./earlier.deb >/dev/null
-            dpkg-deb --extract earlier.deb earlier
             {AS_SERVICE} init {WORK} --trustee oracle --invite bytedance --invite treasury
             systemctl enable --now holdfast
             for party in bytedance treasury; do holdfast enrol {WORK}/invitations/$party.invitation --dir $party; done""")
@@ -145,28 +144,18 @@ class Confined(Installation):
     def start_app(self):
         files = file_layer({pathlib.Path("/bin/busybox"): "/usr/bin/busybox", SITE: "/srv/site"})
         write_layout(self.path("/root/images/app"), [postgres_layer(), files], {"Env": site_environment(), "StopSignal": "SIGINT"})
-        self.release(1)
+        shutil.copy(SITE / "workload.yaml", self.path("/root"))
+        self.write("/root/mirror.yaml", (SITE / "mirror.yaml").read_text().replace("127.0.0.1", "database"))
+        self.shell("""
+            holdfast workload submit workload.yaml --dir bytedance
+            HOLDFAST_DIR=treasury holdfast workload sign site-1.statement
+            inbox=/var/lib/holdfast-workloads/workloads/site/inbox
+            install -d -m 0700 $inbox
+            mv images/app holdfast-images/holdfast-mirror $inbox
+            holdfast workload release site-1.statement --dir bytedance""")
         self("holdfast", "enrol", self.invite("site-us", "--gateway"), "--dir", self.app_profile)
         self.write("/etc/holdfast/workloads/site.conf", f'OPTIONS="--dir {self.app_profile} --publish web=127.0.0.1:8000 --stop-timeout 2"\n')
         self("systemctl", "enable", "--now", self.app_unit)
-
-    def release(self, version):
-        """The mirror's image gets the installed program."""
-        program = self.path("/usr/bin/holdfast")
-        libraries = {pathlib.Path(path): path for path in re.findall(r"(/\S+) \(0x", sh("ldd", program).stdout)}
-        layer = file_layer({**libraries, program: "/usr/bin/holdfast", SITE: "/srv/site"})
-        command = ["holdfast", "mirror", "run", "/srv/site/mirror.yaml", "--state", MIRROR]
-        write_layout(self.path("/root/images/mirror"), [layer], {"Cmd": command, "Env": ["PATH=/usr/bin"]})
-        layer.unlink()
-        self.write("/root/site.yaml", (SITE / "workload.yaml").read_text().replace("version: 1", f"version: {version}"))
-        self.shell(f"""
-            holdfast workload submit site.yaml --dir bytedance
-            HOLDFAST_DIR=treasury holdfast workload sign site-{version}.statement
-            inbox=/var/lib/holdfast-workloads/workloads/site/inbox
-            install -d -m 0700 $inbox
-            [ -e $inbox/app ] || cp -r images/app $inbox
-            mv images/mirror $inbox/mirror-{version}
-            holdfast workload release site-{version}.statement --dir bytedance""")
 
 
 class Unconfined(Installation):

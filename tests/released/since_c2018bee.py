@@ -88,7 +88,7 @@ def fill(one):
     release, gateway = workload_api.approve(one), workload_api.Gateway(one)
     done(gateway.start(release))
     done(gateway.connect(4096))
-    done(gateway.report({"dns telemetry.example": 3}, mail={"connections": 1, "sent_bytes": 900}))
+    done(gateway.report({"dns telemetry.example": 3}, mail={"connections": 1, "sent": 900}))
     done(gateway.stop())
     return {"cursor": done(send(app.client, "POST", "/v1/flows/social/query", FEED)).json()["next"], "upload": upload,
             "link": app.call("POST", download_path("posts.video", "p00", "p", "social") + "/link").json()["path"], "release": release.hash}

@@ -18,7 +18,7 @@ import { judgeWitnesses } from "./witnesses";
 const FINDINGS_MAX = 50;
 
 /** The newest revision of the rules that this page knows: kRulesRevision in the program. */
-const RULES_REVISION = 3;
+const RULES_REVISION = 4;
 
 /** The finding for a document that cannot be read. An outage is not a finding. */
 function codeOfFault(fault: unknown): string {
@@ -40,6 +40,7 @@ export class Checker {
   private adoptions = 0;
   private withheld = 0;
   private revision = 1;
+  private isNewer = false;
   private readonly restores: Restore[] = [];
   private readonly findings: Finding[] = [];
   private readonly replacedKeys: ReplacedKey[] = [];
@@ -57,11 +58,13 @@ export class Checker {
     for await (const { first, entries } of this.log.bundles(0, this.log.size)) {
       for (const [i, line] of entries.entries()) {
         if (line === null) this.skip(first + i, "forged");
-        else await this.judge(first + i, JSON.parse(line) as Entry);
+        else if (!this.isNewer) await this.judge(first + i, JSON.parse(line) as Entry);
       }
       await tell(first + entries.length);
       if (this.findings.length >= FINDINGS_MAX) break;
     }
+    // A claim of newer rules must not hide the violations before it.
+    if (this.isNewer && this.findings.length === 0) throw new Fault("newer");
     this.judgeLogKeys();
     return { size: this.log.size, releases: this.releases, adoptions: this.adoptions, withheld: this.withheld, restores: this.restores, findings: this.findings, replacedKeys: this.replacedKeys,
              gaps: this.custody.gaps, believesLog: this.keys.length === 0, missingKeys: this.missingKeys, witnessed: await judgeWitnesses(this.accepted.at(-1)?.plan.witnesses, this.log.signed) };
@@ -86,6 +89,8 @@ export class Checker {
 
   private async judge(index: number, entry: Entry): Promise<void> {
     const { kind } = entry, inForce = this.accepted.at(-1);
+    this.isNewer = (entry.rules ?? 1) > RULES_REVISION;
+    if (this.isNewer) return;
     if (!isKind(kind)) return this.skip(index, "kind");
     if (!hasMembersOfKind(entry)) return this.skip(index, "members");
     if (entry.at < this.at) this.find(index, "time");
@@ -106,7 +111,6 @@ export class Checker {
 
   private judgeRevision(index: number, revision: number): void {
     if (revision < this.revision) this.find(index, "rules-backwards");
-    else if (revision > RULES_REVISION) this.find(index, "rules-unknown");
     else this.revision = revision;
   }
 

@@ -1,6 +1,7 @@
 /** What can be wrong with a log, or with the way to it. The catalogues have the words for each. */
 export type FaultCode =
   | "unreachable" // no answer, or a server's error
+  | "newer" // the log states a revision of the rules that this page does not know
   | "missing" // the server says that there is no such file
   | "malformed" // something is not in the form that the specification gives it
   | "signature" // a signature does not stand

@@ -107,7 +107,7 @@ export const MEMBERS: Record<Kind, string> = {
   "ticket.asked": "engineer? flow minutes purpose staff? subject? subjects ticket? private? salt?",
   "ticket.ended": "ticket",
   "notices.acknowledged": "notices through private? salt?",
-  "workload.started": "hash images machine version workload",
+  "workload.started": "hash images machine mirror? version workload",
   "workload.stopped": "instance workload",
   "workload.connected": "bytes destination instance to workload private? salt?",
   "workload.reserved": "bytes destination instance to workload private? salt?",

@@ -81,7 +81,7 @@ export class WorkloadRules {
       case "workload.tested":
         return (
           this.judgeRunning(entry) ??
-          (workload.snapshots && this.isValidSnapshot(entry, workload.snapshots.testEveryHours > 0) ? undefined : "workload-snapshot")
+          (workload.snapshots && this.isValidSnapshot(entry) ? undefined : "workload-snapshot")
         );
       // Totals describe the time before their entry, so they may follow a stop.
       case "workload.traffic":
@@ -105,9 +105,9 @@ export class WorkloadRules {
     }
   }
 
-  private isValidSnapshot(entry: Entry, allowsProof: boolean): boolean {
+  private isValidSnapshot(entry: Entry): boolean {
     const { kind, workload, result = "", snapshot, marked, proven } = entry;
-    if (proven !== undefined && (proven !== 1 || !allowsProof || result !== "passed")) return false;
+    if (proven !== undefined && (proven !== 1 || result !== "passed")) return false;
     if ((kind === "workload.tested" && !isValidTest(entry)) || (marked !== undefined && marked !== 1)) return false;
     if (snapshot === undefined) return ["saved", "final", "failed"].includes(result);
     return !this.knowsHistory || (snapshot > 0 && snapshot <= ((marked ? this.failedSnapshots : this.snapshots).get(workload) ?? 0));

@@ -80,7 +80,7 @@ export function CheckPanel({ log }: { log: Open }): VNode {
         if (forged) tellForged(forged.index);
       },
       (error: unknown) => {
-        if (error instanceof Fault && error.code !== "unreachable") rememberCheck(log.opened, true);
+        if (error instanceof Fault && error.code !== "unreachable" && error.code !== "newer") rememberCheck(log.opened, true);
         setState({ phase: "failed", trouble: troubleOf(error) });
       },
     );

@@ -25,7 +25,7 @@ export function TroublePanel({ trouble, retry = refresh }: { trouble: Trouble; r
     );
   }
   return (
-    <section class={trouble.code === "unreachable" ? "panel off" : "panel bad"} role="alert">
+    <section class={["unreachable", "newer"].includes(trouble.code) ? "panel off" : "panel bad"} role="alert">
       <h2>{title}</h2>
       <p>{text}</p>
       {trouble.where && <p class="soft small">{t.where} <code>{plain(trouble.where)}</code></p>}

@@ -58,6 +58,7 @@ export const en = {
 
   trouble: {
     unreachable: ["The server is not responding", "Check your connection. The server may be restarting. This page retries automatically."],
+    newer: ["The log is newer than this page", "It states rules that this page does not know, so it has not been checked. Upgrade Holdfast, and check again."],
     missing: ["An evidence file is missing", "The server reports that the file does not exist. Contact the trustee. If the file stays missing, treat that as an audit finding."],
     malformed: ["An evidence file cannot be read", "Its format is invalid. It may have been altered between the server and your browser."],
     signature: ["A signature is invalid", "The data was not signed by the party it names, or was changed after signing. Do not rely on it. Report this to the overseer. If you are the overseer, contact the trustee."],
@@ -506,7 +507,6 @@ export const en = {
       party: "The agreement in force does not let this party make such an entry.",
       signers: "Its list of signers does not match the signatures on the document.",
       "rules-backwards": "It states an older revision of the rules than an entry before it.",
-      "rules-unknown": "It states a revision of the rules that this page does not know. Check with a newer release.",
       "private-missing": "Its private part is missing.",
       "private-forged": "Its private part is not the one that it commits to.",
       "private-exposed": "It shows in public what belongs in its private part.",

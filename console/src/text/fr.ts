@@ -59,6 +59,7 @@ const texts: Texts = {
 
   trouble: {
     unreachable: ["Le serveur ne répond pas", "Vérifiez votre connexion. Le serveur redémarre peut-être ; la page réessaie d’elle-même."],
+    newer: ["Le journal est plus récent que cette page", "Il indique des règles que cette page ne connaît pas ; il n’a donc pas été vérifié. Mettez Holdfast à jour, puis vérifiez de nouveau."],
     missing: ["Un fichier des preuves manque", "Le serveur dit ne pas avoir ce fichier. Demandez au tiers de confiance ; si cela dure, c’est en soi un constat."],
     malformed: ["Un fichier des preuves est illisible", "Il n’a pas la forme qu’il doit avoir. Quelque chose entre vous et le serveur l’a peut-être changé."],
     signature: ["Une signature n’est pas valable", "Ce que montre le serveur n’a pas été signé par qui il nomme, ou a été changé depuis. Ne vous y fiez pas ; prévenez l’autorité, ou si c’est vous, interrogez le tiers de confiance."],
@@ -500,7 +501,6 @@ const texts: Texts = {
       party: "L’accord en vigueur ne permet pas à cette partie de faire une telle entrée.",
       signers: "Sa liste de signataires ne correspond pas aux signatures du document.",
       "rules-backwards": "Elle indique une révision des règles plus ancienne qu’une entrée précédente.",
-      "rules-unknown": "Elle indique une révision des règles que cette page ne connaît pas. Vérifiez avec une version plus récente.",
       "private-missing": "Sa partie privée manque.",
       "private-forged": "Sa partie privée n’est pas celle à laquelle elle s’engage.",
       "private-exposed": "Elle rend public ce qui appartient à sa partie privée.",

@@ -4,4 +4,3 @@ manifests: [telemetry.yaml]   # from `kubectl kustomize telemetry`
 images:
   example/web:2: images/web-2
   example/database:1: images/database
-  example/mirror:1: images/mirror

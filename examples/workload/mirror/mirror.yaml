@@ -1,4 +1,4 @@
-# Which of Django's rows become which records. This file is in the mirror's image, so the parties sign it with the release.
+# Which of Django's rows become which records. The parties sign this file with the release.
 mirror: 1
 source: postgres://mirror@127.0.0.1/postgres
 erasures-per-hour: 2                    # the default is 100; the demo exceeds this to show a pause

@@ -1,6 +1,7 @@
 #include "agreement/syntax/yaml.h"
 
 #include <fmt/format.h>
+#include <yaml-cpp/emitter.h>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/parser.h>
@@ -235,6 +236,17 @@ void add_syntax_error(std::string_view document, const YAML::Exception& error, F
 const Node::Member* Node::find(std::string_view key) const {
   const auto found = std::find_if(members.begin(), members.end(), [&](const Member& m) { return m.key == key; });
   return found == members.end() ? nullptr : &*found;
+}
+
+std::string yaml_quoted(const std::string& text) {
+  YAML::Emitter out;
+  return (out << YAML::DoubleQuoted << text).c_str();
+}
+
+std::string yaml_text(const std::string& text) {
+  if (text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_./- =") != std::string::npos) return yaml_quoted(text);
+  YAML::Emitter out;
+  return (out << text).c_str();
 }
 
 void normalise_saved_text(std::string& document) {

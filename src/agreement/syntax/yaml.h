@@ -42,6 +42,9 @@ inline constexpr std::size_t kNodesMax = 200'000;
 /// Nothing when the document cannot be read on at all; repeated keys and the like are findings, and the rest is read.
 /// Takes any bytes.
 std::optional<Node> read_yaml(std::string_view document, Findings& findings);
+/// `text` as a scalar that reads the same in any place. It is quoted unless it has only lower-case words.
+std::string yaml_text(const std::string& text);
+std::string yaml_quoted(const std::string& text);
 /// Drops a byte order mark, converts CRLF and ends the last line, as read_yaml demands. Not for a signed document.
 void normalise_saved_text(std::string& document);
 

@@ -122,7 +122,7 @@ json::object many_records(const json::array& records, const json::object& catego
           {"kept", kept ? agreement::span_text(std::chrono::seconds(kept->as_int64())) : ""}};
 }
 
-/// Empty if an older server leaves the member out.
+/// Empty if the member is absent.
 std::string member_text(const json::object& said, std::string_view name) {
   const json::value* const member = said.if_contains(name);
   return member ? value_text(*member) : "";
@@ -322,13 +322,11 @@ json::object view_of(const json::object& held) {
                                       {"last", minute(said.at("last"))}});
   }
   json::array choices;
-  if (const json::value* const chosen = held.if_contains("choices")) {  // older servers do not say
-    for (const json::value& each : chosen->as_array()) {
-      const json::object& one = each.as_object();
-      choices.push_back(json::object{{"use", breakable(std::string_view(one.at("use").as_string()))},
-                                     {"choice", one.at("choice")},
-                                     {"since", minute(one.at("since"))}});
-    }
+  for (const json::value& each : held.at("choices").as_array()) {
+    const json::object& one = each.as_object();
+    choices.push_back(json::object{{"use", breakable(std::string_view(one.at("use").as_string()))},
+                                   {"choice", one.at("choice")},
+                                   {"since", minute(one.at("since"))}});
   }
   return {{"subject", held.at("subject")},
           {"exported", minute(held.at("exported"))},

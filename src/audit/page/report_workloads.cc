@@ -7,6 +7,7 @@
 
 #include "audit/page/template.h"
 #include "base/plain.h"
+#include "base/size_text.h"
 
 namespace holdfast::page {
 namespace {
@@ -14,15 +15,6 @@ namespace {
 constexpr std::size_t kBlockedTargetsShown = 50;
 
 /// In the units of the agreement's byte limits.
-std::string binary_size_text(std::uint64_t bytes) {
-  if (bytes < 1024) return fmt::format("{} B", bytes);
-  constexpr std::string_view kUnits[] = {"KiB", "MiB", "GiB", "TiB"};
-  double value = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; value >= 1023.95 && unit + 1 < std::size(kUnits); ++unit) value /= 1024;
-  return fmt::format("{:.1f} {}", value, kUnits[unit]);
-}
-
 boost::json::array workload_release_rows(const report::Report& report) {
   boost::json::array out;
   for (const report::ModuleChange& each : report.modules) {
@@ -69,13 +61,13 @@ boost::json::object endpoint_row(const report::Endpoint& endpoint, std::size_t i
           {"limit", traffic.limit.text},
           {"connections", traffic.knows_connections() ? with_commas(traffic.connections) : "not visible"},
           {"withheld", traffic.is_withheld},
-          {"reserved", binary_size_text(traffic.reserved)},
-          {"sent", binary_size_text(traffic.sent)},
-          {"received", binary_size_text(traffic.received)},
+          {"reserved", size_text(traffic.reserved)},
+          {"sent", size_text(traffic.sent)},
+          {"received", size_text(traffic.received)},
           {"highest",
            traffic.limit.bytes == 0 || traffic.is_withheld
                ? ""
-               : fmt::format("{}, {:.1f} %", binary_size_text(traffic.highest),
+               : fmt::format("{}, {:.1f} %", size_text(traffic.highest),
                              100 * static_cast<double>(traffic.highest) / static_cast<double>(traffic.limit.bytes))}};
 }
 
@@ -107,7 +99,7 @@ boost::json::object output_row(const report::OutputReads& reads) {
           {"readers", fmt::format("{}", fmt::join(reads.readers, ", "))},
           {"times", counted(reads.trace.entries.count(), "time", "times")},
           {"bytes", reads.trace.withheld ? "the size is not visible without the private parts"
-                                         : binary_size_text(reads.bytes) + " in all"},
+                                         : size_text(reads.bytes) + " in all"},
           {"first", minute_text(reads.first)},
           {"last", minute_text(reads.last)}};
 }
@@ -140,8 +132,8 @@ std::string traffic_text(const verify::EndpointTraffic& traffic) {
                                                   : counted(traffic.connections, "connection", "connections");
   if (traffic.is_withheld) return connections + "; bytes are not visible without the private parts";
   return fmt::format("{}, {}{} sent", connections,
-                     traffic.is_destination() ? binary_size_text(traffic.reserved) + " reserved, " : "",
-                     binary_size_text(traffic.sent));
+                     traffic.is_destination() ? size_text(traffic.reserved) + " reserved, " : "",
+                     size_text(traffic.sent));
 }
 
 boost::json::object workloads_view(const report::Report& report, const NameSource& name_source) {

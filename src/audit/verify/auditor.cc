@@ -54,8 +54,6 @@ Result<void> Auditor::resume(const Memory& memory) {
   auto read = ledger::Ledger::restore(memory.ledger, documents_of(source_), options_.parties);
   if (!read && ledger::is_outdated_snapshot(read.error())) return {};
   HF_TRY(auto restored, std::move(read));
-  // An earlier release kept no incidents, so this run starts over to find them.
-  if (restored.incidents().unknown_until() != 0) return {};
   // The earlier run had no private parts, so this one starts over to check what that could not.
   if (restored.is_partial() && source_.has_private_parts()) return {};
   resume(memory, std::move(restored));
@@ -268,7 +266,12 @@ Result<void> Auditor::fold(const Bundle& bundle, Truth truth) {
     const Bundle::Slot& slot = bundle.slots[i];
     const bool authentic =
         slot.state == Bundle::State::good || (slot.state == Bundle::State::forged && truth == Truth::entries);
-    if (index < report_.from || !authentic) continue;
+    if (index < report_.from || !authentic || !known_rules_) continue;
+    if (known_rules_ = ledger::check_revision_known(slot.rules); !known_rules_) {
+      known_rules_.error().where = "entry " + std::to_string(index);
+      report_.warnings.push_back(known_rules_.error().text());
+      break;
+    }
     if (slot.private_fault) find(slot.private_fault->slug, index, slot.private_fault->what);
     if (slot.entry) {
       HF_CHECK(judge(index, *slot.entry));

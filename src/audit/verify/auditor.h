@@ -39,6 +39,8 @@ class Auditor {
   const ledger::Ledger& state() const { return ledger_; }
   ledger::Ledger take_state() { return std::move(ledger_); }
   bool has_whole_tree() const { return tree_whole_; }
+  /// An error if the log continues under newer rules. No entry was judged from there on.
+  const Result<void>& known_rules() const { return known_rules_; }
 
   /// If it is set, it gets every finding, also beyond `findings_max`.
   std::function<void(const Finding&, Verdict)> on_finding;
@@ -70,6 +72,7 @@ class Auditor {
   std::array<std::uint64_t*, std::variant_size_v<evidence::EventKinds>> counts_{};  // of each kind met, in report_.kinds
   std::uint64_t unjudged_ = 0, first_unjudged_ = 0;  // entries before an agreement that follow a finding
   bool tree_whole_ = true;                           // no leaf is lacking
+  Result<void> known_rules_;
   std::optional<Error> stopped_;                     // a fetch that failed inside a callback
 };
 

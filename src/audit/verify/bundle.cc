@@ -52,7 +52,12 @@ void fill(Bundle::Slot& slot, ByteView entry, Bundle::State state) {
   auto decoded = evidence::Entry::decode(entry);
   if (decoded) {
     slot.entry = *std::move(decoded);
+    if (const auto* const start = std::get_if<evidence::ServerStarted>(&slot.entry->event))
+      slot.rules = start->rules.value_or(0);
+    if (const auto* const adopted = std::get_if<evidence::AgreementAdopted>(&slot.entry->event))
+      slot.rules = adopted->rules.value_or(0);
   } else {
+    slot.rules = stated_revision(entry);
     slot.malformed = decoded.error().what;
   }
 }

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/json_access.h"
+#include "base/json_strict.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/tile.h"
 #include "audit/verify/source.h"
@@ -17,6 +19,7 @@ struct Bundle {
     State state = State::missing;
     std::optional<evidence::Entry> entry;  ///< what was served there, if it can be read
     std::string malformed;                 ///< why it cannot
+    std::uint64_t rules = 0;               ///< the revision that it states, even if it cannot be read
     std::optional<Error> private_fault;    ///< why the entry is still withheld, at a source that has private parts
   };
 
@@ -32,6 +35,11 @@ struct Bundle {
   /// As many entries as there should be, so `hashes` may be the tile's.
   bool complete() const { return surplus == 0 && hashes.size() == slots.size(); }
 };
+
+/// The member `rules` of an entry in any format, or 0.
+inline std::uint64_t stated_revision(ByteView entry) {
+  return json_number(parse_shallow_json(entry).value_or(nullptr), "rules");
+}
 
 /// A hash tile; corrupt when it has another size. A partial tile that is gone is cut from the full one (tlog-tiles
 /// lets a log drop it then).

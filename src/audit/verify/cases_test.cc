@@ -71,6 +71,17 @@ INSTANTIATE_TEST_SUITE_P(Cases, EvidenceCase, testing::ValuesIn(all_cases(kCases
   return name;
 });
 
+TEST(EvidenceCases, OfANewerReleaseAskForAnUpgrade) {
+  const TemporaryDirectory dir;
+  const Options options = Case(kCases, "add: newer {\"like\":\"start\",\"rules\":99}\npasses\n").write(dir / "");
+  Deaf deaf;
+  const auto round = Monitor(options, dir.str()).advance({"", true}, deaf, true);
+  const auto report = verify(options);
+  ASSERT_FALSE(round || report);
+  EXPECT_EQ(round.error().slug, "evidence.rules.unknown");
+  EXPECT_THAT(report.error().what, testing::HasSubstr("upgrade"));
+}
+
 TEST(EvidenceCases, ChangeAnHonestHistoryWithEveryKindOfEntry) {
   std::set<std::string> kinds;
   for (const std::string history : kHistories) {
@@ -120,7 +131,7 @@ TEST(EvidenceCases, CoverEverySlug) {
   // A missing private part needs an auditor's mirror, which tests/e2e/oversight/test_private_log.py makes.
   const std::set<std::string> elsewhere{
       "certificate.revoked", "certificate.suspended",   "order.many", "ticket.many", "ledger.snapshot.corrupt",
-      "rules.missing",       "evidence.private.missing"};
+      "rules.missing",       "evidence.private.missing", "evidence.rules.unknown", "ledger.snapshot.outdated"};
   const std::regex slug(R"re((?:fail\(\s*Code::\w+,|refused\(|find\(|\?)\s*"([a-z-]+(?:\.[a-z-]+)+)")re");
   std::set<std::string> missing;
   for (const char* room : {HOLDFAST_SOURCE_DIR "/src/ledger", HOLDFAST_SOURCE_DIR "/src/audit/verify"}) {

@@ -109,6 +109,9 @@ Result<void> Monitor::read_entries(Run& run, Auditor& auditor, Round& round, boo
   HF_CHECK(resume(run, auditor));
   HF_CHECK(run.check_entries(auditor));
   round.from = run.report.from;
+  // A claim of newer rules must not hide the violations before it.
+  if (!auditor.known_rules())
+    return round.violations.empty() && !round.inconsistency ? auditor.known_rules() : Result<void>();
   if (round.inconsistency || !auditor.has_whole_tree() || (round.damage && !skips_damage)) return {};
   if (round.damage || !run.gaps.empty()) snapshot_due_ = 0;
   Memory memory = auditor.memory(run.note);

@@ -45,6 +45,7 @@ Result<std::optional<evidence::Entry>> first_entry(Source& source, std::uint64_t
     HF_CHECK(bytes);
     const auto entries = evidence::split_bundle(*bytes, width);
     if (!entries) continue;
+    HF_CHECK(ledger::check_revision_known(stated_revision(entries->front())));
     if (auto entry = evidence::Entry::decode(entries->front())) return *std::move(entry);
   }
   return std::nullopt;
@@ -264,6 +265,7 @@ Result<void> Run::check_history(Auditor& auditor) {
 Result<void> Run::check_entries(Auditor& auditor) {
   HF_CHECK(audit_entries(options, source, auditor, report));
   HF_CHECK(auditor.finish());
+  if (!auditor.known_rules()) return {};
   auditor.check_lineage(gaps);
   HF_TRY(const Note signed_by, Note::parse(note));
   auditor.hold_to_witnesses(signed_by);
@@ -282,6 +284,8 @@ Result<void> Run::audit() {
     }
   }
   HF_CHECK(check_entries(auditor));
+  // A claim of newer rules must not hide the violations before it.
+  if (report.findings_total == 0) HF_CHECK(auditor.known_rules());
   // A history with a violation must not vanish either.
   const bool is_worth_keeping = options.resumes ? report.findings_total == 0 : report.verdict != Verdict::inconsistent;
   if (!is_worth_keeping || options.state_file.empty() || options.keep_state) return {};

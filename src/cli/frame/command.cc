@@ -154,19 +154,6 @@ CLI::Validator whole_number() {
   return CLI::Validator(check, "");
 }
 
-Result<void> require_input(const std::string& path) {
-  namespace fs = std::filesystem;
-  std::error_code unknown;
-  const fs::file_type type = fs::status(path, unknown).type();
-  if (type == fs::file_type::not_found) return fail(Code::not_found, "file.missing", path, "there is no such file");
-  if (type == fs::file_type::directory)
-    return fail(Code::invalid, "file.folder", path, "this is a folder; give a file");
-  if (::access(path.c_str(), R_OK) == 0) return {};
-  return fail(
-      Code::invalid, "file.io", path,
-      fmt::format("cannot be read: {}; give this user read access, or run the command as another user", std::strerror(errno)));
-}
-
 Result<void> require_output(const std::string& path, const std::vector<std::string>& inputs) {
   namespace fs = std::filesystem;
   if (path.empty() || standard_stream(path)) return {};
@@ -233,6 +220,11 @@ void print_text(std::string_view text) { std::fwrite(text.data(), 1, text.size()
 void print_line(std::string_view text) {
   print_text(text);
   std::fputc('\n', stdout);
+}
+
+void print_event(std::string_view line) {
+  print_text(fmt::format("{}\n", line));
+  std::fflush(stdout);
 }
 
 tl::unexpected<Error> output_lost() {

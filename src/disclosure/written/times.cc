@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
-#include <ctime>
-#include <filesystem>
 
 #include "base/clock.h"
 
@@ -222,53 +220,31 @@ Result<Zone> Zone::parse(const std::string& text) {
   const auto offset = read_offset(text);
   if (offset && !offset->empty()) {
     zone.offset_ = *offset;
+    const int minutes = *offset == "Z" ? 0 : std::stoi(offset->substr(1, 2)) * 60 + std::stoi(offset->substr(4, 2));
+    zone.rules_ = absl::FixedTimeZone((offset->front() == '-' ? -60 : 60) * minutes);
     return zone;
   }
-  const char* const folder = std::getenv("TZDIR");
-  const std::filesystem::path place = std::filesystem::path(folder ? folder : "/usr/share/zoneinfo") / text;
-  std::error_code ignored;
-  const bool named = !text.empty() && text.front() != '/' && text.find("..") == std::string::npos;
-  if (!named || !std::filesystem::is_regular_file(place, ignored)) {
-    return fail(Code::invalid, "cli.import.timezone", text,
-                "unknown time zone; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
-  }
-  ::setenv("TZ", (":" + text).c_str(), 1);
-  ::tzset();
-  return zone;
+  // Abseil also takes paths, and names with a prefix such as "file:".
+  const bool is_name = !text.starts_with('/') && text.find_first_of(".:") == std::string::npos;
+  if (is_name && !text.empty() && absl::LoadTimeZone(text, &zone.rules_)) return zone;
+  return fail(Code::invalid, "cli.import.timezone", text,
+              "unknown time zone; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
 }
 
 std::optional<std::string> Zone::offset_at(std::string_view local) const {
   if (!offset_.empty()) return offset_;
-  std::optional<long> found;
-  for (const int summer : {0, 1}) {  // in the hour that comes twice both are right
-    std::tm parts{};
-    if (::strptime(std::string(local).c_str(), "%Y-%m-%dT%H:%M:%S", &parts) == nullptr) return std::nullopt;
-    parts.tm_isdst = summer;
-    const std::tm wanted = parts;
-    const std::time_t at = ::mktime(&parts);
-    const bool same =
-        parts.tm_mday == wanted.tm_mday && parts.tm_hour == wanted.tm_hour && parts.tm_min == wanted.tm_min;
-    if (!same || parts.tm_isdst != summer || (at == -1 && parts.tm_year != 69)) continue;
-    if (found && *found != parts.tm_gmtoff) return std::nullopt;
-    found = parts.tm_gmtoff;
-  }
-  return found ? std::optional(offset_text(*found)) : std::nullopt;
+  absl::CivilSecond civil;
+  if (!absl::ParseCivilTime(std::string(local.substr(0, std::size("YYYY-MM-DDThh:mm:ss") - 1)), &civil)) return std::nullopt;
+  const absl::TimeZone::TimeInfo found = rules_.At(civil);
+  if (found.kind != absl::TimeZone::TimeInfo::UNIQUE) return std::nullopt;
+  return offset_text(rules_.At(found.pre).offset);
 }
 
 std::optional<std::string> Zone::day_begun_at(std::int64_t second) const {
-  if (!offset_.empty()) {
-    const bool utc = offset_ == "Z";
-    const int minutes = utc ? 0 : std::stoi(offset_.substr(1, 2)) * 60 + std::stoi(offset_.substr(4, 2));
-    const std::int64_t local = second + (offset_.front() == '-' ? -60 : 60) * minutes;
-    if (local % kDaySeconds != 0) return std::nullopt;
-    return date_from_days(static_cast<std::int32_t>(local / kDaySeconds));
-  }
   // Where clocks go forward at midnight the day begins at one.
-  const std::time_t now = second, before = second - 1;
-  std::tm first{}, last{};
-  if (::localtime_r(&now, &first) == nullptr || ::localtime_r(&before, &last) == nullptr) return std::nullopt;
-  if (first.tm_mday == last.tm_mday) return std::nullopt;
-  return fmt::format("{:04}-{:02}-{:02}", first.tm_year + 1900, first.tm_mon + 1, first.tm_mday);
+  const absl::CivilDay day = absl::ToCivilDay(absl::FromUnixSeconds(second), rules_);
+  if (day == absl::ToCivilDay(absl::FromUnixSeconds(second - 1), rules_)) return std::nullopt;
+  return fmt::format("{:04}-{:02}-{:02}", day.year(), day.month(), day.day());
 }
 
 Result<TimeFormat> TimeFormat::parse(std::string_view given) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/time/time.h>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -31,8 +33,7 @@ std::string format_of(std::string_view cell, First first);
 /// The zone of times that are written without one: an offset, or a place whose clocks change twice a year.
 class Zone {
  public:
-  /// "UTC", "+02:00" or a name of the IANA database, "Europe/Berlin". A name becomes the process's own zone, since the
-  /// C library converts by no other: call it before there are threads. invalid "cli.import.timezone".
+  /// "UTC", "+02:00" or a name of the IANA database, "Europe/Berlin". invalid "cli.import.timezone".
   static Result<Zone> parse(const std::string& text);
   /// "2026-12-01T10:00:00" with what the zone's clocks were off UTC then, "+01:00". Nothing for an hour that they left
   /// out or went through twice.
@@ -41,7 +42,8 @@ class Zone {
   std::optional<std::string> day_begun_at(std::int64_t second) const;
 
  private:
-  std::string offset_;  ///< empty: of the process's zone
+  std::string offset_;  ///< empty for a place
+  absl::TimeZone rules_;
 };
 
 /// How dates and times are written in a file: "M/D/YYYY", "DD.MM.YYYY" and the like for dates (M and D take one or

@@ -604,6 +604,7 @@ void members(Json& json, E& entry, T& event) {
   json("images", event.images);
   middle(json, entry);
   json("machine", event.machine);
+  json("mirror", event.mirror);
   json("party", entry.party);
   json("version", event.version);
   json("workload", event.workload);

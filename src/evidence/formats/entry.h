@@ -313,6 +313,8 @@ struct WorkloadStarted {  // "workload.started": the entry's index names the ins
   Hash hash;                 ///< of the release
   std::vector<Hash> images;  ///< in the order of the containers
   std::string machine;       ///< An earlier instance on this machine ends with this entry.
+  /// The SHA-256 of the gateway's program, if that runs as the release's mirror.
+  std::optional<Hash> mirror{};
 };
 struct WorkloadStopped {  // "workload.stopped": by its gateway, or by the trustee
   std::string workload;

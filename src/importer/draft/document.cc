@@ -8,6 +8,7 @@
 #include "agreement/drafted_terms.h"
 #include "agreement/sections/references.h"
 #include "agreement/sections/transfers.h"
+#include "agreement/syntax/yaml.h"
 #include "base/hash.h"
 #include "base/plain.h"
 
@@ -19,18 +20,9 @@ using agreement::Role;
 /// Names from the source are somebody else's text, and must not end the comment.
 std::string comment(std::string_view text) { return "# " + to_plain(text); }
 
-std::string in_quotes(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out + '"';
-}
-
 /// Norway's code is a truth value to other YAML readers. A country that nobody has stated stays blank.
 std::string country_code(const std::string& country) {
-  return country == "NO" || country.empty() ? in_quotes(country) : country;
+  return country == "NO" || country.empty() ? agreement::yaml_quoted(country) : country;
 }
 
 /// Lines whose comments begin in one column.
@@ -101,8 +93,8 @@ void write_parties(std::string& out, const Answers& answers) {
   for (const DraftParty& party : answers.parties) {
     out += fmt::format("  {}:\n    role: {}\n    country: {}\n", party.name, agreement::to_string(party.role),
                        country_code(party.country));
-    if (!party.legal_name.empty()) out += fmt::format("    legal-name: {}\n", in_quotes(party.legal_name));
-    if (!party.contact.empty()) out += fmt::format("    contact: {}\n", in_quotes(party.contact));
+    if (!party.legal_name.empty()) out += fmt::format("    legal-name: {}\n", agreement::yaml_quoted(party.legal_name));
+    if (!party.contact.empty()) out += fmt::format("    contact: {}\n", agreement::yaml_quoted(party.contact));
     out += party.role == Role::recipient
                ? fmt::format("    operated-by: {}  # who runs the application, and sees its data\n",
                              answers.app_host().name)

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/syntax/yaml.h"
 #include "base/json.h"
 #include "base/plain.h"
 #include "importer/draft/administrators.h"
@@ -16,13 +17,7 @@
 namespace holdfast::importer::draft {
 namespace {
 
-/// A JSON string is also one in YAML.
-std::string yaml_text(const std::string& text) {
-  if (text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_. =") == std::string::npos) return text;
-  std::string out;
-  append_json_string(out, text);
-  return out;
-}
+using agreement::yaml_text;
 
 /// Whether a flag means that the person is gone for good is the user's decision, so the line is a comment.
 std::string soft_delete_hint(const SourceTable& table) {

@@ -547,35 +547,31 @@ TEST_F(Chunks, texts_are_read_in_the_encoding_that_they_show) {
   const std::string clean = "subject,email\n1,Zo\u00EB\n";
   const std::string wide("s\0u\0b\0j\0e\0c\0t\0,\0e\0m\0a\0i\0l\0\n\0001\0,\0Z\0o\0\xEB\0\n\0", 40);
   EXPECT_EQ(sent("\xFF\xFE" + wide), clean);
-  EXPECT_EQ(sent(wide), clean);
+  EXPECT_NE(sent(wide).find("--encoding utf-16le"), std::string::npos);
   std::string turned = wide;
   for (std::size_t i = 0; i + 1 < turned.size(); i += 2) std::swap(turned[i], turned[i + 1]);
   EXPECT_EQ(sent("\xFE\xFF" + turned), clean);
-  EXPECT_EQ(sent(turned), clean);
   MappingOptions options;
+  options.encoding = "utf-16be";
+  EXPECT_EQ(sent(turned, options), clean);
   options.encoding = "windows-1252";
   EXPECT_EQ(sent("subject,email\n1,Zo\xEB\n", options), clean);
   EXPECT_EQ(sent("\xEF\xBB\xBF" + clean, options), clean) << "a mark says what the file is";
-  EXPECT_NE(sent(clean, options).find("omit --encoding"), std::string::npos);
   options.encoding = "nonsense";
   EXPECT_NE(sent(clean, options).find("[cli.import.encoding]"), std::string::npos);
 }
 
 TEST_F(Chunks, a_file_in_another_encoding_is_refused_whole) {
   const std::string rows(600'000, 'x');  // so that the odd byte comes pieces later
-  for (const auto& [odd, advice] :
-       {std::pair("2,Zo\xEB\n", "--encoding windows-1252"), {"2,\u00EB\u00EB\n3,Zo\xEB\n", "two encodings"}}) {
-    const auto refused = read("subject,email\n1," + rows + "\n" + odd);
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().slug, "cli.import.encoding");
-    EXPECT_NE(refused.error().what.find(advice), std::string::npos) << refused.error().what;
+  for (const auto& [odd, line] : {std::pair("2,Zo\xEB\n", 3), {"2,\u00EB\n3,Zo\xEB\n", 4}, {"2,Zo\xC3", 3}}) {
+    const Error refused = read("subject,email\n1," + rows + "\n" + odd).error();
+    EXPECT_EQ(refused.where, path_ + ":line " + std::to_string(line));
+    EXPECT_NE(refused.what.find("--encoding windows-1252"), std::string::npos) << refused.what;
     EXPECT_TRUE(chunks_.empty());
   }
-  EXPECT_EQ(read("subject,email\n1,Zo\xEB\n").error().where, path_ + ":line 2");
-  const std::string polish = read("subject,email\n1,\xA3ukasz Wa\xB3\xEAsa\n").error().what;
-  EXPECT_NE(polish.find("--encoding windows-1250 (Central Europe) reads \u0119\u0141\u0142"), std::string::npos)
-      << polish;
-  EXPECT_LT(polish.find("windows-1250"), polish.find("windows-1252")) << polish;
+  std::string letters = "subject,email\n1,";
+  while (letters.size() < rows.size()) letters += "\U0001F600\u20AC";
+  EXPECT_EQ(sent(letters + "\n"), letters + "\n") << "pieces end within characters";
 }
 
 TEST_F(Chunks, json_over_several_lines_becomes_a_value_a_line) {

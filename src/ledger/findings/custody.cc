@@ -48,8 +48,6 @@ void add_snapshots(Collector& out) {
             {{"workload", name}, {"due", to_rfc3339(due)}});
   }
   for (const Incident& each : out.incidents(Kind::snapshot_failed)) {
-    const agreement::Workload* const workload = out.plan.find_workload(each.name);
-    if (each.is_open && (!workload || !workload->snapshots)) continue;  // from an earlier release's state
     out.add("snapshot.failed", Severity::warning, each, out.trustee(),
             "An attempt to save workload {workload} gave no good snapshot at {last}.",
             {{"workload", each.name}, {"last", to_rfc3339(each.last.at)}})

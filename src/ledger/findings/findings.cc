@@ -22,16 +22,6 @@ void add_unknowns(Collector& out) {
             {{"before", to_rfc3339(until)}, {"cause", "bound"}})
         .id = "unknown.history:bound";
   }
-  const bool lacks_check = std::ranges::any_of(out.plan.workloads, [&](const agreement::Workload& each) {
-    return each.is_kubernetes && !incidents.newest(Kind::border_passed, each.name) &&
-           !incidents.newest(Kind::border_failed, each.name);
-  });
-  if (const UnixMillis until = incidents.unknown_until(); until != 0 && (out.is_recent(until) || lacks_check)) {
-    out.add(
-        "unknown.history", Severity::warning, single("upgrade", {0, until}), out.overseers(),
-        "The server was upgraded, so this list lacks events and border checks up to {before}, which the report has.",
-        {{"before", to_rfc3339(until)}, {"cause", "upgrade"}});
-  }
 }
 
 std::vector<Finding> collect(const ledger::Ledger& ledger, UnixMillis now, UnixMillis events_since, Access access) {

@@ -488,17 +488,6 @@ TEST_F(FindingsTest, ASuccessionWithAGap) {
   EXPECT_EQ(kinds(), "(handover.started), agreement.adopted, log.gap, log.rekeyed, trustee.changed");
 }
 
-TEST_F(FindingsTest, AnEarlierReleasesSnapshotGivesNoAllClear) {
-  append("app", NoticesReported{"incomplete", {erase('a')}});
-  append("app", ErasureAsked{person('b')});
-  Bytes incidents;
-  ledger.incidents().encode(incidents);
-  ledger = Ledger::restore(ledger.snapshot().erase(1, 8 + incidents.size()), reader()).value();
-  EXPECT_EQ(kinds(), "erasure.incomplete, unknown.history");
-  now += 8 * kDayMs;
-  EXPECT_EQ(kinds(), "erasure.incomplete, erasure.overdue, erasure.unfinished");
-}
-
 TEST_F(FindingsTest, ProposalsAreNotTrusted) {
   const auto read = [this](const std::string& response) {
     std::vector<Finding> out;

@@ -109,17 +109,9 @@ struct Custody {
   /// Null unless the log has this order.
   const Holder* find_rehearsal(const Hash& order) const;
 
-  /// False while the adopted versions alone give `holders`. A ledger's snapshot then leaves them out.
-  bool has_history() const { return holders.size() > 1 || !changes.empty() || !snapshots.empty(); }
-  bool empty() const { return !has_history() && gaps.empty() && keyholders.empty() && !checks_rollback; }
   void encode(Bytes& out) const;
-  /// Errors: outdated_snapshot. Malformed input fails `in`.
-  Result<void> decode(ByteReader& in);
+  void decode(ByteReader& in);
 };
-
-/// For a snapshot of an earlier release that lacks part of the history. The caller must replay the log.
-tl::unexpected<Error> outdated_snapshot();
-inline bool is_outdated_snapshot(const Error& error) { return error.slug == "ledger.snapshot.outdated"; }
 
 /// unavailable "handover.moved". Its `where` is the successor's address.
 tl::unexpected<Error> service_moved(const std::string& address);

@@ -209,26 +209,11 @@ TEST_F(CustodyTest, EachAbandonedSuccessorStaysInTheHistory) {
   }
 }
 
-TEST_F(CustodyTest, ASnapshotWithoutAHistoryGivesTheRightOneOrIsRefused) {
-  const auto as_of_earlier_release = [&] {
-    Bytes custody, snapshot = ledger.snapshot();
-    ledger.custody().encode(custody);
-    snapshot.resize(snapshot.size() - custody.size());
-    return Ledger::restore(snapshot, reader());
-  };
-  now += 1000;
-  ASSERT_EQ(adopt_text(edit(first, "version: 1", "version: 2"), everybody), "");
-  const auto restored = as_of_earlier_release();
-  ASSERT_TRUE(restored);
-  EXPECT_EQ(restored->custody().trustee().since, now - 1000);
-  EXPECT_EQ(restored->custody().trustee().version, ledger.plan()->hash);
-  ASSERT_EQ(adopt_text(edit(succeeded, "version: 2", "version: 3"), others), "");
-  EXPECT_EQ(outcome(as_of_earlier_release()), "ledger.snapshot.outdated");
-
-  // No change, gap or keyholder, and then one unfinished handover.
-  const Bytes unfinished = Bytes(3, '\0') + '\1' + Bytes(Hash::kSize + 3, '\0');
-  ByteReader in(unfinished);
-  EXPECT_EQ(outcome(Custody().decode(in)), "ledger.snapshot.outdated");
+TEST_F(CustodyTest, ASnapshotOfAnotherVersionAsksForAReplay) {
+  Bytes snapshot = ledger.snapshot();
+  ASSERT_TRUE(Ledger::restore(snapshot, reader()));
+  --snapshot[snapshot.find('\n') - 1];
+  EXPECT_EQ(outcome(Ledger::restore(snapshot, reader())), "ledger.snapshot.outdated");
 }
 
 TEST_F(CustodyTest, TheTransferKeyIsNewAfterARehearsalAndAfterItsOrder) {
@@ -266,7 +251,8 @@ TEST_F(CustodyTest, AFailedSnapshotKeepsTheLastGoodOne) {
   Bytes bytes;
   written.encode(bytes);
   ByteReader in(bytes);
-  ASSERT_TRUE(read.decode(in) && in.done());
+  read.decode(in);
+  ASSERT_TRUE(in.done());
   const Custody::Snapshots& last = read.snapshots.at("web");
   EXPECT_TRUE(last.is_final);
   EXPECT_EQ(std::vector({last.saved.entry, last.failed.entry, last.restored.entry, last.restored_snapshot}),
@@ -282,7 +268,8 @@ TEST_F(CustodyTest, AProofIsStoredAndEndsIfItsSnapshotFailsLater) {
   Bytes bytes;
   written.encode(bytes);
   ByteReader in(bytes);
-  ASSERT_TRUE(read.decode(in) && in.done());
+  read.decode(in);
+  ASSERT_TRUE(in.done());
   const Custody::Snapshots& last = read.snapshots.at("web");
   EXPECT_TRUE(last.proven.entry == 5 && last.proven.at == now && last.proven_at == now + 1000);
   read.take_snapshot({}, WorkloadTested{"web", 1, 5, "failed", {}}, {9, now + 4000});

@@ -222,6 +222,7 @@ void Delegations::advance(UnixMillis at) {
 }
 
 void Delegations::encode(Bytes& out) const {
+  put_varint(out, all_.size());
   for (const Delegation& each : all_) {
     put_suspension(out, each.given);
     put_sized(out, each.name);
@@ -230,13 +231,16 @@ void Delegations::encode(Bytes& out) const {
   }
 }
 
-void Delegations::decode_one(Ledger::Suspension given, ByteReader& in) {
-  Delegation each{std::move(given), std::string(in.sized()), {}, 0};
-  for (const std::string& name : take_texts(in)) {
-    if (!agreement::add_power(name, each.powers)) return in.fail();
+void Delegations::decode(ByteReader& in) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    Delegation each{take_suspension(in), std::string(in.sized()), {}, 0};
+    if (each.given.says.does != Order::Does::delegate) return in.fail();
+    for (const std::string& name : take_texts(in)) {
+      if (!agreement::add_power(name, each.powers)) return in.fail();
+    }
+    each.until = static_cast<UnixMillis>(in.u64());
+    all_.push_back(std::move(each));
   }
-  each.until = static_cast<UnixMillis>(in.u64());
-  all_.push_back(std::move(each));
 }
 
 const Delegations& Ledger::delegations() const { return state_->orders.delegations(); }

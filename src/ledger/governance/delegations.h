@@ -74,9 +74,8 @@ class Delegations {
   void end_all(UnixMillis at);
   void advance(UnixMillis at);
 
-  /// Writes each delegation's order, followed by what decode_one() reads.
   void encode(Bytes& out) const;
-  void decode_one(Ledger::Suspension given, ByteReader& in);
+  void decode(ByteReader& in);
 
  private:
   Result<void> may_delegate(const agreement::Plan& plan, const Order& order, UnixMillis at) const;

@@ -141,7 +141,6 @@ TEST_F(EmergenciesTest, StandInSnapshots) {
       EXPECT_EQ(order("review " + opened, {2}), "");
     }
     const Bytes snapshot = ledger.snapshot();
-    EXPECT_EQ(snapshot.front(), 12);
     const auto restored = Ledger::restore(snapshot, reader());
     ASSERT_TRUE(restored) << restored.error().text();
     EXPECT_EQ(restored->snapshot(), snapshot);

@@ -1,7 +1,6 @@
 #include "ledger/governance/incidents.h"
 
 #include <algorithm>
-#include <span>
 
 #include "evidence/formats/canonical.h"
 #include "ledger/governance/conditions.h"
@@ -339,31 +338,9 @@ void Incidents::take_notices(const std::string& party, const std::vector<NoticeB
   }
 }
 
-void Incidents::start_late(const std::set<Pseudonym>& erasing, const Notices& notices, const Custody& custody,
-                           UnixMillis at) {
-  unknown_until_ = at;
-  for (const Pseudonym& subject : erasing) take_request(subject, {0, at});
-  for (const OutcomeCounts& each : notices.outcomes("")) {
-    const std::uint64_t count = each.counts[index_of(Outcome::incomplete)];
-    if (count > 0) open(Kind::incomplete, each.party, {0, at}).number = count;
-  }
-  const auto tested =
-      std::ranges::max_element(custody.holders, {}, [](const auto& each) { return each.reported.entry; });
-  if (tested != custody.holders.end() && tested->reported.entry != 0 && is_entry_time(tested->reported.at))
-    take_rehearsal(tested->party, tested->backup, tested->has_passed, {tested->reported.entry, tested->reported.at});
-  for (const auto& [workload, last] : custody.snapshots) {
-    if (last.failed.entry > last.saved.entry && is_entry_time(last.failed.at))
-      open(Kind::snapshot_failed, workload, {last.failed.entry, last.failed.at});
-  }
-}
-
 void Incidents::encode(Bytes& out) const {
-  for (const UnixMillis at : {dropped_until_, unknown_until_}) put_u64(out, static_cast<std::uint64_t>(at));
-  // Earlier releases refuse the kinds after `restore`, so unused ones are left out.
-  std::size_t kinds = kept_.size();
-  while (kinds > static_cast<std::size_t>(Kind::restore) + 1 && kept_[kinds - 1].empty()) --kinds;
-  put_varint(out, kinds);
-  for (const std::vector<Incident>& kept : std::span(kept_).first(kinds)) {
+  put_u64(out, static_cast<std::uint64_t>(dropped_until_));
+  for (const std::vector<Incident>& kept : kept_) {
     put_varint(out, kept.size());
     for (const Incident& each : kept) put_incident(out, each);
   }
@@ -385,11 +362,8 @@ void Incidents::encode(Bytes& out) const {
 
 void Incidents::decode(ByteReader& in) {
   dropped_until_ = take_entry_time(in);
-  unknown_until_ = take_entry_time(in);
-  const std::uint64_t kinds = in.varint();
-  if (kinds > kept_.size()) return in.fail();
-  for (std::size_t kind = 0; kind < kinds; ++kind) {
-    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) kept_[kind].push_back(take_incident(in));
+  for (std::vector<Incident>& kept : kept_) {
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) kept.push_back(take_incident(in));
   }
   for (std::uint64_t parties = in.varint(); parties > 0 && in.ok(); --parties) {
     std::deque<Refusal>& recent = recent_refusals_[std::string(in.sized())];

@@ -67,7 +67,7 @@ struct Incident {
 };
 
 /// What a run of workload.blocked entries consists of. The word is empty if the attempts are not known, because they
-/// were withheld, or because an earlier release recorded the run.
+/// were withheld.
 namespace blocked_runs {
 inline constexpr const char* kAll = "all";  ///< every entry, which is all that the public log shows
 inline constexpr const char* kLookups = "lookups";
@@ -96,8 +96,6 @@ class Incidents {
   const std::map<Pseudonym, LogPosition>& erasures() const { return erasures_; }
   /// The time of the newest incident that the bound has dropped; 0 if there is none.
   UnixMillis dropped_until() const { return dropped_until_; }
-  /// The time of an earlier release's snapshot that this state continues; 0 if it covers the whole log.
-  UnixMillis unknown_until() const { return unknown_until_; }
 
   void add(Kind kind, Incident incident);
   void take_adoption(const agreement::Plan& before, const agreement::Plan& next,
@@ -121,8 +119,6 @@ class Incidents {
   void take_notices(const std::string& party, const std::vector<NoticeBacklog>& before, const Notices& after,
                     LogPosition now);
 
-  /// Starts from a snapshot that has no incidents, with the open ones that the rest of its state shows.
-  void start_late(const std::set<Pseudonym>& erasing, const Notices& notices, const Custody& custody, UnixMillis at);
   void encode(Bytes& out) const;
   void decode(ByteReader& in);
 
@@ -148,7 +144,7 @@ class Incidents {
   std::array<std::vector<Incident>, Incident::kKinds> kept_;
   std::map<std::string, std::deque<Refusal>> recent_refusals_;  ///< by party; at most kBurstRequests each
   std::map<Pseudonym, LogPosition> erasures_;
-  UnixMillis dropped_until_ = 0, unknown_until_ = 0;
+  UnixMillis dropped_until_ = 0;
 };
 
 /// What an order suspends or revokes: "party bytedance".

@@ -171,10 +171,9 @@ Ledger::Suspension take_suspension(ByteReader& in) {
 }
 
 void Orders::encode(Bytes& out) const {
+  delegations_.encode(out);
   for (const auto* list : {&stopped_, &certificates_}) {
-    // Delegations share the first list, so a snapshot without any is as earlier releases wrote it.
-    put_varint(out, list->size() + (list == &stopped_ ? delegations_.all().size() : 0));
-    if (list == &stopped_) delegations_.encode(out);
+    put_varint(out, list->size());
     for (const Suspension& each : *list) put_suspension(out, each);
   }
   put_varint(out, given_.size());
@@ -186,13 +185,10 @@ void Orders::encode(Bytes& out) const {
 }
 
 void Orders::decode(ByteReader& in) {
+  delegations_.decode(in);
   for (auto* list : {&stopped_, &certificates_}) {
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
       Suspension each = take_suspension(in);
-      if (each.says.does == Order::Does::delegate && list == &stopped_ && list->empty()) {
-        delegations_.decode_one(std::move(each), in);
-        continue;
-      }
       if (!stops(each.says) || &place_of(each.says.what) != list) return in.fail();
       list->push_back(std::move(each));
     }

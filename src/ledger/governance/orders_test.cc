@@ -186,13 +186,11 @@ TEST_F(OrdersTest, TheEntrySaysWhatTheOrderSays) {
 }
 
 TEST_F(OrdersTest, StandInSnapshots) {
-  EXPECT_EQ(ledger.snapshot().front(), 6) << "as programs wrote it that knew no orders";
   EXPECT_EQ(order("suspend party acme"), "");
   EXPECT_EQ(order("revoke certificate 1A2B of app", {1}), "");
   for (const bool chosen : {false, true}) {
     if (chosen) put("subject", SubjectObjected{ana, "marketing"});
     const Bytes snapshot = ledger.snapshot();
-    EXPECT_EQ(snapshot.front(), chosen ? 9 : 8);
     const auto restored = Ledger::restore(snapshot, reader());
     ASSERT_TRUE(restored) << restored.error().text();
     EXPECT_EQ(restored->snapshot(), snapshot);

@@ -17,7 +17,7 @@ class WorkloadRules {
     HF_TRY(const Ledger::ReleasedModule* const release, in_force(started.workload, started.hash, started.version));
     HF_TRY(const SignedStatement signed_statement, read_statement(state_.documents, release->statement));
     const auto& spec = signed_statement.statement.workload;
-    if (!spec || spec->images() != started.images) {
+    if (!spec || spec->signed_images() != started.images) {
       return fail(Code::refused, "workload.images", shown(started.workload),
                   "the images are not those of the release that the parties signed");
     }
@@ -121,11 +121,9 @@ class WorkloadRules {
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadTested& tested) const {
     HF_CHECK(has_snapshots(entry, tested.workload, tested.instance));
     HF_CHECK(is_logged(tested.workload, tested.snapshot, false));
-    const auto& terms = state_.plan->find_workload(tested.workload)->snapshots;
-    const bool has_term = terms && terms->test_every.count() != 0;
-    if (tested.is_proven && (!has_term || tested.result != "passed")) {
+    if (tested.is_proven && tested.result != "passed") {
       return fail(Code::invalid, "workload.snapshot.result", shown(tested.result),
-                  "only a test that has passed under the term 'test-every' can be logged as a proof");
+                  "only a test that has passed can be logged as a proof");
     }
     constexpr std::array<std::string_view, 4> kParts{"vault", "destinations", "mirror", "ports"};
     const auto named =

@@ -123,7 +123,6 @@ TEST_F(ChoicesTest, OnlyKnownUsesAndOnlyBySubjectsAndWhoServesThem) {
 TEST_F(ChoicesTest, GoWithThePersonAndStayInSnapshots) {
   adopt({{"marketing", "consent"}});
   const Bytes before = ledger.snapshot();
-  EXPECT_EQ(before.front(), 6) << "as programs wrote it that knew no choices";
   ASSERT_TRUE(Ledger::restore(before, reader()));
   put("subject", SubjectConsented{ana, "marketing"});
   put("subject", SubjectObjected{ben, "essential"});

@@ -12,9 +12,6 @@ constexpr std::uint64_t kWithinSecondsMax = std::uint64_t{1} << 40;
 constexpr std::array kSearchedOutcomes{Outcome::checked, Outcome::residue_found, Outcome::partly_checked,
                                        Outcome::kept};
 
-/// How many of the outcomes a snapshot lists.
-std::size_t outcomes_listed(bool has_kept) { return has_kept ? kOutcomeWords.size() : index_of(Outcome::kept); }
-
 }  // namespace
 
 Result<Outcome> check_report(const evidence::NoticesReported& said) {
@@ -170,14 +167,6 @@ void Notices::visit_received(const std::function<void(const Pseudonym&)>& visit)
 }
 
 void Notices::encode(SnapshotWriter& out) const {
-  // No snapshot has zero recipients, so a leading zero marks the format with outcomes.
-  const bool has_outcomes =
-      std::ranges::any_of(recipients_, [](const auto& each) { return each.second.has_reported(); });
-  if (has_outcomes) put_varint(out.bytes(), 0);
-  // A second zero marks the format with `kept`.
-  const bool has_kept = std::ranges::any_of(
-      recipients_, [](const auto& each) { return each.second.reported[index_of(Outcome::kept)].size() > 0; });
-  if (has_kept) put_varint(out.bytes(), 0);
   put_varint(out.bytes(), recipients_.size());
   for (const auto& [party, recipient] : recipients_) {
     put_sized(out.bytes(), party);
@@ -187,19 +176,12 @@ void Notices::encode(SnapshotWriter& out) const {
       subjects.encode(out);
     }
     recipient.waiting.encode(out);
-    if (!has_outcomes) continue;
-    for (std::size_t i = 0; i < outcomes_listed(has_kept); ++i) recipient.reported[i].encode(out);
+    for (const Numbers& reported : recipient.reported) reported.encode(out);
   }
 }
 
 void Notices::decode(SnapshotReader& in) {
-  std::uint64_t parties = in.varint();
-  const bool has_outcomes = parties == 0;
-  if (has_outcomes) parties = in.varint();
-  const bool has_kept = parties == 0;
-  if (has_kept) parties = in.varint();
-  bool has_reports = false, reports_kept = false;
-  for (; parties > 0 && in.ok(); --parties) {
+  for (std::uint64_t parties = in.varint(); parties > 0 && in.ok(); --parties) {
     const std::string party(in.sized());
     if (!recipients_.empty() && party <= recipients_.rbegin()->first) return in.fail();
     Recipient& recipient = recipients_[party];
@@ -210,12 +192,8 @@ void Notices::decode(SnapshotReader& in) {
       received[within].decode(in);
     }
     recipient.waiting.decode(in);
-    if (!has_outcomes) continue;
-    for (std::size_t i = 0; i < outcomes_listed(has_kept); ++i) recipient.reported[i].decode(in);
-    reports_kept = reports_kept || recipient.reported[index_of(Outcome::kept)].size() > 0;
-    has_reports = has_reports || recipient.has_reported();
+    for (Numbers& reported : recipient.reported) reported.decode(in);
   }
-  if (has_outcomes != has_reports || has_kept != reports_kept) in.fail();
 }
 
 void Notices::recount(const Numbers& erased) {

@@ -141,7 +141,7 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
     if (stage == Person::Stage::erased && is_vault_newer && source.mapping().is_people)
       Identities(state_).note_successor(source, id);
     if (stage == Person::Stage::erased) return {};
-    // The state of an earlier release has no fingerprints, so the vault's record supplies them.
+    // The vault's record supplies the fingerprints that the state lacks.
     if (source.mapping().is_people && state_.person(id).doubt != Person::Doubt::none &&
         state_.value("SELECT 1 FROM fingerprints WHERE person = ?", {state_.hash(id)}).is_null)
       Identities(state_).doubt(source, record);

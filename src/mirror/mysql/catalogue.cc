@@ -220,7 +220,7 @@ Result<std::vector<std::pair<Column, SearchedColumn>>> read_columns(Connection& 
   return out;
 }
 
-Result<std::string> MysqlEngine::list_tables(Connection& source, const Mapping&, bool) const {
+Result<std::string> MysqlEngine::list_tables(Connection& source, const std::string& /*publication*/) const {
   HF_TRY(const auto names, list_base_tables(source));
   return fmt::format("\n{}\n", fmt::join(names, "\n"));
 }

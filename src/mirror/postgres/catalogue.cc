@@ -136,12 +136,12 @@ Result<Catalogue> PostgresEngine::read_catalogue(Connection& source, const Mappi
   return out;
 }
 
-Result<std::string> PostgresEngine::list_tables(Connection& source, const Mapping& mapping, bool is_first_run) const {
-  // The state of an earlier release has no list. OIDs ascend, so the publication's shows which tables came before it.
-  HF_TRY(const auto rows, source.query(fmt::format("SELECT ARRAY(SELECT name FROM ({}) t WHERE $1 OR oid < ALL "
-                                                   "(SELECT oid FROM pg_publication WHERE pubname = $2))",
+Result<std::string> PostgresEngine::list_tables(Connection& source, const std::string& publication) const {
+  // OIDs ascend.
+  HF_TRY(const auto rows, source.query(fmt::format("SELECT ARRAY(SELECT name FROM ({}) t WHERE oid < ALL "
+                                                   "(SELECT oid FROM pg_publication WHERE pubname = $1))",
                                                    kAppTables),
-                                       {is_first_run ? "t" : "f", mapping.name}));
+                                       {publication}));
   return rows.at(0)[0].value_or("{}");
 }
 

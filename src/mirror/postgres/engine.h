@@ -9,7 +9,7 @@ class PostgresEngine final : public SourceEngine {
   Result<Connection> connect(const Mapping& mapping) const override;
   Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) const override;
   std::unique_ptr<ChangeFeed> create_feed(const FeedSetup& setup) const override;
-  Result<std::string> list_tables(Connection& source, const Mapping& mapping, bool is_first_run) const override;
+  Result<std::string> list_tables(Connection& source, const std::string& publication) const override;
   Result<std::vector<Row>> read_new_columns(Connection& source, const std::string& known,
                                             const Catalogue& catalogue) const override;
   Result<void> check_conditions(Connection& source, const Catalogue& catalogue,

@@ -2,9 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
-#include "base/json_access.h"
 #include "base/pause.h"
 #include "base/plain.h"
 #include "mirror/rights/administrators.h"
@@ -12,8 +9,6 @@
 
 namespace holdfast::mirror {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::chrono::milliseconds kRightsRound{1000}, kUrgentRightsRound{50};
 /// `when` may depend on the time, and a privilege may be withdrawn, so nothing is trusted for longer than this.
@@ -33,9 +28,8 @@ class RightsKeeper {
     const Result<bool> is_fresh = refresh(begun);
     if (!is_fresh) database_.reset();
     note(Step::read, is_fresh ? Result<void>() : tl::unexpected<Error>(is_fresh.error()));
-    const Result<json::object> demand = setup_.vault.report_rights(json::serialize(report(is_fresh)));
-    // The session reports an outage of the server. An earlier release has no such route, and no term `staff`.
-    if (!demand && demand.error().code == Code::not_found) status_.is_enforced = false;
+    // The session reports an outage of the server.
+    const Result<protocol::RightsDemand> demand = setup_.vault.report_rights(report(is_fresh));
     const bool is_urgent = demand && take(*demand, is_fresh, begun);
     if (!demand) round_.clear();
     status_.tried_at = begun;
@@ -71,38 +65,36 @@ class RightsKeeper {
     return true;
   }
 
-  json::object report(const Result<bool>& is_fresh) const {
-    json::array holders;
-    for (const auto& each : list_.holders) holders.emplace_back(each.first);
-    json::object out{
-        {"holders", is_fresh ? holders : json::array()}, {"more", list_.has_more}, {"restored", is_restored_}};
-    if (is_fresh.value_or(false)) out["round"] = round_;
-    if (!faults_.empty()) out["failing"] = name_of(faults_.begin()->first);
+  protocol::RightsReport report(const Result<bool>& is_fresh) const {
+    protocol::RightsReport out{.holders = {}, .more = list_.has_more, .restored = is_restored_};
+    for (const auto& each : list_.holders) out.holders.push_back(each.first);
+    if (!is_fresh) out.holders.clear();
+    if (is_fresh.value_or(false)) out.round = round_;
+    if (!faults_.empty()) out.failing = name_of(faults_.begin()->first);
     return out;
   }
 
   /// Returns true if the server waits for another report.
-  bool take(const json::object& demand, const Result<bool>& is_fresh, UnixMillis begun) {
-    status_.is_enforced = json_member(demand, "enforced") == true;
-    round_ = json_string(demand, "round");
+  bool take(const protocol::RightsDemand& demand, const Result<bool>& is_fresh, UnixMillis begun) {
+    status_.is_enforced = demand.enforced;
+    round_ = demand.round;
     if (!is_fresh || !database_) return false;
     Administrators& database = *database_;
-    const json::array &revoked = json_items(demand, "revoke"), &granted = json_items(demand, "grant");
-    if (*is_fresh && revoked.empty() && !list_.has_more) {
+    if (*is_fresh && demand.revoke.empty() && !list_.has_more) {
       status_.settled_at = begun;
       is_restored_ = false;
     }
-    note(Step::revoke, revoke(database, revoked));
-    note(Step::grant, grant(database, granted));
-    is_due_ = !revoked.empty() || !granted.empty() || json_member(demand, "check") == true;
+    note(Step::revoke, revoke(database, demand.revoke));
+    note(Step::grant, grant(database, demand.grant));
+    is_due_ = !demand.revoke.empty() || !demand.grant.empty() || demand.check;
     return is_due_;
   }
 
-  Result<void> revoke(Administrators& database, const json::array& ids) {
+  Result<void> revoke(Administrators& database, const std::vector<std::string>& ids) {
     Result<void> out = unplanned_[Step::revoke];
     std::set<std::string> done;
-    for (const json::value& id : ids) {
-      const auto holder = list_.holders.find(id.is_string() ? std::string(id.get_string()) : "");
+    for (const std::string& id : ids) {
+      const auto holder = list_.holders.find(id);
       if (holder == list_.holders.end()) continue;
       if (revoked_.contains(holder->first) && out)
         out = fail(Code::conflict, "mirror.staff", "", "an account still meets 'when' afterwards");
@@ -119,12 +111,11 @@ class RightsKeeper {
   }
 
   /// Rights that cannot be revoked would close the app when their ticket ends, so they are not granted.
-  Result<void> grant(Administrators& database, const json::array& ids) {
+  Result<void> grant(Administrators& database, const std::vector<std::string>& ids) {
     Result<void> out = unplanned_[Step::grant];
     if (!unplanned_[Step::revoke]) return out;
-    for (const json::value& id : ids) {
-      if (!id.is_string()) continue;
-      if (Result<void> each = database.grant(std::string(id.get_string())); each) {
+    for (const std::string& id : ids) {
+      if (Result<void> each = database.grant(id); each) {
         setup_.log("granted administrator's rights under a ticket");
       } else {
         out = std::move(each);

@@ -39,8 +39,9 @@ class SourceEngine {
   virtual Result<Connection> connect(const Mapping& mapping) const = 0;
   virtual Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) const = 0;
   virtual std::unique_ptr<ChangeFeed> create_feed(const FeedSetup& setup) const = 0;
-  /// The tables that the mapping's author could know, as a text for read_new_columns.
-  virtual Result<std::string> list_tables(Connection& source, const Mapping& mapping, bool is_first_run) const = 0;
+  /// The tables that the mapping's author could know, as a text for read_new_columns. With `publication`, they are
+  /// those that PostgreSQL created before it.
+  virtual Result<std::string> list_tables(Connection& source, const std::string& publication) const = 0;
   /// For each column of the other unmapped tables: the table, the column, and whether it references a mapped table.
   virtual Result<std::vector<Row>> read_new_columns(Connection& source, const std::string& known,
                                                     const Catalogue& catalogue) const = 0;

@@ -215,7 +215,7 @@ std::vector<std::string> RowSource::unfilled_fields() const {
 std::string RowSource::basis(bool with_storage) const {
   std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
   if (mapped_->after_erasure == AfterErasure::handed_over) out += " handed over";
-  if (is_intermediate(*mapped_, *tables_.front())) out += " with ids";  // 0.6.0 did not remember them.
+  if (is_intermediate(*mapped_, *tables_.front())) out += " with ids";
   for (const FileMapping& file : mapped_->files) out += file.definition + (copies(file) ? file.copy_to : "");
   for (const Table* const table : tables_) {
     if (with_storage) out += table->storage;

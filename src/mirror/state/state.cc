@@ -12,7 +12,6 @@ namespace {
 /// for (status.h).
 constexpr const char* kSchema = R"(
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
-  INSERT OR IGNORE INTO settings VALUES ('format', 2);
   -- What each collection's last complete copy depended on, how it named rows, and the table's columns at the first one.
   -- `basis` is NULL while another copy is due.
   CREATE TABLE IF NOT EXISTS copies (collection INTEGER PRIMARY KEY, basis INT, identity TEXT, columns TEXT, last_basis INT);
@@ -144,15 +143,11 @@ Key256 state_key(const Key256& key_from_server) { return derive_key(key_from_ser
 Result<State> State::open(const std::string& folder) {
   HF_TRY(Database database, Database::open(folder + "/state.db", kSchema));
   State out(std::move(database));
-  if (out.setting("format").number == 1) {
-    // The traces need no step here: they change the basis of their collections, which are then read again.
-    out.run(
-        "INSERT INTO checks (subject, collection, since, deadline) SELECT subject, collection, since, deadline "
-        "FROM people WHERE stage = 'requested'");
-    out.set("format", 2);
+  if (out.setting("format").is_null) {
+    out.set("format", kFormat);
     HF_CHECK(out.commit());
   }
-  if (out.setting("format").number == 2) return out;
+  if (out.setting("format").number <= kFormat) return out;
   return fail(Code::invalid, "mirror.state.foreign", folder, "a newer release wrote this state; upgrade Holdfast");
 }
 

@@ -60,6 +60,7 @@ class StateCipher {
 class State : public Database {
  public:
   /// Errors: unavailable "mirror.state".
+  static constexpr std::int64_t kFormat = 3;  ///< A session migrates an earlier one (state_migration.h).
   static Result<State> open(const std::string& folder);
 
   /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.

@@ -17,13 +17,6 @@ void note_row_without_person(State& state, const RowSource& source, const Source
             {source.tag(), row.id});
 }
 
-void wake_earlier_leftovers(State& state) {
-  if (state.run("INSERT OR IGNORE INTO settings VALUES ('notes leftovers', 1)") == 0) return;
-  state.run(R"(
-    INSERT OR IGNORE INTO retries (collection, row, due, attempts)
-    SELECT collection, row, 0, 0 FROM tombstones CROSS JOIN links ON target = tombstones.hash)");
-}
-
 std::vector<std::string> find_leftovers(State& state, const Mapping& mapping) {
   std::vector<std::string> out;
   state.run(R"(

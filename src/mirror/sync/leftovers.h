@@ -10,9 +10,6 @@ namespace holdfast::mirror {
 /// Call it for each row whose subject is no person whom the state knows.
 void note_row_without_person(State& state, const RowSource& source, const SourceRow& row);
 
-/// Has such rows read again, once, because an earlier release did not note them.
-void wake_earlier_leftovers(State& state);
-
 /// A sentence for each table that has such rows.
 std::vector<std::string> find_leftovers(State& state, const Mapping& mapping);
 

@@ -35,13 +35,6 @@ bool seems_personal(const Mapping& mapping, const std::string& column) {
                       }));
 }
 
-Result<void> remember_tables(Connection& source, State& state, const Mapping& mapping, bool is_first_run) {
-  if (!is_first_run && !state.setting("known tables").is_null) return {};
-  HF_TRY(const std::string tables, engine_of(source).list_tables(source, mapping, is_first_run));
-  state.set("known tables", tables);
-  return {};
-}
-
 Result<std::vector<std::string>> find_new_tables(Connection& source, State& state, const Mapping& mapping,
                                                  const Catalogue& catalogue) {
   HF_TRY(const auto rows, engine_of(source).read_new_columns(source, state.setting("known tables").text, catalogue));

@@ -6,9 +6,6 @@
 
 namespace holdfast::mirror {
 
-/// Records the tables that the mapping's author could know, unless the state has them already.
-Result<void> remember_tables(Connection& source, State& state, const Mapping& mapping, bool is_first_run);
-
 /// A sentence for each later table that seems personal, and is neither mapped nor ignored.
 Result<std::vector<std::string>> find_new_tables(Connection& source, State& state, const Mapping& mapping,
                                                  const Catalogue& catalogue);

@@ -5,6 +5,10 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
+#include "base/json_access.h"
+#include "base/json_strict.h"
+#include "base/protocol.h"
+#include "protocol/message.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -31,6 +35,13 @@ std::string string_at(const json::value& object, std::string_view name) {
 
 fetch::Request get(std::string path) { return {"GET", std::move(path), {}, {}}; }
 
+fetch::Request post_message(std::string path, std::string body) {
+  return {"POST",
+          std::move(path),
+          {{"Content-Type", "application/json"}, {std::string(kProtocolField), std::to_string(kProtocol)}},
+          std::move(body)};
+}
+
 /// The names of an agreement need no escaping.
 std::string path_of(const std::string& collection, std::string_view rest) {
   return fmt::format("/v1/collections/{}/{}", collection, rest);
@@ -39,8 +50,9 @@ std::string path_of(const std::string& collection, std::string_view rest) {
 }  // namespace
 
 tl::unexpected<Error> unfit_response() {
-  return fail(Code::corrupt, "cli.import.answer", "",
-              "the server's response lacks what an import from a database needs; is it an older release?");
+  return fail(
+      Code::corrupt, "cli.import.answer", "",
+      "the server's response lacks what an import from a database needs; is this a Holdfast server of this release?");
 }
 
 Result<agreement::PlanPtr> VaultClient::agreement() {
@@ -233,25 +245,19 @@ Result<void> VaultClient::report_outcome(const std::string& outcome, const std::
                               "/v1/notices/outcomes",
                               {{"Content-Type", "application/json"}},
                               fmt::format(R"({{"outcome":"{}","notices":[{}]}})", outcome, fmt::join(notices, ","))});
-  if (!response && response.error().code == Code::not_found) return unfit_response();
   HF_CHECK(std::move(response));
   return {};
 }
 
-Result<std::map<std::string, std::int64_t>> VaultClient::report(std::string body) {
-  auto response = transport_({"POST", "/v1/mirror/reports", {{"Content-Type", "application/json"}}, std::move(body)});
-  std::map<std::string, std::int64_t> out;
-  HF_CHECK(parse_response(std::move(response), [&](const json::object& parsed) {
-    for (const auto& each : parsed.at("confirmed").as_object()) out[each.key()] = each.value().as_int64();
-  }));
-  return out;
+Result<protocol::MirrorReply> VaultClient::report(const protocol::MirrorReport& report) {
+  HF_TRY(const std::string reply, transport_(post_message("/v1/mirror/reports", protocol::encode(report))));
+  HF_CHECK(check_protocol(json_number(parse_shallow_json(reply).value_or(nullptr), "protocol"), kProtocol, "mirror"));
+  return protocol::decode<protocol::MirrorReply>(reply);
 }
 
-Result<json::object> VaultClient::report_rights(std::string body) {
-  auto response = transport_({"POST", "/v1/mirror/rights", {{"Content-Type", "application/json"}}, std::move(body)});
-  json::object out;
-  HF_CHECK(parse_response(std::move(response), [&](const json::object& parsed) { out = parsed; }));
-  return out;
+Result<protocol::RightsDemand> VaultClient::report_rights(const protocol::RightsReport& report) {
+  HF_TRY(const std::string reply, transport_(post_message("/v1/mirror/rights", protocol::encode(report))));
+  return protocol::decode<protocol::RightsDemand>(reply);
 }
 
 }  // namespace holdfast::mirror

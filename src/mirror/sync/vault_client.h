@@ -1,7 +1,6 @@
 // The requests with which a mirror or a repeated import keeps the vault in step with a database.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <map>
 #include <set>
 #include <span>
@@ -9,6 +8,7 @@
 #include "agreement/plan.h"
 #include "fetch/http_client.h"
 #include "importer/postgres/sync_state.h"
+#include "protocol/mirror.h"
 
 namespace holdfast::mirror {
 
@@ -67,10 +67,9 @@ class VaultClient {
   Result<Rejections> import(const std::string& collection, std::string csv, std::size_t rows, bool declares = false);
   Result<std::vector<Notice>> notices(std::int64_t after);
   Result<void> report_outcome(const std::string& outcome, const std::vector<std::int64_t>& notices);
-  /// Returns the counts that the trustee has confirmed, by pause (reportMirror in docs/openapi.yaml).
-  Result<std::map<std::string, std::int64_t>> report(std::string body);
-  /// Returns what the server demands (reportRights in docs/openapi.yaml).
-  Result<boost::json::object> report_rights(std::string body);
+  /// Errors: those of check_protocol.
+  Result<protocol::MirrorReply> report(const protocol::MirrorReport& report);
+  Result<protocol::RightsDemand> report_rights(const protocol::RightsReport& report);
 
  private:
   Result<void> write(std::string lines, std::size_t count);

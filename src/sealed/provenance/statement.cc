@@ -16,7 +16,8 @@ namespace json = boost::json;
 
 constexpr std::size_t kTextBytesMax = 4096, kFlagsMax = 256;
 constexpr std::string_view kOutlinePredicate = "urn:holdfast:workload:2";
-constexpr std::string_view kClusterPredicate = "urn:holdfast:kubernetes-workload:1";
+constexpr std::string_view kClusterPredicate = "urn:holdfast:kubernetes-workload:2";
+constexpr std::string_view kFirstClusterPredicate = "urn:holdfast:kubernetes-workload:1";
 
 /// What is signed: DSSE's pre-authentication encoding, version 1.
 std::string signed_bytes(std::string_view payload) {
@@ -60,11 +61,15 @@ Result<void> check(const ModuleStatement& statement) {
 std::string_view predicate_type_of(const ModuleStatement& statement) {
   if (!statement.workload) return kStatementPredicate;
   if (statement.workload->settings) return kOutlinePredicate;
-  return statement.workload->cluster ? kClusterPredicate : kWorkloadPredicate;
+  if (!statement.workload->cluster) return kWorkloadPredicate;
+  // A stored statement must keep its bytes, because signers add to it.
+  const auto names_engine = [](const VolumeSpec& each) { return each.restores_by_command() && each.restore.empty(); };
+  const bool is_second = statement.workload->has_mirror() || std::ranges::any_of(statement.workload->volumes, names_engine);
+  return is_second ? kClusterPredicate : kFirstClusterPredicate;
 }
 
 Result<WorkloadSpec> read_workload_predicate(StrictMembers& predicate, std::string_view type) {
-  if (type != kClusterPredicate) {
+  if (type != kClusterPredicate && type != kFirstClusterPredicate) {
     const auto settings = type == kOutlinePredicate ? std::optional(predicate.hash("settings")) : std::nullopt;
     const json::array* containers = predicate.list("containers");
     if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
@@ -150,7 +155,8 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   const std::string predicate_type = top.text("predicateType");
   const bool types = top.text("_type") == "https://in-toto.io/Statement/v1" &&
                      (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate ||
-                      predicate_type == kOutlinePredicate || predicate_type == kClusterPredicate);
+                      predicate_type == kOutlinePredicate || predicate_type == kClusterPredicate ||
+                      predicate_type == kFirstClusterPredicate);
   const json::array* subjects = top.list("subject");
   StrictMembers predicate(top.at("predicate"));
   if (!types || !top.done() || subjects->size() != 1) {

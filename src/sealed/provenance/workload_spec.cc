@@ -169,6 +169,27 @@ Result<void> check_start_order(const std::vector<ContainerSpec>& containers) {
   return {};
 }
 
+/// The log says that the trustee's program runs here, so no setting may replace it or load other code into it.
+Result<void> check_own_image(const ContainerSpec& container) {
+  constexpr std::array<std::string_view, 9> kVariables{
+      "PGUSER",         "PGPASSWORD",        "PGDATABASE",           "PGPORT", "USER", "MYSQL_PWD",
+      "MYSQL_TCP_PORT", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"};
+  const auto is_known = [&](const auto& variable) { return std::ranges::count(kVariables, variable.first) > 0; };
+  const auto covers_program = [](const auto& mount) {
+    return std::ranges::any_of(
+        std::array{"/usr/bin/", "/usr/lib/", "/lib/", "/lib64/", "/etc/ld.so.preload/"},
+        [path = mount.first + "/"](std::string_view own) { return own.starts_with(path) || path.starts_with(own); });
+  };
+  if (std::ranges::any_of(container.volumes, covers_program) || std::ranges::any_of(container.files, covers_program))
+    return bad_spec(container.name, "volumes",
+                    "this path has the mirror's program; write /volumes/NAME in the mapping");
+  // An outline has no command.
+  if ((container.command.empty() || container.command.front() == "holdfast") && container.health.command.empty() &&
+      std::ranges::all_of(container.environment, is_known))
+    return {};
+  return bad_spec(container.name, "image", "only the container that 'mirror:' adds can run the trustee's program");
+}
+
 Result<void> check_container(const ContainerSpec& container) {
   const std::string& name = container.name;
   if (!is_container_name(name))
@@ -197,19 +218,37 @@ Result<void> check_container(const ContainerSpec& container) {
   if (container.processes == 0 || container.processes > kProcessesMax) {
     return bad_spec(name, "processes", "expected 1 to 1048576");
   }
+  if (container.image == kOwnImage) HF_CHECK(check_own_image(container));
   HF_CHECK(check_options(container));
   return check_mounts(container);
 }
 
 constexpr std::size_t kVolumesMax = 256;
 constexpr std::uint64_t kCommandSecondsMax = 86400;
-constexpr std::array<std::string_view, 3> kVolumeMethods{"none", "files", "command"};
+constexpr std::array<std::string_view, 3> kVolumeMethods{"none", "files", "command"},
+    kEngineWords{"", "postgresql", "mysql"};
+
+/// Until 0.7.0, a statement had the text of Holdfast's scripts in place of the engine's name.
+VolumeSpec::Engine engine_of_commands(const VolumeSpec& volume) {
+  Bytes text;
+  for (const auto* words : {&volume.restore_when, &volume.save, &volume.restore}) {
+    for (const std::string& word : *words) text.append(word).push_back('\0');
+  }
+  const std::string digest = to_hex(sha256(text).view());
+  if (digest == "c428f06c71db504eb15f15b862c7974a982e50c1463f2ec0905a591ea3d86719")
+    return VolumeSpec::Engine::postgresql;
+  if (digest == "71d6ff30f5ebe93494463ed40ecc7de4f4318378d1f20deacc8fb02efc38aa84") return VolumeSpec::Engine::mysql;
+  return VolumeSpec::Engine::none;
+}
+
+bool names_engine(const VolumeSpec& volume) { return volume.engine != VolumeSpec::Engine::none && volume.save.empty(); }
 
 std::string restart_of(const ContainerSpec& container) {
   return std::string(kRestartNames.at(static_cast<std::size_t>(container.restart)));
 }
 
 std::string method_of(const VolumeSpec& volume) {
+  if (names_engine(volume)) return std::string(engine_word(volume.engine));
   return std::string(kVolumeMethods.at(static_cast<std::size_t>(volume.method)));
 }
 
@@ -231,7 +270,7 @@ Result<void> check_volume_commands(const WorkloadSpec& spec, const VolumeSpec& v
     if (words->size() > kSettingsMax || !std::ranges::all_of(*words, is_readable))
       return bad_volume(volume, "expected at most 256 words without control characters, of at most 8192 bytes");
   }
-  if (volume.save.empty() || volume.restore.empty() == volume.restore_to.empty())
+  if (!names_engine(volume) && (volume.save.empty() || volume.restore.empty() == volume.restore_to.empty()))
     return bad_volume(volume, "expected a 'save' command, and either 'restore' or 'restore-to'");
   if (volume.restore.empty() != volume.restore_when.empty()) {
     return bad_volume(volume,
@@ -286,7 +325,7 @@ bool read_map(const boost::json::value* object, std::map<std::string, std::strin
   return true;
 }
 
-/// A statement omits the defaults, so that earlier verifiers accept it.
+/// A statement omits the defaults, so that a stored one keeps its form.
 void write_network(const NetworkSpec& network, boost::json::object& out) {
   if (network.is_bridged) out["network"] = "bridge";
   if (!network.aliases.empty()) out["aliases"] = boost::json::value_from(network.aliases);
@@ -330,19 +369,52 @@ std::set<std::string> ContainerSpec::all_secrets() const {
   return out;
 }
 
-std::string image_digest_text(const Hash& image) { return std::string(kDigestPrefix) + to_hex(image.view()); }
+bool ContainerSpec::is_mirror() const {
+  constexpr std::array<std::string_view, 4> kCommand{"holdfast", "mirror", "run", "--keep-trying"};
+  return image == kOwnImage || (name == "mirror" && files.contains(kMirrorMappingPath) &&
+                                std::ranges::mismatch(kCommand, command).in1 == kCommand.end());
+}
+
+VolumeSpec VolumeSpec::as_database(Engine named) const {
+  return {name, Method::command, container, {}, {}, {}, "", ready, needs, timeout_s, named};
+}
+
+std::string_view engine_word(VolumeSpec::Engine engine) { return kEngineWords.at(static_cast<std::size_t>(engine)); }
+
+VolumeSpec::Engine parse_engine(std::string_view word) {
+  const auto* const found = std::ranges::find(kEngineWords, word);
+  return static_cast<VolumeSpec::Engine>(found == kEngineWords.end() ? 0 : found - kEngineWords.begin());
+}
+
+std::string image_digest_text(const Hash& image) {
+  return image == kOwnImage ? kOwnImageName : std::string(kDigestPrefix) + to_hex(image.view());
+}
 
 std::optional<Hash> parse_image_digest(std::string_view text) {
+  if (text == kOwnImageName) return kOwnImage;
   const auto raw = text.starts_with(kDigestPrefix) ? from_hex(text.substr(kDigestPrefix.size())) : std::nullopt;
   return raw ? Hash::from(*raw) : std::nullopt;
 }
 
-std::vector<Hash> WorkloadSpec::images() const {
-  if (cluster) return cluster->images;
-  std::vector<Hash> out;
-  out.reserve(containers.size());
+std::vector<Hash> WorkloadSpec::signed_images() const {
+  std::vector<Hash> out = cluster ? cluster->images : std::vector<Hash>();
   for (const ContainerSpec& container : containers) out.push_back(container.image);
+  std::erase(out, kOwnImage);
   return out;
+}
+
+std::vector<Hash> WorkloadSpec::images() const {
+  if (cluster) return signed_images();
+  std::vector<Hash> out;
+  for (const ContainerSpec& container : containers) {
+    if (!container.is_mirror()) out.push_back(container.image);
+  }
+  return out;
+}
+
+bool WorkloadSpec::has_mirror() const {
+  return cluster ? std::ranges::count(cluster->images, kOwnImage) > 0
+                 : std::ranges::any_of(containers, &ContainerSpec::is_mirror);
 }
 
 std::vector<std::string> WorkloadSpec::unsaved_volumes() const {
@@ -489,12 +561,14 @@ boost::json::array volumes_to_json(const std::vector<VolumeSpec>& volumes) {
   for (const VolumeSpec& each : volumes) {
     boost::json::object volume{{"name", each.name}, {"method", method_of(each)}};
     if (each.method == VolumeSpec::Method::command) {
-      volume.insert({{"container", each.container},
-                     {"save", boost::json::value_from(each.save)},
-                     {"restore", boost::json::value_from(each.restore)},
-                     {"restore_when", boost::json::value_from(each.restore_when)},
-                     {"restore_to", each.restore_to},
-                     {"ready", boost::json::value_from(each.ready)},
+      volume["container"] = each.container;
+      if (!names_engine(each)) {
+        volume.insert({{"save", boost::json::value_from(each.save)},
+                       {"restore", boost::json::value_from(each.restore)},
+                       {"restore_when", boost::json::value_from(each.restore_when)},
+                       {"restore_to", each.restore_to}});
+      }
+      volume.insert({{"ready", boost::json::value_from(each.ready)},
                      {"needs", boost::json::value_from(each.needs)},
                      {"timeout_s", each.timeout_s}});
     }
@@ -509,16 +583,22 @@ Result<std::vector<VolumeSpec>> volumes_from_json(const boost::json::array& volu
     StrictMembers members(&each);
     VolumeSpec& volume = out.emplace_back();
     volume.name = members.text("name");
-    const auto* const method = std::ranges::find(kVolumeMethods, members.text("method"));
+    const std::string word = members.text("method");
+    volume.engine = parse_engine(word);
+    const auto* const method = std::ranges::find(kVolumeMethods, names_engine(volume) ? "command" : word);
     bool is_valid = method != kVolumeMethods.end();
     if (is_valid) volume.method = static_cast<VolumeSpec::Method>(method - kVolumeMethods.begin());
     if (volume.method == VolumeSpec::Method::command) {
       volume.container = members.text("container");
-      volume.restore_to = members.text("restore_to");
       volume.timeout_s = members.number("timeout_s");
-      is_valid = read_list(members.list("save"), volume.save) && read_list(members.list("restore"), volume.restore) &&
-                 read_list(members.list("restore_when"), volume.restore_when) &&
-                 read_list(members.list("ready"), volume.ready) && read_list(members.list("needs"), volume.needs);
+      is_valid = read_list(members.list("ready"), volume.ready) && read_list(members.list("needs"), volume.needs);
+    }
+    if (word == "command") {
+      volume.restore_to = members.text("restore_to");
+      is_valid = is_valid && read_list(members.list("save"), volume.save) &&
+                 read_list(members.list("restore"), volume.restore) &&
+                 read_list(members.list("restore_when"), volume.restore_when);
+      volume.engine = engine_of_commands(volume);
     }
     if (!is_valid || !members.done()) return bad_volume(volume, "a member is missing, unknown or of the wrong type");
   }

@@ -18,6 +18,12 @@ namespace holdfast::sealed {
 
 inline constexpr std::size_t kContainersMax = 64, kClusterImagesMax = 256;
 
+/// Stands for the program that the trustee has installed, in place of an image's digest. Its text is "holdfast".
+inline constexpr Hash kOwnImage{{'h', 'o', 'l', 'd', 'f', 'a', 's', 't'}};
+inline constexpr const char* kOwnImageName = "holdfast";
+/// The mirror's commands find the mapping here without options.
+inline constexpr const char* kMirrorMappingPath = "/holdfast/mirror.yaml";
+
 enum class Restart : std::uint8_t {
   always,
   on_failure,  ///< A container that exits with 0 is not started again.
@@ -79,6 +85,8 @@ struct ContainerSpec {
 
   /// Those of `secrets`, `files` and `templates`.
   std::set<std::string> all_secrets() const;
+  /// True if `mirror:` has added it, so that it runs the trustee's program. Before 0.8.0, `image` was the submitter's.
+  bool is_mirror() const;
   /// True if it is meant to end.
   bool is_task() const { return runs_once || (restart == Restart::on_failure && health.command.empty()); }
   bool restarts_after(int exit_code) const {
@@ -96,6 +104,7 @@ struct ClusterSpec {
 /// How a volume, or a cluster's claim, is saved and restored (docs/move-in/snapshots.md).
 struct VolumeSpec {
   enum class Method : std::uint8_t { none, files, command };
+  enum class Engine : std::uint8_t { none, postgresql, mysql };
   std::string name;
   Method method = Method::none;
   std::string container{};  ///< runs the commands. In a cluster: KIND/NAME or KIND/NAME/CONTAINER
@@ -105,8 +114,21 @@ struct VolumeSpec {
   std::vector<std::string> ready{};         ///< succeeds once the restored workload may serve
   std::vector<std::string> needs{};         ///< the other containers that must run for `save`
   std::uint64_t timeout_s = 3600;           ///< of each command
+  /// The gateway has this engine's commands, in place of `save`, `restore` and `restore_when`. A statement from before
+  /// 0.8.0 has their text of that time in these members, which only its hash still needs.
+  Engine engine = Engine::none;
   bool operator==(const VolumeSpec&) const = default;
+
+  /// True if a running container takes the saved data, and not the volume's folder.
+  bool restores_by_command() const { return engine != Engine::none || !restore.empty(); }
+  /// The same volume as a database of this engine.
+  VolumeSpec as_database(Engine named) const;
 };
+
+/// "postgresql" or "mysql", as workload files, statements and inventories write it.
+std::string_view engine_word(VolumeSpec::Engine engine);
+/// `none` for any other word.
+VolumeSpec::Engine parse_engine(std::string_view word);
 
 struct WorkloadSpec {
   std::vector<ContainerSpec> containers;  ///< empty for a cluster
@@ -119,7 +141,11 @@ struct WorkloadSpec {
 
   /// What the public log shows of a release with `settings`: each container's name, image, volumes and `init`.
   WorkloadSpec outline() const;
+  /// The images that the operator must supply.
   std::vector<Hash> images() const;
+  /// As workload.started lists them: also a mirror's image from before 0.8.0.
+  std::vector<Hash> signed_images() const;
+  bool has_mirror() const;
   /// The volumes that no snapshot contains. A cluster's release that lists none gives "all claims".
   std::vector<std::string> unsaved_volumes() const;
   /// Identifies a release, as a file's hash identifies a module.
@@ -135,7 +161,7 @@ boost::json::array volumes_to_json(const std::vector<VolumeSpec>& volumes);
 /// Errors: invalid "workload.spec.malformed". check_spec checks the values.
 Result<std::vector<VolumeSpec>> volumes_from_json(const boost::json::array& volumes);
 
-/// "sha256:" and 64 hex digits.
+/// "sha256:" and 64 hex digits, or kOwnImageName.
 std::string image_digest_text(const Hash& image);
 std::optional<Hash> parse_image_digest(std::string_view text);
 /// True for a name of a module or workload: a letter, then a-z, 0-9 and '-'; at most 64.

@@ -673,14 +673,13 @@ bool Doctor::examine_server() {
 
 void Doctor::examine_former_stores() {
   add(check_former_stores(dir_.path(), config_.data, [this](const std::string& path) {
-    const SystemClock clock;
     const auto store = storage::open_rocksdb(path, {.read_only = true});
     // The folder of a cluster's server has no log.
     if (!store || (*store)->end(evidence::kJournal).value_or(0) == 0) return false;
     // A copy of the whole working directory stays readable after a rotation of the root key.
     const auto copied_key = read_file(WorkDir(fs::path(path).parent_path()).log_verifier_key());
     if (copied_key && read_file(dir_.log_verifier_key()) == *copied_key) return true;
-    return root_keys_ && vault::Vault::create(**store, *root_keys_, clock).has_value();
+    return root_keys_ && vault::Vault::check_keys(**store, *root_keys_).has_value();
   }));
 }
 
@@ -732,7 +731,7 @@ void Doctor::examine_store() {
   // As a start would: with these very keys.
   if (!root_keys_) return bad("store", "it cannot be opened without the root keys", "fix the root keys first");
   const SystemClock clock;
-  const auto vault = vault::Vault::create(**store, *root_keys_, clock);
+  const auto vault = vault::Vault::check_keys(**store, *root_keys_);
   if (!vault) return bad("store", vault.error().text(), "restore the root keys that this data was encrypted with");
   good("store", "records, keys and evidence are present");
   if (const auto state = backups::load_state(**store)) checks_.push_back(check_backups(state->health(clock.now())));

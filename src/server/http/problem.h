@@ -11,7 +11,6 @@ namespace holdfast::server {
 unsigned status_of(const Error& error, bool conditional);
 using trustee::is_contained_run;
 /// Does the path take other methods only?
-inline bool is_other_method(const Error& error) { return error.slug == "request.method"; }
 /// Do others send so many orders that this one must come again?
 inline bool is_crowded_out(const Error& error) { return error.slug == "order.busy"; }
 /// Seconds for Retry-After; 0: the status has none.

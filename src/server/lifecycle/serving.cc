@@ -39,29 +39,13 @@
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
 #include "audit/witness/rounds/rounds.h"
+#include "base/own_program.h"
 #include "trustee/workloads/snapshots.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {
-
-/// So that the evidence says which program served. It is read in pieces: memory for all of it took half of a start.
-Result<Hash> own_digest() {
-  constexpr const char* kProgram = "/proc/self/exe";
-  std::ifstream program(kProgram, std::ios::binary);
-  std::string piece(std::size_t{64} << 10, '\0');
-  Sha256 digest;
-  while (program) {
-    program.read(piece.data(), std::ssize(piece));
-    digest.add(ByteView(piece.data(), static_cast<std::size_t>(program.gcount())));
-  }
-  if (program.bad() || !program.eof()) {
-    return fail(Code::unavailable, "file.io", kProgram,
-                "the program cannot read itself; mount /proc, and let this user read the program's file");
-  }
-  return digest.finish();
-}
 
 void mark_used(const server::Config& config, trustee::Trustee& trustee) {
   std::error_code unknown;
@@ -169,7 +153,7 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
           witness::RoundsOptions{.intervals = config.witness_intervals, .lineage = std::move(lineage)});
     };
   }
-  HF_TRY(trustee_options.binary, own_digest());
+  HF_TRY(trustee_options.binary, own_program_digest());
   return trustee_options;
 }
 
@@ -354,7 +338,7 @@ class Serving {
   /// A takeover would be too late to find that a follower's file missed a rotation.
   Result<void> require_root_keys(storage::Store& store) const {
     HF_CHECK(keys_->catch_up());
-    const auto opened = vault::Vault::create(store, keys_->root_keys(), clock_);
+    const auto opened = vault::Vault::check_keys(store, keys_->root_keys());
     if (opened || !vault::is_missing_root_key(opened.error())) return {};
     return fail(Code::invalid, "vault.root_key.missing", config_.root_keys,
                 "this file lacks the store's root key, so this server could not take over; copy it from the leader");

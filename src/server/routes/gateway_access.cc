@@ -4,7 +4,9 @@
 #include <array>
 
 #include "base/gateway_proof.h"
+#include "base/protocol.h"
 #include "base/secret.h"
+#include "server/http/fields.h"
 #include "trustee/workloads/workloads.h"
 
 namespace holdfast::server {
@@ -31,6 +33,14 @@ bool has_proof(const Exchange& exchange, const Peer& peer) {
 }
 
 }  // namespace
+
+Result<void> check_client_protocol(std::string_view target, const Exchange& exchange) {
+  const bool is_mirror = target == "/v1/mirror/reports" || target == "/v1/mirror/rights";
+  const bool is_gateway = target.starts_with("/v1/workloads") && !exchange.field(kGatewayProofField).empty();
+  if (exchange.caller().kind != Caller::Kind::party || !(is_mirror || is_gateway)) return {};
+  return check_protocol(kProtocol, parse_number(exchange.field(kProtocolField)).value_or(0),
+                        is_mirror ? "mirror" : "gateway");
+}
 
 Result<void> check_gateway_access(Service& service, const Operation& operation, const Exchange& exchange,
                                   const Peer& peer) {

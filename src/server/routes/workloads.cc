@@ -1,10 +1,9 @@
 // Confined workloads. Their releases are shown, released and withdrawn under /v1/modules.
 #include "trustee/workloads/workloads.h"
 
-#include <fmt/format.h>
-
 #include <boost/json.hpp>
 
+#include "protocol/message.h"
 #include "server/http/fields.h"
 #include "server/http/query.h"
 #include "server/routes/guards.h"
@@ -40,7 +39,7 @@ Result<void> respond(Exchange& exchange, unsigned status, Result<std::string> bo
 Result<void> respond_with_receipt(Exchange& exchange, unsigned status, const Result<std::uint64_t>& index) {
   HF_CHECK(index);
   exchange.set_field("Holdfast-Receipt", std::to_string(*index));
-  return respond(exchange, status, fmt::format("{{\"receipt\":{}}}\n", *index));
+  return respond(exchange, status, protocol::encode(protocol::Logged{*index}) + "\n");
 }
 
 Task<void> list_workloads(Service& service, Exchange& exchange) {
@@ -140,27 +139,12 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine",     "seen",         "containers", "grace",
-                                                "rollout",     "serving",      "prepared",   "outcome",
-                                                "unstartable", "certificates", "staff_ports"};
-  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
-  HF_CO_TRY(auto id, instance_of(exchange));
-  trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
-                                            query.text("containers").value_or(""), query.text("grace") == "true",
-                                            query.text("rollout").value_or("")};
-  request.prepared = query.text("prepared").value_or("");
-  request.outcome = query.text("outcome").value_or("");
-  request.unstartable = query.text("unstartable").value_or("");
-  request.staff_ports = query.text("staff_ports").value_or("");
-  if (const auto serving = query.text("serving")) {
-    request.serving = Hash::from(from_hex(*serving).value_or(""));
-    if (!request.serving) co_return fail(Code::invalid, "request.query", "serving", "expected a release's hash in hex");
-  }
-  auto policy = co_await service.trustee.workloads().policy(exchange.caller(), id, request);
-  if (policy) {
-    service.metrics.certificates.note_https(id.workload, request.machine, query.text("certificates").value_or(""),
-                                            SystemClock().now());
-  }
+  HF_CO_TRY(const auto id, instance_of(exchange));
+  HF_CO_TRY(const std::string body, co_await json_body(exchange));
+  HF_CO_TRY(const auto state, protocol::decode<protocol::InstanceState>(body));
+  auto policy = co_await service.trustee.workloads().policy(exchange.caller(), id, state);
+  if (policy)
+    service.metrics.certificates.note_https(id.workload, state.machine, state.certificates, SystemClock().now());
   co_return respond(exchange, 200, std::move(policy));
 }
 
@@ -269,7 +253,8 @@ std::vector<Operation> workload_routes() {
       route({"POST", "/v1/workloads/{workload}/checks"}, record_check),
       route({"POST", "/v1/workloads/{workload}/sign-ins"}, record_staff_sign_in),
       route({"POST", "/v1/workloads/{workload}/instances"}, start_instance),
-      route({"GET", "/v1/workloads/{workload}/instances/{instance}", false, true}, show_policy),
+      // It changes nothing that is stored, and a stored response would be an outdated policy.
+      with_guards(Guards::none, route({"POST", "/v1/workloads/{workload}/instances/{instance}/policy"}, show_policy)),
       route({"DELETE", "/v1/workloads/{workload}/instances/{instance}"}, stop_instance),
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/connections"}, reserve_bytes<true>),
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/reservations"}, reserve_bytes<false>),

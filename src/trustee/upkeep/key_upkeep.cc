@@ -1,7 +1,5 @@
 #include "trustee/upkeep/key_upkeep.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/priority.h"
@@ -15,7 +13,6 @@ namespace {
 constexpr std::chrono::seconds kErasureWaitAtStart{5};
 /// A client that retries a failed erasure sooner than this still gets its receipts.
 constexpr std::chrono::seconds kKeyUpkeepRetry{10};
-constexpr unsigned kPercentPerNotice = 10;
 
 }  // namespace
 
@@ -55,20 +52,6 @@ Result<void> KeyUpkeep::finish_erasures() {
   return finished;
 }
 
-Result<void> KeyUpkeep::migrate() {
-  if (!self_.vault->keys().key_migration_percent()) return {};
-  HF_CHECK(self_.vault->keys().migrate_keys([this] {
-    const unsigned percent =
-        self_.vault->keys().key_migration_percent().value_or(0) / kPercentPerNotice * kPercentPerNotice;
-    report("keys.migrating", fmt::format("moving the subjects' keys into the key tree: {} % done. Requests are served "
-                                         "meanwhile, and erasures are slower until it ends",
-                                         percent));
-    return self_.stopping || are_erasures_due();
-  }));
-  if (!self_.vault->keys().key_migration_percent()) report("keys.migrated", "all subjects' keys are in the key tree");
-  return {};
-}
-
 void KeyUpkeep::scrub() {
   if (std::chrono::steady_clock::now() < scrub_due_) return;
   bool is_interrupted = false;
@@ -101,14 +84,10 @@ void KeyUpkeep::run() {
              true);
       retry_erasures();
     }
-    const auto migrated = migrate();
-    if (!migrated) report("keys.migrating", "moving the keys failed and will be retried: " + migrated.error().text());
     scrub();
     lock.lock();
     if (self_.stopping) return;
-    const bool is_migrated = !self_.vault->keys().key_migration_percent();
-    const Time later = is_migrated ? scrub_due_ : std::chrono::steady_clock::now() + kKeyUpkeepRetry;
-    changed_.wait_until(lock, std::min(erasures_due_.load(), later));
+    changed_.wait_until(lock, std::min(erasures_due_.load(), scrub_due_));
   }
 }
 

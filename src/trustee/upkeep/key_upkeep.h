@@ -12,8 +12,8 @@
 
 namespace holdfast::trustee {
 
-/// The thread that finishes interrupted erasures, migrates the keys of a store from an earlier release, and scrubs the
-/// key files. It retries each until it succeeds, so that an ordinary start depends on none of them. Thread-safe.
+/// The thread that finishes interrupted erasures, and scrubs the key files. It retries each until it succeeds, so that
+/// an ordinary start depends on neither. Thread-safe.
 class KeyUpkeep {
  public:
   /// `self` must outlive it.
@@ -32,7 +32,6 @@ class KeyUpkeep {
 
   void run();
   Result<void> finish_erasures();
-  Result<void> migrate();
   void scrub();
   bool are_erasures_due() const { return std::chrono::steady_clock::now() >= erasures_due_.load(); }
   /// Logs a notice, unless it repeats the last one.

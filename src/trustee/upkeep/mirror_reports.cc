@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "base/json_access.h"
+#include "base/protocol.h"
 #include "ledger/governance/conditions.h"
 #include "ledger/governance/incidents.h"
+#include "protocol/message.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/upkeep.h"
 #include "trustee/write/sync.h"
@@ -21,56 +22,30 @@ namespace conditions = ledger::conditions;
 /// A confirmation that the mirror does not fetch must not apply to a later pause.
 constexpr std::chrono::seconds kConfirmationKept{30};
 constexpr std::size_t kDoubtedMax = 1u << 25;
-
-Result<json::value> parse_mirror_report(const std::string& text) {
-  boost::system::error_code wrong;
-  json::value report = json::parse(text, wrong);
-  const json::value& page = json_member(report, "withheld");
-  const auto is_id = [](const json::value& id) { return id.is_string(); };
-  const bool is_page = json_member(page, "ids").is_array() && std::ranges::all_of(json_items(page, "ids"), is_id);
-  if (json_member(report, "pauses").is_object() && json_member(report, "failing").is_bool() &&
-      (page.is_null() || is_page))
-    return report;
-  return fail(Code::invalid, "mirror.report", "",
-              R"(expected JSON such as {"pauses": {}, "failing": false, "withheld": {"ids": ["7"]}})");
-}
+constexpr std::uint64_t kStatementsMax = 1000;
 
 /// The caller holds `reports.reporting`.
-Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, const json::value& page) {
-  const std::uint64_t offset = json_count(page, "offset");
+Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, const protocol::WithheldPage& page) {
+  const std::uint64_t offset = page.offset;
   if (offset == 0) reports.staged.clear();
   if (offset != 0 && (offset != reports.staged_ids || reports.staged.size() > kDoubtedMax)) {
     return fail(Code::conflict, "mirror.report", "offset",
                 "the server lacks the list's earlier pages, or the list is too long; send it again from its start");
   }
-  for (const json::value& id : json_items(page, "ids")) {
-    const auto subject = self.vault->open(id.get_string());
+  for (const std::string& id : page.ids) {
+    const auto subject = self.vault->open(id);
     if (subject && !subject->is_hold()) reports.staged.push_back(subject->pseudonym());
     if (subject || vault::is_unknown(subject.error()) || vault::is_being_erased(subject.error())) continue;
     if (subject.error().code != Code::invalid) return tl::unexpected<Error>(subject.error());
   }
-  reports.staged_ids = offset + json_items(page, "ids").size();
-  if (json_member(page, "more") == true) return {};
+  reports.staged_ids = offset + page.ids.size();
+  if (page.more) return {};
   reports.staged_ids = 0;
   std::vector<Pseudonym> people = std::exchange(reports.staged, {});
-  if (json_member(page, "partial") == true) std::ranges::copy(*reports.doubted.all(), std::back_inserter(people));
+  if (page.partial) std::ranges::copy(*reports.doubted.all(), std::back_inserter(people));
   HF_TRY(const bool has_changed, reports.doubted.replace(self.store, std::move(people)));
   if (has_changed) self.changes.invalidate();  // Followers of changes are told nothing about withheld people.
   return {};
-}
-
-/// Only fixed names pass, because a confined mirror must not choose text. The caller holds `reports.mutex`.
-void take_health(MirrorReports& reports, const json::value& report) {
-  constexpr std::uint64_t kStatementsMax = 1000;
-  const json::object& health = json_object(report, "health");
-  reports.is_failing = json_member(report, "failing") == true;
-  reports.can_erase = json_member(health, "can_erase") != false;
-  reports.failing_statement = reports.can_erase ? 0 : std::min(json_count(health, "failing_statement"), kStatementsMax);
-  reports.health.clear();
-  for (const char* const name : {"pending_erasures", "incomplete_erasures", "failed_erasures", "overdue_erasures",
-                                 "failed_files", "rejected_rows", "problems", "attention"}) {
-    if (!health.empty()) reports.health[name] = json_count(health, name);
-  }
 }
 
 json::object mapping_json(const MirrorReports& reports) {
@@ -79,30 +54,34 @@ json::object mapping_json(const MirrorReports& reports) {
           {"failing_statement", reports.failing_statement}};
 }
 
-Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& party, const json::value& report) {
+Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& party, protocol::MirrorReport report) {
   MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard one_at_a_time(reports.reporting);
-  if (const json::value& page = json_member(report, "withheld"); !page.is_null())
-    HF_CHECK(take_doubted_page(self, reports, page));
+  if (report.withheld) HF_CHECK(take_doubted_page(self, reports, *report.withheld));
   HF_CHECK(log_condition(self, party, conditions::kWithheldPeople, !reports.doubted.empty()));
-  HF_CHECK(log_condition(self, party, conditions::kFailingErasure, json_member(report, "failing") == true));
+  HF_CHECK(log_condition(self, party, conditions::kFailingErasure, report.failing));
+  // Only fixed names pass, because a confined mirror must not choose text.
   std::map<std::string, std::uint64_t> pauses;
   for (const std::string_view pause : conditions::kMirrorPauses) {
-    const std::uint64_t count = json_count(json_object(report, "pauses"), pause);
+    const std::int64_t count = report.pauses[std::string(pause)];
     if (count > 0) pauses.emplace(pause, count);
     // A mirror counts nothing as missing during a copy, which must not end the finding at each restart.
-    if (pause.starts_with("missing") && json_member(report, "copying") == true) continue;
+    if (pause.starts_with("missing") && report.copying) continue;
     HF_CHECK(log_condition(self, party, pause, count > 0));
   }
   const std::lock_guard lock(reports.mutex);
-  json::object confirmed;
+  protocol::MirrorReply reply{kProtocol, {}};
   for (const auto& [pause, given] : std::exchange(reports.confirmations, {})) {
-    if (pauses.contains(pause) && std::chrono::steady_clock::now() < given.expires) confirmed[pause] = given.count;
+    if (pauses.contains(pause) && std::chrono::steady_clock::now() < given.expires)
+      reply.confirmed[pause] = static_cast<std::int64_t>(given.count);
   }
   reports.pauses = std::move(pauses);
-  take_health(reports, report);
+  reports.is_failing = report.failing;
+  reports.can_erase = report.can_erase;
+  reports.failing_statement = report.can_erase ? 0 : std::min(report.failing_statement, kStatementsMax);
+  reports.health = report.health;
   reports.reported_at = self.clock.now();
-  return json::serialize(json::object{{"confirmed", std::move(confirmed)}});
+  return protocol::encode(reply);
 }
 
 Result<void> check_confirmation(const MirrorReports& reports, const std::string& pause, std::uint64_t count) {
@@ -157,7 +136,7 @@ void add_mapping_json(json::object& status, const Trustee::Impl& self) {
   if (!self.role.is_leader()) return;
   const MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard lock(reports.mutex);
-  if (!reports.health.empty()) status["mirror"] = mapping_json(reports);
+  if (reports.reported_at) status["mirror"] = mapping_json(reports);
 }
 
 Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds) {
@@ -175,8 +154,8 @@ Task<std::string> Upkeep::take_mirror_report(Caller caller, std::string text) {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(impl_->party(*active, caller));
     HF_CHECK(require_mirror(*impl_, *active, caller));
-    HF_TRY(const json::value report, parse_mirror_report(text));
-    return apply_mirror_report(*impl_, caller.name, report);
+    HF_TRY(auto report, protocol::decode<protocol::MirrorReport>(text));
+    return apply_mirror_report(*impl_, caller.name, std::move(report));
   });
 }
 
@@ -185,7 +164,9 @@ Task<std::string> Upkeep::take_rights_report(Caller caller, std::string text) {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(impl_->party(*active, caller));
     HF_CHECK(require_mirror(*impl_, *active, caller));
-    return impl_->role.leader().staff.take_report(caller.name, text);
+    HF_TRY(const auto report, protocol::decode<protocol::RightsReport>(text));
+    HF_TRY(const protocol::RightsDemand demand, impl_->role.leader().staff.take_report(caller.name, report));
+    return protocol::encode(demand);
   });
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <mutex>
 
+#include "protocol/mirror.h"
 #include "trustee/trustee.h"
 #include "trustee/upkeep/doubted_people.h"
 
@@ -25,7 +26,7 @@ struct MirrorReports {
   mutable std::mutex mutex;  ///< guards the rest, and is never held during I/O
   std::optional<UnixMillis> reported_at;
   std::map<std::string, std::uint64_t> pauses;
-  std::map<std::string, std::uint64_t> health;  ///< empty for a mirror of an earlier release
+  protocol::MirrorHealth health;
   bool is_failing = false, can_erase = true;
   std::uint64_t failing_statement = 0;
   std::map<std::string, Confirmation> confirmations;  ///< by pause; the mirror has not fetched them

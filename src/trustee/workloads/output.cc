@@ -54,7 +54,7 @@ Result<void> Workloads::may_read_output(const Caller& caller, const std::string&
 }
 
 Result<std::shared_ptr<Workloads::PendingRead>> Workloads::queue_read(const std::string& workload,
-                                                                      json::object request) {
+                                                                      const json::object& request) {
   const std::string wanted = json_string(request, "machine");
   auto read = std::make_shared<PendingRead>();
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
@@ -72,20 +72,21 @@ Result<std::shared_ptr<Workloads::PendingRead>> Workloads::queue_read(const std:
                 "no such instance is in contact with the server; 'holdfast workload list' shows the instances");
   }
   read->workload = workload;
-  read->request = std::move(request);
-  read->request["id"] = to_hex(random_bytes(16));
+  read->request = {to_hex(random_bytes(16)), json_string(request, "pod"), json_string(request, "container"),
+                   json_number(request, "lines"), json_member(request, "previous") == true};
+  if (request.contains("canary")) read->request.canary = json::value_to<protocol::Canary>(request.at("canary"));
   const std::lock_guard lock(contact_mutex_);
   std::erase_if(reads_, [](const auto& each) { return each.expired(); });
   // Readers with tickets must not keep the trustee's check out.
-  if (reads_.size() >= kPendingReadsMax * (read->request.contains("canary") ? 2 : 1))
+  if (reads_.size() >= kPendingReadsMax * (read->request.canary ? 2 : 1))
     return fail(Code::unavailable, "workload.logs.busy", workload, "too many reads are waiting for gateways; try again",
                 1);
   reads_.push_back(read);
   return read;
 }
 
-json::array Workloads::take_reads(const std::string& workload, const std::string& machine) {
-  json::array out;
+std::vector<protocol::OutputRequest> Workloads::take_reads(const std::string& workload, const std::string& machine) {
+  std::vector<protocol::OutputRequest> out;
   const std::lock_guard lock(contact_mutex_);
   for (const auto& each : reads_) {
     const auto read = each.lock();
@@ -99,15 +100,13 @@ Result<void> Workloads::deliver_output(const Caller& caller, const std::string& 
                                        const std::string& request) {
   HF_TRY(const auto active, impl_->active());
   HF_CHECK(own_workload(*active->plan, caller, workload));
-  const json::value parsed = parse_shallow_json(request).value_or(nullptr);
-  if (!json_member(parsed, "output").is_string() || !json_member(parsed, "failed").is_bool())
-    return malformed_workload_request("{output, failed}");
+  HF_TRY(const auto delivery, protocol::decode<protocol::OutputDelivery>(request));
   const std::lock_guard lock(contact_mutex_);
   for (const auto& each : reads_) {
     const auto read = each.lock();
-    if (!read || read->workload != workload || json_string(read->request, "id") != id) continue;
+    if (!read || read->workload != workload || read->request.id != id) continue;
     read->result = json::serialize(
-        json::object{{"machine", read->machine}, {"output", parsed.at("output")}, {"failed", parsed.at("failed")}});
+        json::object{{"machine", read->machine}, {"output", delivery.output}, {"failed", delivery.failed}});
   }
   return {};
 }
@@ -120,10 +119,10 @@ Task<Disclosure> Workloads::read_output(Caller caller, std::string workload, std
     return allowed;
   };
   HF_CO_CHECK(check());
-  HF_CO_TRY(json::object wanted, parse_output_request(request));
+  HF_CO_TRY(const json::object wanted, parse_output_request(request));
   const bool runs_canary = wanted.contains("canary");
   if (runs_canary) HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
-  HF_CO_TRY(const auto read, queue_read(workload, std::move(wanted)));
+  HF_CO_TRY(const auto read, queue_read(workload, wanted));
   boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
   const auto until = std::chrono::steady_clock::now() + (runs_canary ? kCanaryWithin : kOutputWithin);
   Prepared out;

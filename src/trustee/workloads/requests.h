@@ -4,6 +4,8 @@
 #include <boost/json.hpp>
 #include <string>
 
+#include "protocol/gateway.h"
+#include "protocol/message.h"
 #include "trustee/impl.h"
 
 namespace holdfast::trustee {
@@ -22,8 +24,8 @@ Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, con
 /// Appends an entry of the caller's under the agreement in force, and records a refusal.
 Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event);
 
-/// The workload's `destinations` and `ports`, each with whether it is open at `now`.
-boost::json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload,
-                                       UnixMillis now, const Result<void>& may_release);
+/// The workload's destinations and then its ports, each with whether it is open at `now`.
+std::vector<protocol::Policy::Entry> endpoints_of(const ledger::Ledger& ledger, const agreement::Workload& workload,
+                                                  UnixMillis now, const Result<void>& may_release);
 
 }  // namespace holdfast::trustee

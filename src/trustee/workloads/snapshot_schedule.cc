@@ -17,18 +17,20 @@ SnapshotSchedule::State SnapshotSchedule::state_of(std::uint64_t instance) const
   return found == states_.end() ? State{} : found->second;
 }
 
-std::string_view SnapshotSchedule::demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
-                                          const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest,
-                                          UnixMillis now, Moment moment) const {
+protocol::SnapshotDemand SnapshotSchedule::demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
+                                                  const agreement::SnapshotTerms& terms,
+                                                  const vault::SnapshotHeader* newest, UnixMillis now,
+                                                  Moment moment) const {
+  using enum protocol::SnapshotDemand;
   const State state = state_of(index);
-  if (moment < frozen_until_ && !has_failed_final(index)) return state.has_final ? "frozen" : "final";
-  if (test_of(index).result == "pending") return "test";
+  if (moment < frozen_until_ && !has_failed_final(index)) return state.has_final ? frozen : final;
+  if (test_of(index).result == "pending") return test;
   const UnixMillis every = std::chrono::milliseconds(terms.every).count();
   // A successor needs the images of the release that serves.
   const bool is_outdated = !newest || newest->at + every <= now || newest->version != instance.version;
   const UnixMillis earliest =
       std::max(instance.started_at + kFirstSnapshotAfterMs, state.failed_at + kSnapshotRetryAfterMs);
-  return state.is_asked || (is_outdated && now >= earliest) ? "due" : "none";
+  return state.is_asked || (is_outdated && now >= earliest) ? due : none;
 }
 
 bool SnapshotSchedule::is_test_due(std::uint64_t index, const ledger::Workloads::Instance& instance,

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "ledger/modules/workloads.h"
+#include "protocol/snapshots.h"
 #include "vault/files/snapshot_shelf.h"
 
 namespace holdfast::trustee {
@@ -25,10 +26,10 @@ class SnapshotSchedule {
   bool is_test_due(std::uint64_t index, const ledger::Workloads::Instance& instance,
                    const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, const LastTest& last,
                    UnixMillis now) const;
-  /// "none", "due", "test", "final" or "frozen" (workload::SnapshotDemand). `newest` is the last good one, or null.
-  std::string_view demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
-                          const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, UnixMillis now,
-                          Moment moment) const;
+  /// `newest` is the last good one, or null.
+  protocol::SnapshotDemand demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
+                                  const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest,
+                                  UnixMillis now, Moment moment) const;
   /// Makes a snapshot due that begins after this call.
   void ask(std::uint64_t instance) { states_[instance].is_asked = true; }
   void note_begun(std::uint64_t instance, Moment moment);

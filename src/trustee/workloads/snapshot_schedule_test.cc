@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/describe/enum_to_string.hpp>
+
 namespace holdfast::trustee {
 namespace {
 
@@ -17,7 +19,7 @@ struct SnapshotScheduleTest : testing::Test {
     plan.workloads[0].snapshots = terms;
   }
   std::string_view demand(UnixMillis after) const {
-    return schedule.demand(1, instance, terms, &newest, kStart + after, moment);
+    return boost::describe::enum_to_string(schedule.demand(1, instance, terms, &newest, kStart + after, moment), "");
   }
   void save(std::string_view result) {
     schedule.note_begun(1, moment);

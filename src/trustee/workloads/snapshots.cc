@@ -2,11 +2,13 @@
 
 #include <malloc.h>
 
+#include <boost/describe/enum_to_string.hpp>
+
 #include "base/json_access.h"
-#include "base/json_strict.h"
 #include "base/pause.h"
 #include "base/plain.h"
 #include "ledger/governance/custody.h"
+#include "protocol/message.h"
 #include "trustee/workloads/machine_lineage.h"
 #include "trustee/workloads/requests.h"
 #include "vault/lifecycle/lifecycle.h"
@@ -30,9 +32,9 @@ EntryRange predecessors_entries(const ledger::Ledger& ledger) {
 }
 
 /// A gateway states what a snapshot lacks by the names of parts (workload/snapshots/inventory.h).
-boost::json::array gaps_of(const vault::SnapshotHeader& header) {
+std::vector<std::string> gaps_of(const vault::SnapshotHeader& header) {
   constexpr std::string_view kPrefix = "gap/";
-  boost::json::array out;
+  std::vector<std::string> out;
   if (std::ranges::count(header.parts, "inventory") == 0) out.emplace_back("inventory");
   for (const std::string& each : header.parts) {
     if (each.starts_with(kPrefix)) out.emplace_back(each.substr(kPrefix.size()));
@@ -40,27 +42,27 @@ boost::json::array gaps_of(const vault::SnapshotHeader& header) {
   return out;
 }
 
-boost::json::object describe_snapshot(const vault::SnapshotHeader& header, EntryRange handover) {
+protocol::SnapshotInfo describe_snapshot(const vault::SnapshotHeader& header, EntryRange handover) {
   std::vector<std::string> parts = header.parts;
   std::erase_if(parts, [](const std::string& each) { return each.starts_with("index/") || each.starts_with("gap/"); });
-  return {{"snapshot", header.id},
-          {"at", to_rfc3339(header.at)},
-          {"machine", header.machine},
-          {"version", header.version},
-          {"size_bytes", header.size_bytes},
-          {"final", header.is_final},
-          {"marked", header.is_marked},
-          {"handed_over", header.is_final && handover.first < header.id && header.id < handover.second},
-          {"restored", header.restored_at != 0},
-          {"gaps", gaps_of(header)},
-          {"parts", boost::json::value_from(parts)}};
+  return {.snapshot = header.id,
+          .at = to_rfc3339(header.at),
+          .machine = header.machine,
+          .version = header.version,
+          .size_bytes = header.size_bytes,
+          .final = header.is_final,
+          .marked = header.is_marked,
+          .handed_over = header.is_final && handover.first < header.id && header.id < handover.second,
+          .restored = header.restored_at != 0,
+          .gaps = gaps_of(header),
+          .parts = std::move(parts)};
 }
 
 /// An earlier release than the instance's serves before an upgrade, and after a failed one.
 std::uint32_t serving_version(const ledger::Ledger& ledger, const ledger::Workloads::Instance& instance,
-                              const std::optional<Hash>& serving) {
-  if (!serving || *serving == instance.release) return instance.version;
-  const auto found = ledger.submitted_modules().find(*serving);
+                              const Hash& serving) {
+  if (serving == instance.release) return instance.version;
+  const auto found = ledger.submitted_modules().find(serving);
   return found == ledger.submitted_modules().end() ? instance.version : found->second.version;
 }
 
@@ -203,7 +205,7 @@ void Snapshots::add_to_status(boost::json::array& rows) {
     row.erase("in-doubt");
     const std::lock_guard lock(mutex_);
     if (const auto header = find(json_string(row, "workload"), json_number(row, "snapshot")))
-      row["gaps"] = gaps_of(*header);
+      row["gaps"] = boost::json::value_from(gaps_of(*header));
   }
 }
 
@@ -217,24 +219,24 @@ SnapshotSchedule::LastTest Snapshots::last_test(const ledger::Ledger& ledger,
   return {&*header, test.at, test.result == "passed"};
 }
 
-std::string_view Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t index,
-                                   const std::optional<Hash>& serving, UnixMillis now) {
+protocol::SnapshotDemand Snapshots::demand(const ledger::Ledger& ledger, std::uint64_t index, const Hash& serving,
+                                           UnixMillis now) {
+  using enum protocol::SnapshotDemand;
   ledger::Workloads::Instance instance = *ledger.workloads().find(index);
   instance.version = serving_version(ledger, instance, serving);
   const auto& terms = ledger.plan()->find_workload(instance.workload)->snapshots;
-  if (!terms) return "off";
-  if (ledger.custody().is_stopped) return "frozen";
+  if (!terms) return off;
+  if (ledger.custody().is_stopped) return frozen;
   const std::lock_guard lock(mutex_);
-  if (serving) testing_instances_.insert(index);
   const vault::SnapshotHeader* const good = newest(instance, false);
   // A snapshot that the store has lost is replaced at once.
   const std::uint64_t logged = ledger.custody().snapshots.at(instance.workload).saved.entry;
   const bool is_lost = !is_committing_ && !find(instance.workload, logged);
-  const std::string_view out = schedule_.demand(index, instance, *terms, is_lost ? nullptr : good, is_loaded_ ? now : 0,
-                                                std::chrono::steady_clock::now());
-  const bool tests = out == "none" && serving && !is_committing_ &&
+  const auto out = schedule_.demand(index, instance, *terms, is_lost ? nullptr : good, is_loaded_ ? now : 0,
+                                    std::chrono::steady_clock::now());
+  const bool tests = out == none && !is_committing_ &&
                      schedule_.is_test_due(index, instance, *terms, good, last_test(ledger, instance), now);
-  return tests ? "test" : out;
+  return tests ? test : out;
 }
 
 Result<Snapshots::Running> Snapshots::authorise(const Caller& caller, const Workloads::InstanceId& id) const {
@@ -287,7 +289,7 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
     const std::lock_guard lock(store_mutex_);
     if (batch.number == 0) {
       begin_draft(id.index, running, batch.reuses_part);
-      return R"({"needed":[]})";
+      return protocol::encode(protocol::NeededPieces());
     }
     HF_TRY(Draft* const draft, draft_at(running, batch.number));
     if (batch.part.empty() || batch.part.size() > kPartNameBytesMax || !is_plain_line(batch.part) ||
@@ -308,9 +310,7 @@ Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch 
       needed.push_back(0);
     }
     if (needed.empty()) ++draft->next_batch;
-    boost::json::object out;
-    out["needed"] = boost::json::value_from(needed);
-    return boost::json::serialize(out);
+    return protocol::encode(protocol::NeededPieces{std::move(needed)});
   };
   co_return co_await await_job(thread_, work);
 }
@@ -325,7 +325,7 @@ Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& run
     HF_TRY(header, draft->pieces->prepare());
     header.at = draft->began_at;
     header.until = draft->until;
-    // Every verifier knows this result, and none counts it as a good snapshot.
+    // The log has no result for a marked snapshot, which must not count as a good one.
     header.is_marked = saved.result == "marked";
     if (header.is_marked) saved.result = Saved::kFailed;
     saved.size_bytes = header.size_bytes;
@@ -391,10 +391,9 @@ Result<std::uint64_t> Snapshots::log_restored(const Caller& caller, const Runnin
 Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const Running& running,
                                             evidence::WorkloadTested tested) {
   being_read_ = {};
-  const SnapshotSchedule::Test test{tested.result, tested.snapshot, tested.untested,
-                                    tested.is_proven && tested.result == "passed", impl_->clock.now()};
-  // Released verifiers know neither the term nor this member.
-  tested.is_proven = test.is_proven && running.terms.test_every.count() != 0;
+  tested.is_proven = tested.is_proven && tested.result == "passed";
+  const SnapshotSchedule::Test test{tested.result, tested.snapshot, tested.untested, tested.is_proven,
+                                    impl_->clock.now()};
   std::uint64_t entry = 0;
   if (tested.result != "skipped") {
     HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, tested));
@@ -409,31 +408,26 @@ Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const Running&
 Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, std::string request) {
   const auto work = [&]() -> Result<std::uint64_t> {
     HF_TRY(const Running running, authorise(caller, id));
-    StrictMembers members(request);
-    const std::string result = members.text("result");
-    const bool is_test = result == "tested";
-    const std::uint64_t number = members.number(result == "restored" || is_test ? "snapshot" : "batches");
-    const std::optional<Hash> serving = members.has("serving") ? std::optional(members.hash("serving")) : std::nullopt;
-    evidence::WorkloadTested tested{id.workload, id.index, number, is_test ? members.text("test") : "", {}};
-    if (const boost::json::array* untested = is_test ? members.list("untested") : nullptr) {
-      for (const boost::json::value& each : *untested) tested.untested.push_back(json_string(each));
-    }
-    if (is_test && members.has("proven")) tested.is_proven = members.number("proven") == 1;
-    if (!members.done())
-      return malformed_workload_request("{result, batches}, {result, snapshot} or {result, snapshot, test, untested}");
+    HF_TRY(const auto report, protocol::decode<protocol::SnapshotReport>(request));
     HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
-    if (is_test) return log_tested(caller, running, tested);
-    if (result == "restored") return log_restored(caller, running, {id.workload, id.index, number});
+    if (const auto* const test = std::get_if<protocol::SnapshotTest>(&report)) {
+      return log_tested(caller, running,
+                        {id.workload, id.index, test->snapshot, test->result, test->untested, test->is_proven});
+    }
+    if (const auto* const restored = std::get_if<protocol::SnapshotRestored>(&report))
+      return log_restored(caller, running, {id.workload, id.index, restored->restored});
+    const auto& end = std::get<protocol::SnapshotEnd>(report);
+    const evidence::WorkloadSaved saved{id.workload, id.index, boost::describe::enum_to_string(end.result, "")};
     const auto version = [&](const ledger::Ledger& ledger) {
-      return serving_version(ledger, running.instance, serving);
+      return serving_version(ledger, running.instance, end.serving);
     };
     const auto set_committing = [this](bool value) {
       const std::lock_guard noting(mutex_);
       is_committing_ = value;
     };
     set_committing(true);
-    auto committed = commit(caller, running, {id.workload, id.index, result}, number, impl_->state->ledger(version));
+    auto committed = commit(caller, running, saved, end.batches, impl_->state->ledger(version));
     set_committing(false);
     return committed;
   };
@@ -475,21 +469,25 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
     HF_TRY(const auto active, impl_->active());
     if (!own_workload(*active->plan, caller, workload)) HF_CHECK(impl_->require_trustee(caller, "workload"));
     HF_CHECK(load());
-    boost::json::array snapshots, machines;
     const auto running = reachable_machines(workload).value_or(std::map<std::uint64_t, std::string>());
     const EntryRange handover = impl_->state->ledger(predecessors_entries);
-    const std::uint64_t logged = impl_->state->ledger([&](const ledger::Ledger& ledger) -> std::uint64_t {
+    protocol::SnapshotList list;
+    list.logged = impl_->state->ledger([&](const ledger::Ledger& ledger) -> std::uint64_t {
       const agreement::Workload* declared = ledger.plan()->find_workload(workload);
       return declared && declared->snapshots ? ledger.custody().snapshots.at(workload).saved.entry : 0;
     });
     HF_TRY(const Bytes stored, shelf_.lineage(workload));
     const MachineLineage lineage = MachineLineage::decode(stored);
-    boost::json::object replaced;
-    for (const auto& [name, machine] : lineage.machines) replaced[name] = machine.replaced_at;
+    for (const auto& [name, machine] : lineage.machines) list.replaced[name] = machine.replaced_at;
     const std::lock_guard lock(mutex_);
     for (const vault::SnapshotHeader& each : headers_) {
-      if (each.workload == workload) snapshots.push_back(describe_snapshot(each, handover));
+      if (each.workload != workload) continue;
+      list.snapshots.emplace_back(describe_snapshot(each, handover)).machine_running =
+          std::ranges::any_of(running, [&each](const auto& instance) { return instance.second == each.machine; });
     }
+    if (caller.is_gateway) return protocol::encode(list);
+    boost::json::value out = boost::json::value_from(list);
+    boost::json::array& machines = out.as_object()["machines"].emplace_array();
     for (const auto& [index, machine] : running) {
       boost::json::object state{{"machine", machine},
                                 {"last", schedule_.outcome(index)},
@@ -502,10 +500,7 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
       }
       machines.push_back(std::move(state));
     }
-    return boost::json::serialize(boost::json::object{{"snapshots", std::move(snapshots)},
-                                                      {"machines", std::move(machines)},
-                                                      {"logged", logged},
-                                                      {"replaced", std::move(replaced)}});
+    return boost::json::serialize(out);
   };
   co_return co_await await_job(thread_, work);
 }
@@ -519,11 +514,8 @@ Result<void> Snapshots::ask(const Caller& caller, const std::string& workload, W
   HF_CHECK(ledger::snapshot_terms(*declared));
   HF_TRY(const auto machines, reachable_machines(workload));
   const std::lock_guard lock(mutex_);
-  for (const auto& [index, machine] : machines) {
-    if (wish != Wish::test || (!declared->is_kubernetes && testing_instances_.contains(index))) continue;
-    return fail(Code::conflict, "workload.snapshot.untestable", machine,
-                "a test needs runc, and a gateway of 0.6.0 or later");
-  }
+  if (wish == Wish::test && declared->is_kubernetes)
+    return fail(Code::conflict, "workload.snapshot.untestable", workload, "a test needs runc");
   if (wish == Wish::checked_snapshot) suspect_workloads_.insert(workload);
   for (const auto& [index, machine] : machines)
     wish == Wish::test ? schedule_.ask_for_test(index) : schedule_.ask(index);

@@ -37,8 +37,8 @@ class Snapshots {
   Task<Page> read(Caller caller, std::string workload, std::uint64_t snapshot, std::string part, std::uint64_t from,
                   std::uint64_t to);
   /// The member `snapshot` of an instance's policy.
-  std::string_view demand(const ledger::Ledger& ledger, std::uint64_t index, const std::optional<Hash>& serving,
-                          UnixMillis now);
+  protocol::SnapshotDemand demand(const ledger::Ledger& ledger, std::uint64_t index, const Hash& serving,
+                                  UnixMillis now);
 
   // ---- for the trustee
   /// The gateway may call it too.
@@ -118,7 +118,6 @@ class Snapshots {
   SnapshotSchedule schedule_;
   std::map<MachineKey, SnapshotSchedule::Test> results_;  ///< The ledger has only each workload's last test.
   std::set<std::string> suspect_workloads_;               ///< Their next snapshot decrypts every piece that it reuses.
-  std::set<std::uint64_t> testing_instances_;             ///< Their gateways know the demand "test".
   std::map<MachineKey, std::uint64_t> stored_bytes_;      ///< of the attempts in progress
   std::set<std::string> frozen_machines_;
   std::string successor_;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "base/json_access.h"
 #include "base/secret.h"
 #include "ledger/governance/conditions.h"
 #include "ledger/modules/workloads.h"
@@ -103,27 +102,20 @@ Result<void> StaffAccounts::load_accounts() {
   return {};
 }
 
-Result<RightsObservation> StaffAccounts::observe(const json::value& report) const {
-  const json::array& ids = json_items(report, "holders");
-  if (!json_member(report, "holders").is_array() || ids.size() > kHoldersMax ||
-      !std::ranges::all_of(ids, [](const json::value& id) { return id.is_string(); })) {
-    return fail(Code::invalid, "mirror.report", "",
-                R"(expected JSON such as {"holders": ["7"]}, with at most 1000 ids)");
-  }
+Result<RightsObservation> StaffAccounts::observe(const protocol::RightsReport& report) const {
+  if (report.holders.size() > kHoldersMax)
+    return fail(Code::invalid, "mirror.report", "holders", "expected at most 1,000 ids");
   RightsObservation out;
-  for (const json::value& each : ids) {
-    const std::string id(each.get_string());
+  for (const std::string& id : report.holders) {
     HF_TRY(out.holders[id], pseudonym_of(id));
   }
-  if (!round_.empty() && json_string(report, "round") == round_ && json_member(report, "more") != true)
-    out.complete_after = round_at_;
-  out.is_restored = json_member(report, "restored") == true;
+  if (!round_.empty() && report.round == round_ && !report.more) out.complete_after = round_at_;
+  out.is_restored = report.restored;
   return out;
 }
 
-Result<std::string> StaffAccounts::take_report(const std::string& party, const std::string& text) {
-  boost::system::error_code ignored;
-  const json::value report = json::parse(text, ignored);
+Result<protocol::RightsDemand> StaffAccounts::take_report(const std::string& party,
+                                                          const protocol::RightsReport& report) {
   const std::lock_guard one_at_a_time(working_);
   HF_CHECK(self_.clock.known());
   HF_CHECK(load_accounts());
@@ -143,10 +135,10 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
   for (evidence::WorkloadRights& each : decision.entries)
     entries.push_back(self_.entry(*active, party, std::move(each)));
   for (const auto& appended : self_.append_entries(std::move(entries))) HF_CHECK(appended);
-  const std::string failing = json_string(report, "failing");
+  const std::string& failing = report.failing;
   const bool has_read = failing != "when";
   if (has_read) HF_CHECK(log_condition(self_, self_.own_name(), ledger::conditions::kUnwatchedRights, false));
-  json::array grant;
+  std::vector<std::string> grant;
   for (const Pseudonym& account : decision.grant) {
     const std::string id = id_of(account);
     HF_TRY(const auto present, pseudonym_of(id));
@@ -159,11 +151,8 @@ Result<std::string> StaffAccounts::take_report(const std::string& party, const s
   if (has_read || !last_) last_ = std::move(seen);
   if (has_read) heard_at_ = Steady::now();
   failing_ = !has_read || failing == "grant" || failing == "revoke" ? failing : "";
-  return json::serialize(json::object{{"round", round_},
-                                      {"enforced", is_enforced},
-                                      {"check", decision.needs_check},
-                                      {"grant", std::move(grant)},
-                                      {"revoke", json::value_from(decision.revoke)}});
+  return protocol::RightsDemand{round_, is_enforced, decision.needs_check, std::move(grant),
+                                std::move(decision.revoke)};
 }
 
 Result<void> StaffAccounts::forget_unused() {

@@ -6,6 +6,7 @@
 #include <map>
 #include <mutex>
 
+#include "protocol/mirror.h"
 #include "trustee/trustee.h"
 #include "trustee/workloads/rights_decision.h"
 
@@ -22,7 +23,7 @@ class StaffAccounts {
   /// Empty unless a waiting or open ticket names the account.
   std::string id_of(const Pseudonym& account) const;
   /// Both texts are JSON (reportRights in docs/openapi.yaml).
-  Result<std::string> take_report(const std::string& party, const std::string& text);
+  Result<protocol::RightsDemand> take_report(const std::string& party, const protocol::RightsReport& report);
   /// Logs that the reports have stopped, and forgets the accounts of ended tickets.
   void watch();
   /// The last report, for the trustee's status.
@@ -37,7 +38,7 @@ class StaffAccounts {
 
   Result<void> load_accounts();
   Result<std::optional<Pseudonym>> pseudonym_of(const std::string& id) const;
-  Result<RightsObservation> observe(const boost::json::value& report) const;
+  Result<RightsObservation> observe(const protocol::RightsReport& report) const;
   Result<void> forget_unused();
 
   Trustee::Impl& self_;

@@ -1,11 +1,7 @@
 // The links to staff ports: a party gets them under its ticket, and a gateway exchanges each for a session.
 #include <fmt/format.h>
 
-#include <charconv>
-#include <sstream>
-
 #include "agreement/checks/browser_policy.h"
-#include "base/json_strict.h"
 #include "base/secret.h"
 #include "ledger/governance/staff_rights.h"
 #include "ledger/modules/workloads.h"
@@ -65,16 +61,6 @@ Result<const agreement::Workload*> workload_to_open(const ledger::Ledger& ledger
   return workload;
 }
 
-/// `reported` is NAME:NUMBER, separated by commas. Returns 0 if it lacks the port.
-std::uint16_t reported_number(const std::string& reported, const std::string& port) {
-  std::istringstream items(reported);
-  std::uint16_t out = 0;
-  for (std::string item; std::getline(items, item, ',');) {
-    if (item.starts_with(port + ':')) std::from_chars(item.data() + port.size() + 1, item.data() + item.size(), out);
-  }
-  return out;
-}
-
 json::object new_link(StaffPasses& passes, const StaffPasses::Door& door, const std::string& host,
                       std::uint16_t number) {
   const std::string secret = to_hex(random_bytes(agreement::kStaffSecretBytes));
@@ -92,7 +78,7 @@ std::uint16_t Workloads::published_number(const ledger::Ledger& ledger, const st
   std::uint16_t out = 0;
   for (const auto& [index, instance] : ledger.workloads().instances()) {
     if (out != 0 || instance.workload != workload || !instance.stopped_by.empty()) continue;
-    if (const std::optional<Contact> contact = last_contact(index)) out = reported_number(contact->staff_ports, port);
+    if (std::optional<Contact> contact = last_contact(index)) out = contact->staff_ports[port];
   }
   return out;
 }
@@ -133,35 +119,31 @@ Result<std::string> Workloads::staff_links(const Caller& caller, std::uint64_t t
 Task<std::uint64_t> Workloads::sign_in(Caller caller, std::string workload, std::string request) {
   HF_CO_TRY(const auto active, impl_->active());
   HF_CO_CHECK(own_workload(*active->plan, caller, workload));
-  StrictMembers members(request);
-  const Hash link = sha256(members.text("link")), session = members.hash("session");
-  if (!members.done()) co_return malformed_workload_request("{link, session}");
+  HF_CO_TRY(const auto asked, protocol::decode<protocol::SignIn>(request));
+  const Hash link = sha256(asked.link);
+  const std::optional<Hash> session = Hash::from(from_hex(asked.session).value_or(""));
+  if (!session) co_return malformed_workload_request("a SHA-256 in hex as the session");
   const std::optional<StaffPasses::Door> door = passes_->take_link(link, std::chrono::steady_clock::now());
   if (!door) co_return fail(Code::not_found, "ticket.link", workload, "this link was used, or has expired");
   // The ledger refuses the entry unless the ticket is open, and is for this workload.
   evidence::Event event =
       evidence::WorkloadRights{std::move(workload), std::string(evidence::WorkloadRights::kSignedIn), door->ticket};
   HF_CO_TRY(const std::uint64_t index, co_await append_for_workload(*impl_, std::move(caller), std::move(event)));
-  passes_->add_session(*door, session);
+  passes_->add_session(*door, *session);
   co_return index;
 }
 
-void Workloads::add_staff_passes(const ledger::Ledger& ledger, const std::string& workload, json::object& policy,
+void Workloads::add_staff_passes(const ledger::Ledger& ledger, const std::string& workload, protocol::Policy& policy,
                                  UnixMillis now) const {
   const std::vector<std::uint64_t> tickets = open_staff_tickets(ledger, now);
-  for (json::value& each : policy.at("ports").as_array()) {
-    json::object& port = each.as_object();
-    const std::string name(port.at("name").as_string());
-    if (!ledger.plan()->find_workload(workload)->find_port(name)->is_staff) continue;
-    json::array links, sessions;
+  for (protocol::Policy::Entry& port : policy.endpoints) {
+    if (!port.browser.is_staff) continue;
     for (const std::uint64_t ticket : tickets) {
       if (ledger.staff().grant(ticket)->period.workload != workload) continue;
-      const StaffPasses::Listed listed = passes_->list({ticket, name}, std::chrono::steady_clock::now());
-      for (const Hash& link : listed.links) links.emplace_back(to_hex(link.view()));
-      for (const Hash& session : listed.sessions) sessions.emplace_back(to_hex(session.view()));
+      const StaffPasses::Listed listed = passes_->list({ticket, port.rule.name}, std::chrono::steady_clock::now());
+      for (const Hash& link : listed.links) port.staff.links.insert(to_hex(link.view()));
+      for (const Hash& session : listed.sessions) port.staff.sessions.insert(to_hex(session.view()));
     }
-    port["links"] = std::move(links);
-    port["sessions"] = std::move(sessions);
   }
 }
 

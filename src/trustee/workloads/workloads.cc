@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/json_strict.h"
+#include "base/protocol.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
 #include "trustee/upkeep/recovery.h"
@@ -44,41 +45,16 @@ json::array describe_engineers(const ledger::Ledger& ledger, const StaffAccounts
   return out;
 }
 
-json::object describe_destination(const agreement::Plan& plan, const agreement::Destination& destination) {
-  return {{"name", destination.name},
-          {"host", destination.host},
-          {"port", destination.port},
-          {"protocol", to_string(destination.protocol)},
-          {"party", plan.parties[destination.party].name},
-          {"use", destination.use},
-          {"limit", destination.limit.text},
-          {"limit_bytes", destination.limit.bytes}};
-}
-
-json::object describe_port(const agreement::Plan& plan, const agreement::PublishedPort& port) {
-  return {{"name", port.name},
-          {"port", port.port},
-          {"to", port.party      ? plan.parties[*port.party].name
-                 : port.is_staff ? "staff"
-                                 : "subjects"},
-          {"from", json::value_from(port.from)},
-          {"proxy_protocol", port.proxy_protocol},
-          {"limit", port.limit.text},
-          {"limit_bytes", port.limit.bytes}};
-}
-
-void add_endpoint_state(json::object& endpoint, const Result<void>& may_send) {
-  endpoint["open"] = may_send.has_value();
-  if (!may_send) endpoint["closed"] = may_send.error().text();
-}
-
 json::object describe_https(const ledger::Ledger& ledger, const agreement::Workload& workload,
                             const agreement::HttpsTerms& https, bool is_staff, UnixMillis now) {
   json::array origins;
   for (const agreement::BrowserOrigin& each : https.origins) {
-    origins.push_back(
-        json::object{{"origin", each.origin}, {"to", ledger.plan()->parties[each.party].name}, {"use", each.use}});
-    add_endpoint_state(origins.back().as_object(), ledger.may_send(workload, each.party, now));
+    const Result<void> may_send = ledger.may_send(workload, each.party, now);
+    origins.push_back(json::object{{"origin", each.origin},
+                                   {"to", ledger.plan()->parties[each.party].name},
+                                   {"use", each.use},
+                                   {"open", may_send.has_value()}});
+    if (!may_send) origins.back().as_object()["closed"] = may_send.error().text();
   }
   json::object out{{"hosts", json::value_from(https.hosts)},
                    {"origins", std::move(origins)},
@@ -89,6 +65,36 @@ json::object describe_https(const ledger::Ledger& ledger, const agreement::Workl
   if (is_staff) out["staff"] = true;
   if (!https.staff_paths.empty()) out["staff_paths"] = json::value_from(https.staff_paths);
   return out;
+}
+
+json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now,
+                                const Result<void>& may_release) {
+  json::array destinations, ports;
+  for (const protocol::Policy::Entry& each : endpoints_of(ledger, workload, now, may_release)) {
+    const protocol::EndpointRule& rule = each.rule;
+    json::object out{{"name", rule.name},
+                     {"port", rule.port},
+                     {"limit", rule.limit},
+                     {"limit_bytes", rule.limit_bytes},
+                     {"open", each.closed.empty()}};
+    if (!each.closed.empty()) out["closed"] = each.closed;
+    if (!rule.host.empty()) {
+      out.insert({{"host", rule.host},
+                  {"protocol", to_string(rule.protocol)},
+                  {"party", rule.party},
+                  {"use", workload.find_destination(rule.name)->use}});
+      destinations.push_back(std::move(out));
+      continue;
+    }
+    out.insert({{"to", rule.party}, {"from", json::value_from(rule.from)}, {"proxy_protocol", rule.proxy_protocol}});
+    const agreement::PublishedPort& port = *workload.find_port(rule.name);
+    if (port.https) out["https"] = describe_https(ledger, workload, *port.https, port.is_staff, now);
+    ports.push_back(std::move(out));
+  }
+  return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
+          {"dns", workload.answers_all_names ? "answer-all" : "agreed-only"},
+          {"destinations", std::move(destinations)},
+          {"ports", std::move(ports)}};
 }
 
 json::array describe_proposals(const ledger::Ledger& ledger, const std::string& workload) {
@@ -160,25 +166,48 @@ json::object describe_activity(const ledger::Workloads& state, const agreement::
 
 }  // namespace
 
-json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now,
-                                const Result<void>& may_release) {
-  const agreement::Plan& plan = *ledger.plan();
-  json::array destinations, ports;
+std::vector<protocol::Policy::Entry> endpoints_of(const ledger::Ledger& ledger, const agreement::Workload& workload,
+                                                  UnixMillis now, const Result<void>& may_release) {
+  const auto& parties = ledger.plan()->parties;
+  const auto why_closed = [&may_release](const Result<void>& allowed) {
+    return !may_release ? may_release.error().text() : allowed ? "" : allowed.error().text();
+  };
+  std::vector<protocol::Policy::Entry> out;
+  out.reserve(workload.destinations.size() + workload.ports.size());
   for (const agreement::Destination& each : workload.destinations) {
-    destinations.push_back(describe_destination(plan, each));
-    add_endpoint_state(destinations.back().as_object(),
-                       may_release ? ledger.may_send(workload, each.party, now) : may_release);
+    out.push_back({{each.name,
+                    each.host,
+                    each.port,
+                    each.protocol,
+                    parties[each.party].name,
+                    {},
+                    each.limit.text,
+                    each.limit.bytes},
+                   why_closed(ledger.may_send(workload, each.party, now))});
   }
   for (const agreement::PublishedPort& each : workload.ports) {
-    ports.push_back(describe_port(plan, each));
-    if (each.https)
-      ports.back().as_object()["https"] = describe_https(ledger, workload, *each.https, each.is_staff, now);
-    add_endpoint_state(ports.back().as_object(), may_release ? ledger.may_serve(workload, each, now) : may_release);
+    out.push_back({{.name = each.name,
+                    .port = each.port,
+                    .party = each.party      ? parties[*each.party].name
+                             : each.is_staff ? "staff"
+                                             : "subjects",
+                    .from = each.from,
+                    .limit = each.limit.text,
+                    .limit_bytes = each.limit.bytes,
+                    .proxy_protocol = each.proxy_protocol,
+                    .is_https = each.https.has_value()},
+                   why_closed(ledger.may_serve(workload, each, now))});
+    if (!each.https) continue;
+    const agreement::HttpsTerms& https = *each.https;
+    out.back().browser = {https.hosts,          {},
+                          https.is_report_only, https.is_isolated,
+                          https.app_redirects,  https.staff_paths,
+                          each.is_staff,        https.has_external_links};
+    for (const agreement::BrowserOrigin& origin : https.origins) {
+      if (ledger.may_send(workload, origin.party, now)) out.back().browser.origins.push_back(origin.origin);
+    }
   }
-  return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
-          {"dns", workload.answers_all_names ? "answer-all" : "agreed-only"},
-          {"destinations", std::move(destinations)},
-          {"ports", std::move(ports)}};
+  return out;
 }
 
 Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event) {
@@ -245,13 +274,14 @@ Result<std::string> Workloads::list(const Caller& caller) const {
         const bool is_second_gateway = workload.is_kubernetes && contact && contact->rollout.empty();
         if (instance.stopped_by.empty() && !is_second_gateway && may_receive &&
             reads_manifests(*active->plan, party, workload.name))
-          instances.back().as_object()["prepared"] = contact ? contact->prepared : json::object();
+          instances.back().as_object()["prepared"] = json::value_from(contact.value_or(Contact()).prepared);
       }
       all.push_back(describe_workload(ledger, workload, now, require_log_confirmed(*impl_)));
       all.back().as_object()["instances"] = std::move(instances);
     }
   });
   return json::serialize(json::object{{"workloads", std::move(all)},
+                                      {"protocol", kProtocol},
                                       {"sees_rollout", may_receive && sees_rollout(*active->plan, party)},
                                       {"sees_activity", may_receive && sees_activity(*active->plan, party)}});
 }
@@ -277,7 +307,7 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
     for (const auto& [index, instance] : ledger.workloads().instances()) {
       if (instance.workload != workload || !instance.stopped_by.empty()) continue;
       if (const auto contact = last_contact(index); contact && !contact->containers.empty()) {
-        instances.push_back(json::object{{"instance", index}, {"containers", contact->containers}});
+        instances.push_back(json::object{{"instance", index}, {"containers", json::value_from(contact->containers)}});
       }
     }
     return out;
@@ -299,7 +329,7 @@ std::pair<std::uint32_t, std::string> Workloads::reported_status(const agreement
       if (instance.stopped_by.empty() && !contact->rollout.empty())
         of_deployer = is_current ? contact->rollout : "pending";
       outcomes.insert(is_current ? contact->outcome : "");
-      if (contact->unstartable == to_hex(release->hash.view())) outcomes.insert("failed");
+      if (contact->unstartable == release->hash) outcomes.insert("failed");
     }
     if (workload.is_kubernetes) return {release->version, of_deployer};
     if (outcomes.contains("failed")) return {release->version, "failed"};
@@ -377,11 +407,10 @@ void Workloads::record_refusal(const Caller& caller, const Error& error) {
   impl_->refuse(caller, "workload", {}, error);
 }
 
-void Workloads::note_contact(std::uint64_t instance, Contact contact) {
+void Workloads::note_contact(std::uint64_t instance, protocol::InstanceState state) {
   const auto now = std::chrono::steady_clock::now();
-  contact.at = now;
   const std::lock_guard lock(contact_mutex_);
-  const bool is_new = last_contact_.insert_or_assign(instance, std::move(contact)).second;
+  const bool is_new = last_contact_.insert_or_assign(instance, Contact{std::move(state), now}).second;
   if (is_new) std::erase_if(last_contact_, [now](const auto& each) { return each.second.at + kContactLasts < now; });
 }
 

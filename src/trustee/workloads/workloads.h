@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/gateway.h"
 #include "trustee/loops/task.h"
 #include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
@@ -23,7 +24,8 @@ namespace holdfast::trustee {
 class Snapshots;
 class StaffPasses;
 
-/// The server's side of confined workloads. Requests and responses are JSON, as docs/openapi.yaml describes them.
+/// The server's side of confined workloads. Requests and responses are JSON. docs/openapi.yaml describes those of
+/// parties, and src/protocol those of gateways.
 class Workloads {
  public:
   explicit Workloads(Trustee::Impl& impl);
@@ -37,19 +39,6 @@ class Workloads {
   struct InstanceId {
     std::string workload;
     std::uint64_t index = 0;
-  };
-
-  /// The query of a request for the policy.
-  struct PolicyRequest {
-    std::string machine, seen;
-    std::string containers;         ///< NAME:STATE:RESTARTS, separated by commas
-    bool wants_grace = false;       ///< The gateway can prepare a newer release while its ports stay open.
-    std::string rollout{};          ///< the status word of a cluster's deployer
-    std::optional<Hash> serving{};  ///< the release whose containers run
-    std::string prepared{};         ///< HASH:IMAGES:SECRETS, separated by commas
-    std::string outcome{};          ///< of the instance's release under runc
-    std::string unstartable{};      ///< the hash of a newer release whose containers cannot be created
-    std::string staff_ports{};      ///< NAME:NUMBER at which each staff port listens, separated by commas
   };
 
   /// The workloads of the agreement in force, which is public.
@@ -89,7 +78,7 @@ class Workloads {
   /// Returns the index of the new instance.
   Task<std::uint64_t> start(Caller caller, std::string workload, std::string request);
   /// What the instance may do now. If that is still the policy tagged `seen`, waits up to a second for a change.
-  Task<std::string> policy(Caller caller, InstanceId id, PolicyRequest request);
+  Task<std::string> policy(Caller caller, InstanceId id, protocol::InstanceState state);
   /// Logs a connection or a further reservation. Grants fewer bytes than wanted if the limit has fewer left.
   Task<std::string> reserve(Caller caller, InstanceId id, bool connects, std::string request);
   /// Records that a workload called a route that it may not use.
@@ -98,20 +87,16 @@ class Workloads {
   Task<void> report(Caller caller, InstanceId id, std::string request);
 
  private:
-  struct Contact {
+  struct Contact : protocol::InstanceState {
     std::chrono::steady_clock::time_point at;
-    boost::json::array containers;
-    std::string rollout;
-    boost::json::object prepared{};  ///< {images, secrets} by a release's hash
-    std::string outcome{}, unstartable{}, staff_ports{};
   };
   struct PendingRead {
     std::string workload, machine;
-    boost::json::object request;
+    protocol::OutputRequest request;
     bool is_sent = false;  ///< under contact_mutex_
     std::string result;    ///< under contact_mutex_; empty until the gateway has responded
   };
-  void note_contact(std::uint64_t instance, Contact contact);
+  void note_contact(std::uint64_t instance, protocol::InstanceState state);
   /// The status of the release in force, as its gateways report it now.
   std::pair<std::uint32_t, std::string> reported_status(const agreement::Workload& workload) const;
   /// Fixes a failure at once, because its gateway may exit before anybody asks.
@@ -120,14 +105,14 @@ class Workloads {
   Result<std::string> fixed_status(const std::string& workload, std::uint32_t version, std::string reported);
   /// What the instance's gateway reported last; nothing if it is out of contact.
   std::optional<Contact> last_contact(std::uint64_t instance) const;
-  Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, boost::json::object request);
+  Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, const boost::json::object& request);
   /// The requests for this machine that no policy has carried yet.
-  boost::json::array take_reads(const std::string& workload, const std::string& machine);
+  std::vector<protocol::OutputRequest> take_reads(const std::string& workload, const std::string& machine);
   /// Where the oldest gateway that serves this staff port has published it; 0 if none does.
   std::uint16_t published_number(const ledger::Ledger& ledger, const std::string& workload,
                                  const std::string& port) const;
   /// Gives each staff port of a policy the links and sessions of the open tickets.
-  void add_staff_passes(const ledger::Ledger& ledger, const std::string& workload, boost::json::object& policy,
+  void add_staff_passes(const ledger::Ledger& ledger, const std::string& workload, protocol::Policy& policy,
                         UnixMillis now) const;
 
   Trustee::Impl* impl_;

@@ -15,7 +15,7 @@ struct Rotation {
   std::uint64_t keys = 0;  ///< wrapped by `to`
 };
 
-/// Maintains the stored keys: scrubbing, migration and root key rotation.
+/// Maintains the stored keys: scrubbing and root key rotation.
 class KeyMaintenance {
  public:
   explicit KeyMaintenance(Vault::Impl& impl) : impl_(&impl) {}
@@ -24,14 +24,6 @@ class KeyMaintenance {
   /// was erased since. Otherwise the cost follows the number of subjects.
   Result<void> scrub_keys(const std::function<bool()>& stop);
 
-  // ---- stores of earlier releases
-  /// Moves the subjects' keys into the key tree until `stop` returns true; a later call continues. Until it has
-  /// finished, an erasure costs as much as the store is large.
-  Result<void> migrate_keys(const std::function<bool()>& stop);
-  /// An estimate of its progress, or nothing if there is nothing to move.
-  std::optional<unsigned> key_migration_percent() const;
-
-  // ---- rotation
   /// Makes a new root key (unless an earlier rotation was interrupted: then that one goes on), wraps every data key
   /// anew, and drops the old root key when nothing is left under it. Records are not touched; readers and writers go
   /// on. One at a time; others wait. The old root key is retired, so that earlier backups still open.

@@ -242,11 +242,13 @@ class KeyMigration : public VaultTest {
     for (const auto& applied : store->apply(changes)) ASSERT_TRUE(applied);
     ASSERT_TRUE(store->remove(storage::Shelf::key_tree, *store->list(storage::Shelf::key_tree, std::nullopt, 100'000)));
     ASSERT_TRUE(store->remove(storage::Shelf::keys, kTreeRootLockers));
-    restart();
+    vault.reset();
   }
-  Result<void> migrate(int steps = 100) {
-    return vault->keys().migrate_keys([&] { return steps-- <= 0; });
+  Result<void> migrate() {
+    HF_CHECK(Vault::create(*store, *roots, clock, [this](unsigned percent) { progress.push_back(percent); }));
+    return {};
   }
+  std::vector<unsigned> progress;
   void erase(int n) {
     const auto erasure = vault->lifecycle().begin_erasure(*vault->open(name(n)));
     ASSERT_TRUE(erasure && vault->lifecycle().finish_erasures({&*erasure, 1}));
@@ -263,47 +265,29 @@ class KeyMigration : public VaultTest {
   }
 };
 
-TEST_F(KeyMigration, ServesErasesAndRotatesHalfWay) {
-  EXPECT_EQ(vault->keys().key_migration_percent(), 0u);
+TEST_F(KeyMigration, EndsBeforeTheVaultOpens) {
   EXPECT_TRUE(Vault::holdings(*store)->subject_keys);
-  erase(0);
-  ASSERT_TRUE(migrate(1));
-  EXPECT_GT(vault->keys().key_migration_percent(), 30u);
-  for (int n = 1; n < 10; ++n) erase(n);
-  ASSERT_TRUE(put("new", record_of({{1, "new"}})));
-  EXPECT_EQ(vault->keys().rotate_root_key()->keys, kSubjects - 10 + 2);
-  expect_all_from(10);
+  EXPECT_TRUE(Vault::check_keys(*store, *roots));
+  EXPECT_TRUE(store->list(storage::Shelf::key_tree, std::nullopt, 1)->empty()) << "a check migrates nothing";
   ASSERT_TRUE(migrate());
-  expect_all_from(10);
-  EXPECT_EQ(vault->keys().key_migration_percent(), std::nullopt);
-  EXPECT_TRUE(read("new"));
+  EXPECT_TRUE(progress.size() > 2 && std::ranges::is_sorted(progress) && progress.back() == 100);
   EXPECT_LE(store->list(storage::Shelf::keys, std::nullopt, 10)->size(), 2u) << "the vault's own key and the root";
+  expect_all_from(0);
+  for (int n = 0; n < 10; ++n) erase(n);
+  EXPECT_EQ(vault->keys().rotate_root_key()->keys, kSubjects - 10 + 1);
+  expect_all_from(10);
 }
 
 TEST_F(KeyMigration, ContinuesAfterACrashAtAnyWrite) {
   std::mt19937_64 random(printed_seed());
-  while (vault->keys().key_migration_percent()) {
+  for (bool is_done = false; !is_done;) {
     const Mode mode = random() % 2 == 0 ? Mode::before : Mode::after;
     faults.fail_write(1 + random() % 5, mode, 1000);
-    static_cast<void>(migrate());
+    is_done = migrate().has_value();
     faults.fail_write(1, mode, 0);
     if (random() % 2 == 0) faults.crash();
-    expect_all_from(0);
   }
-}
-
-TEST_F(KeyMigration, RunsBesideErasuresRotationsAndDeposits) {
-  {
-    const std::jthread migration([&] { EXPECT_TRUE(migrate()); });
-    const std::jthread rotation([&] { EXPECT_TRUE(vault->keys().rotate_root_key()); });
-    const std::jthread deposits([&] {
-      for (int n = 100; n < kSubjects; ++n) EXPECT_TRUE(put(name(n), record_of({{1, "again"}})));
-    });
-    for (int n = 0; n < 20; ++n) erase(n);
-  }
-  ASSERT_TRUE(migrate());
-  EXPECT_EQ(roots->ids().size(), 1u);
-  expect_all_from(20);
+  expect_all_from(0);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/yaml.h"
+#include "base/address.h"
 #include "base/errors.h"
 #include "base/file.h"
 #include "base/near.h"
@@ -234,13 +235,6 @@ void read_enrolment(Reader& reader, const Node& node, EnrolmentConfig& enrolment
               {"trustee-key", false, [&](const Node& n) { reader.path(n, enrolment.trustee_key); }}});
 }
 
-/// Is it an address that only this machine reaches?
-bool is_own(const std::string& host) {
-  in_addr number{};
-  const bool v4 = ::inet_pton(AF_INET, host.c_str(), &number) == 1 && ntohl(number.s_addr) >> 24 == IN_LOOPBACKNET;
-  return v4 || host == "localhost" || host == "::1";
-}
-
 /// "https://console.example", or http:// on this machine; nothing behind the host and its port.
 void read_url(Reader& reader, const Node& node, std::string& out) {
   reader.text(node, out);
@@ -249,7 +243,7 @@ void read_url(Reader& reader, const Node& node, std::string& out) {
   const auto url = boost::urls::parse_uri({out.data(), out.size()});
   const bool whole = url && !url->has_userinfo() && !url->has_query() && !url->has_fragment() && url->path() == "/" &&
                      !url->host().empty();
-  if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_own(url->host_address())))) return;
+  if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_loopback(url->host_address())))) return;
   reader.note("config.value", node.at,
               "expected https:// and a host, as in https://console.example; sign-in credentials must not cross a "
               "network unencrypted");
@@ -259,7 +253,7 @@ void read_issuer(Reader& reader, const Node& node, std::string& out) {
   reader.text(node, out);
   const auto url = boost::urls::parse_uri({out.data(), out.size()});
   const bool whole = url && !url->has_userinfo() && !url->has_query() && !url->has_fragment() && !url->host().empty();
-  if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_own(url->host_address())))) return;
+  if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_loopback(url->host_address())))) return;
   reader.note("config.value", node.at,
               "expected the issuer's URL exactly as the issuer states it, as in https://login.example; https is "
               "required unless the issuer is on this machine");
@@ -357,7 +351,7 @@ void read_console(Reader& reader, const Node& node, ConsoleConfig& console) {
               {"tls", false, tls},
               {"mail", false, [&](const Node& n) { read_mail(reader, n, console.mail.emplace()); }},
               {"sign-in", false, [&](const Node& n) { read_sign_in(reader, n, console.sign_in.emplace()); }}});
-  if (reader.error() || console.tls || is_own(console.listen.host)) return;
+  if (reader.error() || console.tls || is_loopback(console.listen.host)) return;
   reader.note("config.value", node.find("listen")->value.at,
               "without 'tls', sign-in uses plain HTTP, which is allowed only on this machine; listen on 127.0.0.1 "
               "behind a local proxy that terminates TLS, or give a certificate and its key");

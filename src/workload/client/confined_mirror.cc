@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/address.h"
 #include "base/file.h"
 #include "base/plain.h"
-#include "fetch/proxy.h"
 #include "importer/mysql/url.h"
 #include "importer/postgres/url.h"
 #include "mirror/source/mapping.h"
@@ -63,7 +63,7 @@ class MirrorBuilder {
     out_.user = terms_.user;
     if (terms_.memory_bytes != 0) out_.memory_bytes = terms_.memory_bytes;
     out_.network.is_bridged = sealed::has_bridge(spec_);
-    out_.files[kConfinedMappingPath].data = terms_.text;
+    out_.files[sealed::kMirrorMappingPath].data = terms_.text;
     out_.volumes[kMirrorState] = kMirrorName;
     check_names();
     HF_CHECK(connect_database());
@@ -125,7 +125,7 @@ class MirrorBuilder {
   /// Null for a host outside. On a shared loopback, it is the only one of `likely`.
   Container* container_at(const std::string& where, const std::string& host, const std::vector<std::string>& likely) {
     std::string name = sealed::dns_name(host);
-    if (fetch::is_loopback_host(name)) {
+    if (is_loopback(name)) {
       if (out_.network.is_bridged)
         refuse(where, fmt::format("{} would be the mirror's own container; write the other container's name", host));
       if (likely.size() != 1) return nullptr;
@@ -176,7 +176,7 @@ class MirrorBuilder {
     const std::string host = source_["host"];
     const bool is_socket = host.empty() || host.starts_with('/');
     if (!is_socket) database_ = container_at("source", host, postgres_containers(spec_));
-    if (is_socket || (!database_ && fetch::is_loopback_host(host)))
+    if (is_socket || (!database_ && is_loopback(host)))
       refuse("source", "expected PostgreSQL's container as the host, as in postgres://db/shop");
     for (const char* keyword : {"sslrootcert", "sslcert", "sslkey"}) {
       if (source_[keyword] != "system") add_private_file(keyword, source_[keyword]);
@@ -215,7 +215,7 @@ class MirrorBuilder {
     if (url.password || !url.password_file.empty()) refuse("source", kPublicPassword);
     const bool is_socket = url.host.empty() || !url.socket.empty() || (url.host == "localhost" && url.port == 0);
     if (!is_socket) database_ = container_at("source", url.host, server_containers(spec_, Database::Engine::mysql));
-    if (is_socket || (!database_ && fetch::is_loopback_host(url.host)))
+    if (is_socket || (!database_ && is_loopback(url.host)))
       refuse("source", "expected the server's container as the host, as in mysql://db/shop");
     for (const std::string& path : {url.ca_file, url.certificate_file, url.key_file}) add_private_file("source", path);
     // libmariadb takes the name of the process's user, and this variable if /etc/passwd has none.
@@ -375,7 +375,7 @@ class MirrorBuilder {
   const mirror::Mapping& mapping_;
   WorkloadFile& file_;
   sealed::WorkloadSpec& spec_;
-  Container out_{kMirrorName, Hash{}};
+  Container out_{kMirrorName, sealed::kOwnImage};
   std::map<std::string, std::string> source_;  ///< by libpq's keywords
   Container* database_ = nullptr;
   const Container* app_ = nullptr;    ///< `erase` calls it.

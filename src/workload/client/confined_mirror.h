@@ -1,14 +1,11 @@
-// What `mirror: FILE` in a workload file stands for (docs/move-in/confined-mirror.md). A statement has the resulting
-// container and commands, so an upgrade of Holdfast never changes what the parties have signed.
+// What `mirror: FILE` in a workload file stands for (docs/move-in/confined-mirror.md). A statement has the mapping
+// and what the mirror may reach. The program is the trustee's (own_image.h).
 #pragma once
 
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
 
 namespace holdfast::workload {
-
-/// The mirror's commands find the mapping and the state here without options.
-inline constexpr const char* kConfinedMappingPath = "/holdfast/mirror.yaml";
 
 struct MirrorTerms {
   std::string path, text;  ///< of the mapping
@@ -21,7 +18,7 @@ struct MirrorTerms {
 /// True if a URL with this host leads to the container.
 bool answers_to(const sealed::ContainerSpec& container, const std::string& host);
 
-/// Adds the mirror's container and volume, but not its image, and turns on logical decoding in PostgreSQL's container.
+/// Adds the mirror's container and volume, and turns on logical decoding in PostgreSQL's container.
 /// Errors: invalid "mirror.mapping", with everything that cannot work inside; those of `image_of`.
 Result<void> add_confined_mirror(const MirrorTerms& terms, WorkloadFile& file);
 

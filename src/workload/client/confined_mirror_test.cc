@@ -21,7 +21,8 @@ class ConfinedMirror : public ::testing::Test {
     given.spec.containers[2].environment = {{"MINIO_ROOT_USER", "s3"}, {"MINIO_ROOT_PASSWORD", "${S3}"}};
     given.spec.containers[2].templates.insert("environment.MINIO_ROOT_PASSWORD");
     given.spec.volumes.push_back({"app", sealed::VolumeSpec::Method::files});
-    given.spec.volumes.push_back(with_postgres_commands({"db", {}, "db"}));
+    given.spec.volumes.push_back(
+        sealed::VolumeSpec{"db", {}, "db"}.as_database(sealed::VolumeSpec::Engine::postgresql));
   }
 
   /// Returns the error's text.

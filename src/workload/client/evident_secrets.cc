@@ -153,7 +153,7 @@ FoundValues secrets_in_text(std::string_view text) {
 
 /// A mapping has lines such as "password: t.password", so only its URLs are searched.
 FoundValues secrets_in_file(const std::string& path, const std::string& content) {
-  if (path != kConfinedMappingPath) return secrets_in_text(content);
+  if (path != sealed::kMirrorMappingPath) return secrets_in_text(content);
   FoundValues out;
   std::istringstream words(content);
   for (std::string word; words >> word;) {

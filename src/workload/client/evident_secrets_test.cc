@@ -48,7 +48,7 @@ TEST(EvidentSecrets, InCommandsAndConfiguration) {
         "psql postgres://app:${db-password:url}@db", "<password></password>", "'password' => getenv('A')"})
     EXPECT_FALSE(is_found_in_script(text)) << text;
   sealed::WorkloadSpec spec;
-  spec.volumes.push_back(with_postgres_commands({"database"}));
+  spec.volumes.push_back(sealed::VolumeSpec{"database"}.as_database(sealed::VolumeSpec::Engine::postgresql));
   EXPECT_TRUE(find_evident_secrets(spec).empty());
 }
 

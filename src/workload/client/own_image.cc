@@ -3,7 +3,6 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <link.h>
 #include <sys/auxv.h>
 #include <sys/stat.h>
@@ -18,8 +17,6 @@
 #include "base/hash.h"
 #include "importer/mysql/plugins.h"
 #include "sealed/provenance/workload_spec.h"
-#include "workload/client/compose/compose_images.h"
-#include "workload/image/store.h"
 
 namespace holdfast::workload {
 namespace {
@@ -137,22 +134,16 @@ Result<void> write_own_layout(const std::string& layout) {
   return {};
 }
 
-Result<void> warn_about_other_version(const std::string& layout, const std::function<void(std::string_view)>& warn) {
-  HF_TRY(const auto pinned, ImageArchive::open(layout, "", 0));
-  HF_TRY(const Image* const image, pinned.choose(std::nullopt));
-  if (image->config_json.find(fmt::format(R"("{}":"{}")", kOwnVersionLabel, HOLDFAST_VERSION)) == std::string::npos)
-    warn(fmt::format("the mirror is pinned to another version of Holdfast than {}; to update it, delete {}",
-                     HOLDFAST_VERSION, layout));
-  return {};
+Hash stamp_own_files() {
+  Sha256 out;
+  for (const auto& [path, sources] : list_own_files()) {
+    for (const std::string& source : sources) out.add(source + size_and_time(source));
+  }
+  return out.finish();
 }
 
 }  // namespace
 
-Result<void> export_own_image(const std::string& layout, bool replaces,
-                              const std::function<void(std::string_view)>& warn) {
-  std::error_code absent;
-  if (!replaces && std::filesystem::is_directory(layout, absent)) return warn_about_other_version(layout, warn);
-  return pin_image(layout, write_own_layout);
-}
+OwnImage own_image() { return {stamp_own_files, write_own_layout}; }
 
 }  // namespace holdfast::workload

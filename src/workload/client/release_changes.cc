@@ -70,7 +70,11 @@ boost::json::object objects_of_spec(const sealed::WorkloadSpec& spec) {
     }
     out["container/" + json_string(each, "name")] = each;
   }
-  for (const boost::json::value& each : sealed::volumes_to_json(spec.volumes))
+  std::vector<sealed::VolumeSpec> volumes = spec.volumes;
+  for (sealed::VolumeSpec& each : volumes) {
+    if (each.engine != sealed::VolumeSpec::Engine::none) each = each.as_database(each.engine);
+  }
+  for (const boost::json::value& each : sealed::volumes_to_json(volumes))
     out["volume/" + json_string(each, "name")] = each;
   return out;
 }

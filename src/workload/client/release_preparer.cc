@@ -1,7 +1,5 @@
 #include "workload/client/release_preparer.h"
 
-#include <fmt/format.h>
-
 #include <boost/json.hpp>
 #include <filesystem>
 
@@ -50,12 +48,7 @@ Result<sealed::WorkloadSpec> ReleasePreparer::spec_of(const boost::json::value& 
   return specs_[hash] = statement.workload.value_or(sealed::WorkloadSpec{});
 }
 
-void ReleasePreparer::publish() {
-  std::vector<std::string> items;
-  items.reserve(prepared_.size());
-  for (const auto& [hash, each] : prepared_) items.push_back(fmt::format("{}:{}:{}", hash, each.images, each.secrets));
-  control_.set_prepared(fmt::format("{}", fmt::join(items, ",")));
-}
+void ReleasePreparer::publish() { control_.set_prepared({prepared_.begin(), prepared_.end()}); }
 
 Result<void> ReleasePreparer::step() {
   const auto all = control_.list_workloads();
@@ -102,7 +95,8 @@ Result<void> ReleasePreparer::check_cluster(const std::string& hash, const seale
   Preparation& out = prepared_[hash];
   if (steady_now() < out.check_at) return {};
   HF_TRY(const std::string document, control_.fetch_manifests(hash + "?proposed=true"));
-  HF_TRY(const auto release, ClusterRelease::parse(document, spec));
+  HF_TRY(auto release, ClusterRelease::parse(document, spec));
+  std::erase_if(release.images, [](const auto& each) { return each.second == sealed::kOwnImage; });
   out.secrets = presence_word(read_trustee_secrets(release, launch_.cluster->secrets_folder).has_value());
   if (out.images != "present")
     out.images = presence_word(Registry(launch_.cluster->registry).require(release.images).has_value());
@@ -117,7 +111,7 @@ Result<void> ReleasePreparer::delete_unused(const boost::json::value& all) {
     if (!images_.is_on_machine(json_text(listed, "workload"))) continue;
     for (const boost::json::value& release : release_and_proposals(listed)) {
       HF_TRY(const sealed::WorkloadSpec spec, spec_of(release));
-      for (const sealed::ContainerSpec& each : spec.containers) needed.insert(each.image);
+      if (!spec.cluster) std::ranges::copy(spec.images(), std::inserter(needed, needed.end()));
     }
   }
   if (std::exchange(needed_, needed) == needed && steady_now() < delete_at_) return {};

@@ -24,8 +24,7 @@ class ReleasePreparer {
   void publish();
   Result<void> delete_unused(const boost::json::value& all);
 
-  struct Preparation {
-    std::string_view images = "unknown", secrets = "unknown";
+  struct Preparation : protocol::Preparation {
     Moment check_at{};  ///< for a cluster
   };
   const Launch& launch_;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <strings.h>
 
-#include "fetch/proxy.h"
+#include "base/address.h"
 #include "importer/mysql/statement.h"
 #include "importer/sql/connection.h"
 #include "mirror/erasure/erase_hook.h"
@@ -19,7 +19,7 @@ std::string source_container(const sealed::WorkloadSpec& spec, const importer::s
   const std::string& host = source.host;
   const std::vector<std::string> servers =
       server_containers(spec, source.engine == importer::sql::Engine::mysql ? Engine::mysql : Engine::postgres);
-  if (fetch::is_loopback_host(host)) return servers.size() == 1 ? servers.front() : "";
+  if (is_loopback(host)) return servers.size() == 1 ? servers.front() : "";
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (answers_to(each, host)) return each.name;
   }
@@ -44,9 +44,9 @@ std::string reading_statement(const mirror::CollectionMapping& mapped) {
 
 std::optional<ReleasedMapping> find_released_mapping(const sealed::WorkloadSpec& spec) {
   for (const sealed::ContainerSpec& each : spec.containers) {
-    const auto file = each.files.find(kConfinedMappingPath);
+    const auto file = each.files.find(sealed::kMirrorMappingPath);
     if (file == each.files.end()) continue;
-    Result<mirror::Mapping> mapping = mirror::parse_mapping_without_zone(file->second.data, kConfinedMappingPath);
+    Result<mirror::Mapping> mapping = mirror::parse_mapping_without_zone(file->second.data, sealed::kMirrorMappingPath);
     if (!mapping) continue;
     const auto source = importer::sql::parse_address(mapping->source).value_or(importer::sql::Address());
     std::map<std::string, std::string> environment = each.environment;

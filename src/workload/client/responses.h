@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <string>
 
+#include "protocol/message.h"
 #include "workdir/client.h"
 
 namespace holdfast::workload {
@@ -12,6 +13,13 @@ inline fetch::Headers json_body_headers() { return {{"Content-Type", "applicatio
 
 /// Errors: corrupt "cli.answer".
 Result<boost::json::value> parse_response(const Result<fetch::Response>& response);
+/// Errors: the server's; those of protocol::decode.
+template <class Message>
+Result<Message> decode_response(const Result<fetch::Response>& response) {
+  HF_CHECK(response);
+  if (!response->ok()) return tl::unexpected<Error>(error_of(*response));
+  return protocol::decode<Message>(response->body);
+}
 /// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
 Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
 

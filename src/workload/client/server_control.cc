@@ -6,6 +6,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "base/protocol.h"
 #include "workload/gateway/server_link.h"
 
 namespace holdfast::workload {
@@ -14,91 +15,13 @@ namespace {
 /// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
 constexpr std::chrono::seconds kControlTimeout{10}, kControlConnectTimeout{2};
 
-template <class Texts>
-Texts parse_texts(const boost::json::value& object, std::string_view name) {
-  Texts out;
-  for (const boost::json::value& each : json_items(object, name)) {
-    if (each.is_string()) out.insert(out.end(), std::string(each.get_string()));
-  }
-  return out;
-}
-
-/// The server hides a port's state from earlier gateways, one level deeper for each group of terms that they lack.
-const boost::json::value& innermost_state(const boost::json::value& endpoint) {
-  const boost::json::value* out = &endpoint;
-  for (const char* inner : {"https", "state", "staff"}) {
-    if (!json_member(*out, inner).is_object()) break;
-    out = &json_member(*out, inner);
-  }
-  return *out;
-}
-
-Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
-  using Protocol = agreement::Destination::Protocol;
-  Policy::Entry out;
-  EndpointRule& rule = out.rule;
-  rule.name = json_text(endpoint, "name");
-  rule.host = json_text(endpoint, "host");
-  rule.port = static_cast<std::uint16_t>(json_number(endpoint, "port"));
-  rule.party = json_text(endpoint, rule.host.empty() ? "to" : "party");
-  rule.limit = json_text(endpoint, "limit");
-  rule.limit_bytes = json_number(endpoint, "limit_bytes");
-  rule.proxy_protocol = json_member(endpoint, "proxy_protocol") == true;
-  for (const boost::json::value& range : json_items(endpoint, "from")) {
-    rule.from.emplace_back(range.is_string() ? std::string_view(range.get_string()) : "");
-  }
-  const std::string protocol = json_text(endpoint, "protocol");
-  rule.protocol = protocol == "tls" ? Protocol::tls : protocol == "smtp" ? Protocol::smtp : Protocol::tcp;
-  if (!rule.host.empty() && protocol != to_string(rule.protocol))
-    out.closed = "this gateway does not know its protocol";
-  const boost::json::value& https = json_member(endpoint, "https");
-  rule.is_https = https.is_object();
-  if (rule.is_https) out.browser = parse_browser_policy(https);
-  const boost::json::value& state = innermost_state(endpoint);
-  out.staff = {parse_texts<std::set<std::string>>(endpoint, "links"),
-               parse_texts<std::set<std::string>>(endpoint, "sessions")};
-  if (json_member(state, "open") != true) out.closed = json_text(state, "closed") + ".";
-  return out;
-}
-
-OutputRequest parse_read(const boost::json::value& read) {
-  OutputRequest out{json_text(read, "id"), json_text(read, "pod"), json_text(read, "container"),
-                    json_number(read, "lines"), json_member(read, "previous") == true};
-  if (const boost::json::value& canary = json_member(read, "canary"); canary.is_object()) {
-    out.canary = {json_text(canary, "address"), json_text(canary, "token"),
-                  static_cast<std::uint16_t>(json_number(canary, "port"))};
-  }
-  return out;
-}
-
-SnapshotDemand parse_snapshot_demand(std::string_view word) {
-  using enum SnapshotDemand;
-  if (word == "final" || word == "frozen") return word == "final" ? final : frozen;
-  if (word == "due" || word == "none") return word == "due" ? due : none;
-  return word == "test" ? test : off;
-}
-
-Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& response) {
-  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
-  return parse_response(response);
+template <class Message>
+Result<Message> decode_posted(Result<ServerLink::Response> posted) {
+  HF_CHECK(posted);
+  return decode_response<Message>(fetch::Response{posted->status, {}, std::move(posted->body)});
 }
 
 }  // namespace
-
-agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https) {
-  agreement::BrowserPolicy out;
-  out.hosts = parse_texts<std::vector<std::string>>(https, "hosts");
-  for (const boost::json::value& each : json_items(https, "origins")) {
-    if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
-  }
-  out.app_redirects = parse_texts<std::vector<std::string>>(https, "app_redirects");
-  out.staff_paths = parse_texts<std::vector<std::string>>(https, "staff_paths");
-  out.is_staff = json_member(https, "staff") == true;
-  out.has_external_links = json_member(https, "external_links") == true;
-  out.is_isolated = json_member(https, "isolated") == true;
-  out.is_report_only = json_member(https, "report_only") == true;
-  return out;
-}
 
 ServerControl::ServerControl(Settings settings)
     : settings_(std::move(settings)),
@@ -107,31 +30,28 @@ ServerControl::ServerControl(Settings settings)
   settings_.http.connect_timeout = kControlConnectTimeout;
 }
 
-Result<fetch::Response> ServerControl::exchange(const char* method, const std::string& path,
-                                                const boost::json::object& body) {
+Result<fetch::Response> ServerControl::exchange(const char* method, const std::string& path, std::string body) {
   std::unique_lock lock(mutex_);
   if (idle_.empty()) idle_.emplace_back(settings_.http);
   fetch::HttpClient client = std::move(idle_.back());
   idle_.pop_back();
   lock.unlock();
-  fetch::Request request{method, settings_.server + path, {}, {}};
-  if (!body.empty()) {
-    request.headers.push_back(json_body_headers().front());
-    request.body = boost::json::serialize(body);
-  }
-  Result<fetch::Response> response = client.send(request);
+  const fetch::Headers headers = body.empty() ? fetch::Headers() : json_body_headers();
+  Result<fetch::Response> response = client.send({method, settings_.server + path, headers, std::move(body)});
   lock.lock();
   idle_.push_back(std::move(client));
+  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
   return response;
 }
 
-Result<boost::json::value> ServerControl::send(const char* method, const std::string& path,
-                                               const boost::json::object& body) {
-  return parse_body_or_problem(exchange(method, path, body));
+Result<boost::json::value> ServerControl::list_workloads() {
+  HF_TRY(boost::json::value out, parse_response(exchange("GET", "/v1/workloads")));
+  HF_CHECK(check_protocol(json_number(out, "protocol"), kProtocol, "gateway"));
+  return out;
 }
 
-Result<void> ServerControl::check_runs_on(const boost::json::value& described) const {
-  if ((json_string(described, "runs_on") == "kubernetes") == settings_.is_cluster) return {};
+Result<void> ServerControl::check_runs_on(bool is_cluster) const {
+  if (is_cluster == settings_.is_cluster) return {};
   return fail(Code::refused, "workload.runtime", settings_.workload,
               settings_.is_cluster
                   ? "the agreement lacks 'runs-on: kubernetes' for this workload, so run it without --kubeconfig"
@@ -140,16 +60,15 @@ Result<void> ServerControl::check_runs_on(const boost::json::value& described) c
 
 Result<std::string> ServerControl::fetch_manifests(const std::string& hash) {
   HF_TRY(fetch::Response response,
-         exchange("GET", fmt::format("/v1/workloads/{}/manifests/{}", settings_.workload, hash), {}));
-  if (!response.ok()) return tl::unexpected<Error>(error_of(response));
+         exchange("GET", fmt::format("/v1/workloads/{}/manifests/{}", settings_.workload, hash)));
   return std::move(response.body);
 }
 
 Result<void> ServerControl::deliver(const std::string& read, const Result<std::string>& output) {
   std::string text = output ? *output : output.error().what;
   if (text.size() > kOutputBytesMax) text.replace(0, text.size() - kOutputBytesMax, "[only the last 1 MiB follows]\n");
-  HF_CHECK(send("PUT", fmt::format("/v1/workloads/{}/output/{}", settings_.workload, read),
-                {{"output", to_plain(text, "\n\t")}, {"failed", !output}}));
+  HF_CHECK(exchange("PUT", fmt::format("/v1/workloads/{}/output/{}", settings_.workload, read),
+                    protocol::encode(protocol::OutputDelivery{to_plain(text, "\n\t"), !output})));
   return {};
 }
 
@@ -160,7 +79,7 @@ std::string ServerControl::instance_path() const {
 Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::value& listed) {
   HF_TRY(const auto all, list_workloads());
   HF_TRY(listed, find_listed_workload(all, settings_.workload));
-  HF_CHECK(check_runs_on(listed));
+  HF_CHECK(check_runs_on(json_string(listed, "runs_on") == "kubernetes"));
   const boost::json::value& release = json_member(listed, "release");
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
@@ -172,8 +91,8 @@ Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::valu
 }
 
 Result<sealed::ModuleStatement> ServerControl::fetch_statement_of(const boost::json::value& release) {
-  HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
-  HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
+  HF_TRY(const fetch::Response document, exchange("GET", "/log/statement/" + json_text(release, "statement")));
+  HF_TRY(const auto envelope, sealed::Envelope::parse(document.body));
   HF_TRY(sealed::ModuleStatement out, sealed::parse_statement(envelope.payload));
   if (out.workload && out.workload->settings) {
     HF_TRY(const std::string settings, fetch_manifests(json_text(release, "hash")));
@@ -195,21 +114,17 @@ Result<void> ServerControl::start_early() {
 }
 
 Result<void> ServerControl::log_start(const sealed::ModuleStatement& release) {
-  boost::json::array images;
-  for (const Hash& image : release.workload.value_or(sealed::WorkloadSpec{}).images()) {
-    images.emplace_back(sealed::image_digest_text(image));
-  }
-  HF_TRY(const auto response, send("POST", "/v1/workloads/" + settings_.workload + "/instances",
-                                   {{"version", release.version},
-                                    {"hash", to_hex(release.module.view())},
-                                    {"images", std::move(images)},
-                                    {"machine", settings_.machine}}));
-  instance_ = json_number(response, "receipt");
+  const sealed::WorkloadSpec spec = release.workload.value_or(sealed::WorkloadSpec{});
+  protocol::InstanceStart start{release.version, release.module, spec.signed_images(), settings_.machine};
+  if (spec.has_mirror()) start.mirror = settings_.program;
+  const std::string path = "/v1/workloads/" + settings_.workload + "/instances";
+  HF_TRY(const auto logged, decode_response<protocol::Logged>(exchange("POST", path, protocol::encode(start))));
+  instance_ = logged.receipt;
   return {};
 }
 
 Result<void> ServerControl::check_command_logged(std::uint64_t entry, const Hash& digest) {
-  const auto logged = send("GET", fmt::format("/v1/entries/{}", entry));
+  const auto logged = parse_response(exchange("GET", fmt::format("/v1/entries/{}", entry)));
   if (logged && json_text(*logged, "kind") == "workload.accessed" && json_text(*logged, "operation") == "exec" &&
       json_text(*logged, "workload") == settings_.workload && json_text(*logged, "machine") == settings_.machine &&
       json_text(*logged, "digest") == to_base64url(digest.view())) {
@@ -220,7 +135,7 @@ Result<void> ServerControl::check_command_logged(std::uint64_t entry, const Hash
                   (logged ? "check --dir or --server" : logged.error().text()));
 }
 
-void ServerControl::set_prepared(std::string prepared) {
+void ServerControl::set_prepared(std::map<std::string, protocol::Preparation> prepared) {
   const std::lock_guard lock(mutex_);
   prepared_ = std::move(prepared);
 }
@@ -230,44 +145,14 @@ bool ServerControl::is_serving(const std::string& hash) {
   return !serving_.empty() && serving_ == hash;
 }
 
-std::string ServerControl::release_parameters(const InstanceState& state) {
-  const std::string serving = to_hex(state.serving.view());
-  std::string out = "&serving=" + serving;
-  if (!state.outcome.empty()) out.append("&outcome=").append(state.outcome);
-  if (state.unstartable) out += "&unstartable=" + to_hex(state.unstartable->view());
-  const std::lock_guard lock(mutex_);
-  serving_ = serving;
-  return prepared_.empty() ? out : out + "&prepared=" + prepared_;
-}
-
-Result<Policy> ServerControl::policy(const std::string& seen, const InstanceState& state) {
-  const std::string path = instance_path() + "?machine=" + settings_.machine + (seen.empty() ? "" : "&seen=" + seen);
-  std::vector<std::string> states;
-  states.reserve(state.containers.size());
-  for (const auto& each : state.containers)
-    states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
-  const std::string with_state = fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
-                                             state.rollout.empty() ? "" : "&rollout=", state.rollout);
-  const std::string with_release = with_state + release_parameters(state);
-  const std::string of_ports = (state.certificates.empty() ? "" : "&certificates=") + state.certificates +
-                               (state.staff_ports.empty() ? "" : "&staff_ports=") + state.staff_ports;
-  auto sent = send("GET", with_release + of_ports);
-  if (!sent && sent.error().slug == "request.query" && !of_ports.empty()) sent = send("GET", with_release);
-  knows_serving_ = sent.has_value();
-  // A server of an earlier release refuses the parameters that it does not know.
-  for (const std::string& shorter : {with_state, path}) {
-    if (!sent && sent.error().slug == "request.query") sent = send("GET", shorter);
-  }
-  HF_TRY(const auto response, std::move(sent));
-  HF_CHECK(check_runs_on(response));
-  Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
-  out.answers_all_names = json_text(response, "dns") == "answer-all";
-  out.is_superseded = json_member(response, "superseded") == true;
-  out.snapshot = parse_snapshot_demand(json_text(response, "snapshot"));
-  for (const boost::json::value& each : json_items(response, "reads")) out.reads.push_back(parse_read(each));
-  for (const char* kind : {"destinations", "ports"}) {
-    for (const boost::json::value& each : json_items(response, kind)) out.endpoints.push_back(parse_endpoint(each));
-  }
+Result<Policy> ServerControl::policy(protocol::InstanceState state) {
+  state.machine = settings_.machine;
+  std::unique_lock lock(mutex_);
+  serving_ = to_hex(state.serving.view());
+  state.prepared = prepared_;
+  lock.unlock();
+  HF_TRY(Policy out, decode_response<Policy>(exchange("POST", instance_path() + "/policy", protocol::encode(state))));
+  HF_CHECK(check_runs_on(out.is_cluster));
   return out;
 }
 
@@ -275,47 +160,28 @@ Async<Result<Grant>> ServerControl::reserve(ServerLink& server, const ReserveCal
   const auto asked = std::chrono::steady_clock::now();
   const std::uint64_t instance = instance_;
   const std::string path = instance_path() + (call.connects ? "/connections" : "/reservations");
-  const std::string body = boost::json::serialize(
-      boost::json::object{{"destination", call.destination}, {"agreement", call.agreement}, {"bytes", call.bytes}});
+  const std::string body = protocol::encode<protocol::ReserveRequest>(call);
   auto posted = co_await server.post(path, body);
-  if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
-  const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
-  if (!parsed && parsed.error().slug == "workload.release") refused_instance_ = instance;
-  if (!parsed) co_return tl::unexpected<Error>(parsed.error());
-  const boost::json::value& response = *parsed;
-  co_return Grant{json_number(response, "bytes"), static_cast<UnixMillis>(json_number(response, "window_end")),
-                  asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
+  const auto granted = decode_posted<protocol::Reserved>(std::move(posted));
+  if (!granted && granted.error().slug == "workload.release") refused_instance_ = instance;
+  HF_CO_CHECK(granted);
+  co_return Grant{granted->bytes, granted->window_end, asked + std::chrono::milliseconds(granted->valid_ms)};
 }
 
-Async<Result<void>> ServerControl::sign_in(ServerLink& server, const SignInCall& call) {
-  const std::string path = "/v1/workloads/" + settings_.workload + "/sign-ins";
-  const std::string body = boost::json::serialize(boost::json::object{{"link", call.link}, {"session", call.session}});
+Async<Result<void>> ServerControl::sign_in(ServerLink& server, const protocol::SignIn& call) {
+  const std::string path = "/v1/workloads/" + settings_.workload + "/sign-ins", body = protocol::encode(call);
   auto posted = co_await server.post(path, body);
-  if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
-  const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
-  if (!parsed) co_return tl::unexpected<Error>(parsed.error());
+  HF_CO_CHECK(decode_posted<protocol::Logged>(std::move(posted)));
   co_return Result<void>();
 }
 
 Result<void> ServerControl::report(const Report& report) {
-  boost::json::array traffic, blocked;
-  for (const auto& [name, totals] : report.traffic) {
-    traffic.push_back(boost::json::object{{"name", name},
-                                          {"connections", totals.connections},
-                                          {"sent_bytes", totals.sent},
-                                          {"received_bytes", totals.received},
-                                          {"returned_bytes", totals.returned}});
-  }
-  for (const auto& [attempt, count] : report.blocked) {
-    blocked.push_back(boost::json::object{{"attempt", attempt}, {"count", count}});
-  }
-  HF_CHECK(
-      send("POST", instance_path() + "/reports", {{"traffic", std::move(traffic)}, {"blocked", std::move(blocked)}}));
+  HF_CHECK(exchange("POST", instance_path() + "/reports", protocol::encode(report)));
   return {};
 }
 
 Result<void> ServerControl::stop() {
-  HF_CHECK(send("DELETE", instance_path()));
+  HF_CHECK(exchange("DELETE", instance_path()));
   return {};
 }
 

@@ -12,9 +12,6 @@
 
 namespace holdfast::workload {
 
-/// Reads a port's member `https`, and leaves out the origins that are closed.
-agreement::BrowserPolicy parse_browser_policy(const boost::json::value& https);
-
 /// A gateway's calls to the server, over a pool of kept-alive connections.
 class ServerControl final : public Control {
  public:
@@ -22,6 +19,7 @@ class ServerControl final : public Control {
     fetch::HttpOptions http;  ///< Its credentials add the gateway's proof.
     std::string server, workload, machine;
     bool is_cluster = false;
+    Hash program{};  ///< of this process, which is logged if it runs as a mirror
   };
   explicit ServerControl(Settings settings);
 
@@ -29,11 +27,12 @@ class ServerControl final : public Control {
   /// "workload.release".
   Result<sealed::ModuleStatement> fetch_release();
   Result<std::string> fetch_manifests(const std::string& hash);
-  Result<boost::json::value> list_workloads() { return send("GET", "/v1/workloads"); }
+  /// Errors: those of check_protocol.
+  Result<boost::json::value> list_workloads();
   /// `release` is a proposal or a release in that list.
   Result<sealed::ModuleStatement> fetch_statement_of(const boost::json::value& release);
-  /// Sets the parameter `prepared` of the next requests for the policy.
-  void set_prepared(std::string prepared);
+  /// Sets `prepared` in the next requests for the policy.
+  void set_prepared(std::map<std::string, protocol::Preparation> prepared);
   /// True if the last request for the policy reported this release as started.
   bool is_serving(const std::string& hash);
 
@@ -41,36 +40,33 @@ class ServerControl final : public Control {
   const boost::json::value& listed() const { return listed_; }
 
   Result<void> start() override { return log_start(release_); }
-  bool is_start_awaited() const override { return knows_serving_ && refused_instance_ == instance_; }
+  bool is_start_awaited() const override { return refused_instance_ == instance_; }
   Result<void> start_early() override;
-  Result<Policy> policy(const std::string& seen, const InstanceState& state) override;
+  Result<Policy> policy(protocol::InstanceState state) override;
   Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
   Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) override;
-  Async<Result<void>> sign_in(ServerLink& server, const SignInCall& call) override;
+  Async<Result<void>> sign_in(ServerLink& server, const protocol::SignIn& call) override;
   Result<void> check_command_logged(std::uint64_t entry, const Hash& digest) override;
   Result<void> report(const Report& report) override;
   Result<void> stop() override;
   SnapshotStore& snapshots() override { return snapshots_; }
 
  private:
-  Result<fetch::Response> exchange(const char* method, const std::string& path, const boost::json::object& body);
-  /// `described` is a policy, or a workload's entry in GET /v1/workloads.
-  Result<void> check_runs_on(const boost::json::value& described) const;
-  Result<boost::json::value> send(const char* method, const std::string& path, const boost::json::object& body = {});
+  Result<fetch::Response> exchange(const char* method, const std::string& path, std::string body = {});
+  Result<void> check_runs_on(bool is_cluster) const;
   Result<sealed::ModuleStatement> fetch_statement(boost::json::value& listed);
   Result<void> log_start(const sealed::ModuleStatement& release);
   std::string instance_path() const;
-  std::string release_parameters(const InstanceState& state);
 
   Settings settings_;
   boost::json::value listed_;
   sealed::ModuleStatement release_;
   std::atomic<std::uint64_t> instance_ = 0, refused_instance_ = 0;
-  std::atomic<bool> knows_serving_ = false;  ///< A server of 0.5.0 could not end the grace after an early start.
   ServerSnapshots snapshots_;
-  std::mutex mutex_;
-  std::vector<fetch::HttpClient> idle_;  ///< under mutex_
-  std::string prepared_, serving_;       ///< under mutex_
+  std::mutex mutex_;  ///< guards the rest
+  std::vector<fetch::HttpClient> idle_;
+  std::map<std::string, protocol::Preparation> prepared_;
+  std::string serving_;
 };
 
 }  // namespace holdfast::workload

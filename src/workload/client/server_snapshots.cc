@@ -8,7 +8,6 @@
 #include <thread>
 
 #include "base/hash.h"
-#include "base/json_access.h"
 #include "workload/client/responses.h"
 
 namespace holdfast::workload {
@@ -22,20 +21,6 @@ constexpr int kInstanceTriesMax = 20;
 fetch::HttpOptions with_long_timeout(fetch::HttpOptions http) {
   http.timeout = std::chrono::minutes(10);
   return http;
-}
-
-const char* word_for(SnapshotResult result) {
-  switch (result) {
-    case SnapshotResult::saved:
-      return "saved";
-    case SnapshotResult::final:
-      return "final";
-    case SnapshotResult::marked:
-      return "marked";
-    case SnapshotResult::failed:
-      break;
-  }
-  return "failed";
 }
 
 }  // namespace
@@ -53,34 +38,9 @@ Result<fetch::Response> ServerSnapshots::call(const char* method, const std::str
   return response;
 }
 
-Result<boost::json::value> ServerSnapshots::post(const std::string& path, const boost::json::object& body) {
-  return parse_response(call("POST", path, boost::json::serialize(body), "application/json"));
-}
-
 Result<std::vector<SnapshotInfo>> ServerSnapshots::list() {
-  std::vector<SnapshotInfo> out;
-  const auto listed = parse_response(call("GET", "/snapshots"));
-  // A server of an earlier release lacks the route.
-  if (!listed && listed.error().slug == "request.path") return out;
-  HF_CHECK(listed);
-  for (const boost::json::value& each : json_items(*listed, "snapshots")) {
-    SnapshotInfo& info = out.emplace_back();
-    info.id = json_number(each, "snapshot");
-    info.at = from_rfc3339(json_string(each, "at")).value_or(0);
-    info.machine = json_text(each, "machine");
-    info.version = static_cast<std::uint32_t>(json_number(each, "version"));
-    info.is_final = json_member(each, "final") == true;
-    info.is_marked = json_member(each, "marked") == true;
-    info.size_bytes = json_number(each, "size_bytes");
-    info.is_restored = json_member(each, "restored") == true;
-    info.is_machine_running = std::ranges::any_of(json_items(*listed, "machines"), [&](const auto& running) {
-      return json_text(running, "machine") == info.machine;
-    });
-    for (const boost::json::value& part : json_items(each, "parts")) {
-      if (part.is_string()) info.parts.emplace_back(part.get_string());
-    }
-  }
-  if (!out.empty() || json_number(*listed, "logged") == 0) return out;
+  HF_TRY(auto listed, decode_response<protocol::SnapshotList>(call("GET", "/snapshots")));
+  if (!listed.snapshots.empty() || listed.logged == 0) return std::move(listed.snapshots);
   return fail(Code::not_found, "workload.snapshot.expired", "",
               "this workload had snapshots, but the store has none: they have expired, or are newer than its backup. "
               "To start without them, pass --restore none");
@@ -100,19 +60,20 @@ Result<void> ServerSnapshots::read(std::uint64_t snapshot, const std::string& pa
 }
 
 /// An upgrade replaces the instance, and the snapshot continues under the new one.
-Result<boost::json::value> ServerSnapshots::post_as_instance(const std::string& path, const Bytes& body,
-                                                             const char* media_type) {
+Result<fetch::Response> ServerSnapshots::post_as_instance(const std::string& path, const Bytes& body,
+                                                          const char* media_type) {
   for (int tries = 1;; ++tries) {
-    const auto response = call("POST", fmt::format("/instances/{}{}", instance_.load(), path), body, media_type);
+    auto response = call("POST", fmt::format("/instances/{}{}", instance_.load(), path), body, media_type);
     if (response || !response.error().slug.starts_with("workload.instance.") || tries == kInstanceTriesMax)
-      return parse_response(response);
+      return response;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 }
 
-Result<std::uint64_t> ServerSnapshots::report(const boost::json::object& body) {
-  HF_TRY(const auto response, post_as_instance("/snapshots", boost::json::serialize(body), "application/json"));
-  return json_number(response, "receipt");
+Result<std::uint64_t> ServerSnapshots::report(const protocol::SnapshotReport& report) {
+  const auto response = post_as_instance("/snapshots", protocol::encode(report), "application/json");
+  HF_TRY(const auto logged, decode_response<protocol::Logged>(response));
+  return logged.receipt;
 }
 
 class ServerSnapshots::Upload final : public SnapshotWriter {
@@ -129,16 +90,11 @@ class ServerSnapshots::Upload final : public SnapshotWriter {
       put_sized(body, filled.contains(i) ? ByteView(pieces[i]) : ByteView());
     }
     const std::lock_guard lock(sending_);
-    auto response =
+    const auto response =
         store_.post_as_instance(fmt::format("/pieces?batch={}{}", batches_, query), body, "application/octet-stream");
-    if (!response && response.error().slug == "request.query")
-      response.error().what += ". Upgrade the server before its gateways";
-    HF_CHECK(response);
-    std::set<std::size_t> needed;
-    for (const boost::json::value& each : json_items(*response, "needed"))
-      needed.insert(each.is_int64() ? static_cast<std::size_t>(each.get_int64()) : 0);
-    if (needed.empty()) ++batches_;
-    return needed;
+    HF_TRY(const auto reply, decode_response<protocol::NeededPieces>(response));
+    if (reply.needed.empty()) ++batches_;
+    return std::set(reply.needed.begin(), reply.needed.end());
   }
 
   Result<void> stage(const std::string& part, Bytes piece, Bytes& digests) override {
@@ -185,15 +141,13 @@ class ServerSnapshots::Upload final : public SnapshotWriter {
   }
 
   Result<std::uint64_t> end(SnapshotResult outcome, const Hash& release) override {
-    const char* const result = word_for(outcome);
-    // A server of 0.5.0 refuses `serving`, and must still log a failure.
-    if (outcome == SnapshotResult::failed) return store_.report({{"result", result}, {"batches", batches_}});
+    if (outcome == SnapshotResult::failed) parts_.clear();
     for (const auto& [part, digests] : parts_) {
       for (std::size_t at = 0; at < digests.size(); at += kDigestBatchBytes)
         HF_CHECK(
             require_accepted(send("&part=" + percent_encode(part), ByteView(digests).substr(at, kDigestBatchBytes))));
     }
-    return store_.report({{"result", result}, {"batches", batches_}, {"serving", to_hex(release.view())}});
+    return store_.report(protocol::SnapshotEnd{outcome, batches_, release});
   }
 
  private:
@@ -236,42 +190,38 @@ Result<std::unique_ptr<SnapshotWriter>> ServerSnapshots::begin(ByteSink on_piece
 }
 
 Result<std::uint64_t> ServerSnapshots::log_restored(std::uint64_t snapshot) {
-  return report({{"result", "restored"}, {"snapshot", snapshot}});
+  return report(protocol::SnapshotRestored{snapshot});
 }
 
 Result<std::uint64_t> ServerSnapshots::log_load(const std::string& machine, const Hash& digest) {
-  HF_TRY(const auto response,
-         post("/accesses", {{"operation", "load"}, {"machine", machine}, {"digest", to_hex(digest.view())}}));
-  return json_number(response, "receipt");
+  const boost::json::object access{{"operation", "load"}, {"machine", machine}, {"digest", to_hex(digest.view())}};
+  const auto response = call("POST", "/accesses", boost::json::serialize(access), "application/json");
+  HF_TRY(const auto logged, decode_response<protocol::Logged>(response));
+  return logged.receipt;
 }
 
 Result<void> ServerSnapshots::log_tested(const SnapshotTest& test) {
-  boost::json::object body{{"result", "tested"},
-                           {"snapshot", test.snapshot},
-                           {"test", test.result},
-                           {"untested", boost::json::value_from(test.untested)}};
-  if (test.is_proven) body["proven"] = 1;
-  Result<std::uint64_t> logged = report(body);
-  // A server of 0.6.0 refuses that member.
-  if (!logged && logged.error().code == Code::invalid && body.erase("proven") > 0) logged = report(body);
-  HF_CHECK(logged);
+  HF_CHECK(report(test));
   return {};
 }
 
 Result<std::uint64_t> ServerSnapshots::replaced_at(const std::string& machine) {
-  const auto listed = parse_response(call("GET", "/snapshots"));
-  if (!listed && listed.error().slug == "request.path") return 0;
-  HF_CHECK(listed);
-  return json_number(json_member(*listed, "replaced"), machine);
+  HF_TRY(auto listed, decode_response<protocol::SnapshotList>(call("GET", "/snapshots")));
+  return listed.replaced[machine];
+}
+
+Result<protocol::Deletion> ServerSnapshots::relay_deletion(std::uint64_t snapshot, const char* step) {
+  return decode_response<protocol::Deletion>(call("POST", fmt::format("/snapshots/{}/deletion", snapshot),
+                                                  fmt::format(R"({{"step":"{}"}})", step), "application/json"));
 }
 
 Result<bool> ServerSnapshots::is_deletion_asked(std::uint64_t snapshot) {
-  HF_TRY(const auto response, post(fmt::format("/snapshots/{}/deletion", snapshot), {{"step", "look"}}));
-  return json_member(response, "asked") == true;
+  HF_TRY(const auto deletion, relay_deletion(snapshot, "look"));
+  return deletion.asked;
 }
 
 Result<void> ServerSnapshots::report_deleted(std::uint64_t snapshot) {
-  HF_CHECK(post(fmt::format("/snapshots/{}/deletion", snapshot), {{"step", "done"}}));
+  HF_CHECK(relay_deletion(snapshot, "done"));
   return {};
 }
 

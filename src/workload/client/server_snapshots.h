@@ -1,7 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <boost/json/value.hpp>
 #include <mutex>
 
 #include "fetch/http_client.h"
@@ -30,9 +29,9 @@ class ServerSnapshots final : public SnapshotStore {
 
   Result<fetch::Response> call(const char* method, const std::string& path, Bytes body = {},
                                const char* media_type = "application/octet-stream");
-  Result<boost::json::value> post(const std::string& path, const boost::json::object& body);
-  Result<boost::json::value> post_as_instance(const std::string& path, const Bytes& body, const char* media_type);
-  Result<std::uint64_t> report(const boost::json::object& body);
+  Result<fetch::Response> post_as_instance(const std::string& path, const Bytes& body, const char* media_type);
+  Result<std::uint64_t> report(const protocol::SnapshotReport& report);
+  Result<protocol::Deletion> relay_deletion(std::uint64_t snapshot, const char* step);
 
   std::string url_;
   const std::atomic<std::uint64_t>& instance_;

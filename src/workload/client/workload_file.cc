@@ -13,7 +13,6 @@
 #include "workload/client/compose/compose_release.h"
 #include "workload/client/confined_mirror.h"
 #include "workload/client/container_terms.h"
-#include "workload/client/own_image.h"
 #include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
 
@@ -237,9 +236,7 @@ class WorkloadFileReader {
       HF_TRY(const Image* const image, opened.choose(source.digest));
       return image->config;
     };
-    HF_CHECK(add_confined_mirror(given, out_));
-    out_.images.emplace_back().path = compose_path(folder_ / kImagesFolder / "holdfast-mirror");
-    return export_own_image(out_.images.back().path, pull.refreshes, warn_);
+    return add_confined_mirror(given, out_);
   }
 
   void read_cluster(const agreement::Terms& terms) {
@@ -287,22 +284,16 @@ class WorkloadFileReader {
     return "";
   }
 
-  /// Nothing if `word` is not one that stands for commands.
-  static std::optional<sealed::VolumeSpec> with_commands_of(const std::string& word, const sealed::VolumeSpec& volume) {
-    if (word == kPostgresWord) return with_postgres_commands(volume);
-    if (word == kMysqlWord) return with_mysql_commands(volume);
-    return std::nullopt;
-  }
-
   void read_volume(const Node::Member& member) {
+    using Engine = sealed::VolumeSpec::Engine;
     using Method = sealed::VolumeSpec::Method;
     sealed::VolumeSpec& volume = out_.spec.volumes.emplace_back();
     volume.name = member.key;
     if (member.value.kind != Node::Kind::map) {
       if (member.value.text == "files") {
         volume.method = Method::files;
-      } else if (const auto known = with_commands_of(member.value.text, volume)) {
-        volume = *known;
+      } else if (const Engine engine = sealed::parse_engine(member.value.text); engine != Engine::none) {
+        volume = volume.as_database(engine);
         volume.container = mounting_container(member);
       } else if (member.value.text != "none") {
         expected(member.value,
@@ -316,7 +307,7 @@ class WorkloadFileReader {
     constexpr std::string_view kWords = "a list of words, such as [mysqldump, app]";
     volume.method = Method::command;
     const Node* const save = terms.required("save", "a command that writes the data to standard output");
-    const bool is_word = save != nullptr && with_commands_of(save->text, volume);
+    const bool is_word = save != nullptr && sealed::parse_engine(save->text) != Engine::none;
     if (is_word && !terms.optional("container")) {
       volume.container = mounting_container(member);
     } else if (const Node* node = terms.required("container", "the container in which the commands run")) {
@@ -333,7 +324,7 @@ class WorkloadFileReader {
     if (!is_word) {
       volume.save = list(save, fmt::format("'postgresql', 'mysql', or {}", kWords));
     } else if (volume.restore.empty() && volume.restore_when.empty() && volume.restore_to.empty()) {
-      volume = with_commands_of(save->text, volume).value_or(volume);
+      volume = volume.as_database(sealed::parse_engine(save->text));
     } else {
       findings_.add(
           "workload.file", save->at,

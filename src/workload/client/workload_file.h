@@ -26,7 +26,7 @@ struct WorkloadFile {
   std::string name;
   std::uint32_t version = 1;
   sealed::WorkloadSpec spec;        ///< The image IDs are not filled in.
-  std::vector<ImageSource> images;  ///< one for each container
+  std::vector<ImageSource> images;  ///< one for each container but the mirror's, which is the last
 
   // ---- of a release for Kubernetes, which has no containers
   std::vector<std::string> manifests{};  ///< files and folders

@@ -69,6 +69,7 @@ Result<ClusterRelease> Deployer::fetch_admitted(const std::string& hash) const {
     listed.images[each.key()] = sealed::parse_image_digest(json_string(each.value())).value_or(Hash{});
   HF_TRY(ClusterRelease out, ClusterRelease::parse(document, listed.spec(document)));
   HF_CHECK(check_release(out, kubectl_.workload));
+  HF_CHECK(registry_.supply_own(out.images));
   return out;
 }
 
@@ -137,10 +138,11 @@ Result<json::array> Deployer::wanted_secrets() {
 Result<void> Deployer::prepare(const sealed::WorkloadSpec& spec) {
   const std::string hash = to_hex(wanted_.view());
   HF_TRY(const std::string document, setup_.fetch_manifests(hash));
-  HF_TRY(const auto release,
+  HF_TRY(auto release,
          or_status("refused", ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{}))));
   HF_CHECK(or_status("refused", check_release(release, kubectl_.workload)));
   HF_CHECK(or_status("refused", check_saved_claims(release.objects, spec.volumes)));
+  HF_CHECK(or_status("missing-image", registry_.supply_own(release.images)));
   const Result<void> has_images = registry_.require(release.images);
   if (!has_images && registry_.has_new_archives()) return {};
   HF_CHECK(or_status("missing-image", has_images));

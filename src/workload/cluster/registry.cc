@@ -20,7 +20,7 @@ std::string Registry::next_archive(bool includes_retries) const {
 
 Result<std::string> Registry::advance() {
   if (import_.valid() && import_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return "";
-  const Result<void> pushed = import_.valid() ? import_.get() : Result<void>();
+  const Result<Hash> pushed = import_.valid() ? import_.get() : Hash();
   if (!pushed && pushed.error().code == Code::unavailable)
     attempts_[importing_].retry_at = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   std::string ended = std::exchange(importing_, next_archive(true));
@@ -33,15 +33,29 @@ Result<std::string> Registry::advance() {
 }
 
 // The nodes check every digest, so the registry needs no certificate.
-Result<void> Registry::push(const std::string& path) const {
+Result<Hash> Registry::push(const std::string& path) const {
+  Hash digest;
   HF_TRY(const auto archive, ImageArchive::open(path, settings_.scratch, settings_.image_bytes_max));
   for (const Image& image : archive.images()) {
     HF_TRY(const auto layout, TemporaryFolder::create(settings_.scratch));
-    HF_TRY(const Hash digest, write_layout(archive, image, layout.path()));
+    HF_TRY(digest, write_layout(archive, image, layout.path()));
     HF_CHECK(run_command({{settings_.skopeo, "--insecure-policy", "--command-timeout=30m", "copy", "--quiet",
                            "--preserve-digests", "--dest-tls-verify=false", "oci:" + layout.path() + ":image",
                            fmt::format("docker://{}:{}", settings_.repository, to_hex(digest.view()))},
                           settings_.network}));
+  }
+  return digest;
+}
+
+Result<void> Registry::supply_own(std::map<std::string, Hash>& images) const {
+  for (auto& [name, digest] : images) {
+    if (digest != sealed::kOwnImage) continue;
+    if (!own_) {
+      HF_TRY(const auto layout, TemporaryFolder::create(settings_.scratch));
+      HF_CHECK(settings_.own.write_layout(layout.path()));
+      HF_TRY(own_, push(layout.path()));
+    }
+    digest = own_.value_or(digest);
   }
   return {};
 }

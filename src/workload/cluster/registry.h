@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "workload/image/store.h"
 
 namespace holdfast::workload {
 
@@ -22,6 +23,7 @@ class Registry {
     int network = -1;
     std::uint64_t image_bytes_max = 0;
     std::function<std::vector<std::string>()> list_archives;
+    OwnImage own{};
   };
   explicit Registry(Settings settings) : settings_(std::move(settings)) {}
 
@@ -31,6 +33,9 @@ class Registry {
   bool has_new_archives() const { return import_.valid() || !next_archive(false).empty(); }
   /// Errors: not_found "workload.image.digest".
   Result<void> require(const std::map<std::string, Hash>& images) const;
+  /// Replaces sealed::kOwnImage by the digest of this program's image, which the first such call copies to the
+  /// registry.
+  Result<void> supply_own(std::map<std::string, Hash>& images) const;
   /// Writes an image as an OCI layout.
   Result<void> pull(const Hash& image, const std::string& layout) const;
 
@@ -41,12 +46,14 @@ class Registry {
     std::chrono::steady_clock::time_point retry_at = std::chrono::steady_clock::time_point::max();
   };
   std::string next_archive(bool includes_retries) const;
-  Result<void> push(const std::string& path) const;
+  /// Returns the digest of the archive's last image.
+  Result<Hash> push(const std::string& path) const;
 
   const Settings settings_;
   std::map<std::string, Attempt> attempts_;  ///< by path
   std::string importing_;
-  std::future<Result<void>> import_;
+  std::future<Result<Hash>> import_;
+  mutable std::optional<Hash> own_;
 };
 
 }  // namespace holdfast::workload

@@ -78,7 +78,7 @@ std::optional<Database> find_postgres(const sealed::WorkloadSpec& spec, const se
                setting("PASSWORD"),
                setting("DB")};
   for (const sealed::VolumeSpec& each : spec.volumes) {
-    if (each.container != container.name || !has_postgres_commands(each)) continue;
+    if (each.container != container.name || !is_postgres(each)) continue;
     out.evidence = Database::Evidence::declared;
     out.volume = each.name;
     return out;
@@ -103,7 +103,7 @@ std::optional<Database> find_postgres(const sealed::WorkloadSpec& spec, const se
 std::optional<Database> find_mysql(const sealed::WorkloadSpec& spec, const sealed::ContainerSpec& container,
                                    Variables& variables) {
   const auto declared = std::ranges::find_if(spec.volumes, [&container](const sealed::VolumeSpec& each) {
-    return each.container == container.name && has_mysql_commands(each);
+    return each.container == container.name && is_mysql(each);
   });
   const bool is_declared = declared != spec.volumes.end();
   if (!is_declared && !container.volumes.contains("/var/lib/mysql")) return {};

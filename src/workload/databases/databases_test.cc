@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/json.hpp>
+
+#include "base/file.h"
 #include "base/hash.h"
 #include "workload/databases/mysql_commands.h"
 #include "workload/databases/postgres.h"
@@ -18,18 +21,22 @@ sealed::ContainerSpec mounting(const std::string& name, const std::string& path,
   return out;
 }
 
-TEST(Databases, TheSignedCommandsAreThoseOfRelease060) {
-  const sealed::VolumeSpec volume = with_postgres_commands({"data"});
-  EXPECT_EQ(to_hex(sha256({volume.restore_when[2], volume.save[2], volume.restore[2]}).view()),
-            "441b59cd1a867b8c41562496f1c8bcca30e36b148745df2a6e006a5b9fa6a4a3")
-      << "an edit would leave the volumes of signed releases unrecognised";
+TEST(Databases, TheScriptsOfStoredStatementsStandForTheirEngines) {
+  const auto stored =
+      boost::json::parse(read_file(HOLDFAST_SOURCE_DIR "/tests/released/volumes-f1b85e0d.json").value());
+  const std::vector<sealed::VolumeSpec> volumes = sealed::volumes_from_json(stored.as_array()).value();
+  EXPECT_TRUE(is_postgres(volumes.at(0)) && is_mysql(volumes.at(1)));
+  EXPECT_EQ(sealed::volumes_to_json(volumes), stored) << "the statement and its hash stay as they were signed";
+  boost::json::array edited = stored.as_array();
+  edited[0].at("save").at(2).as_string() += " ";
+  EXPECT_FALSE(is_postgres(sealed::volumes_from_json(edited).value().at(0)));
 }
 
-TEST(Databases, TheSignedCommandsForMysqlAreThoseOfRelease070) {
-  const sealed::VolumeSpec volume = with_mysql_commands({"data"});
-  EXPECT_EQ(to_hex(sha256({volume.restore_when[2], volume.save[2], volume.restore[2]}).view()),
-            "db9f741bf69de47d63706b719dfab57f3ab457a74603884011f80e4c90a71bbb")
-      << "an edit would leave the volumes of signed releases unrecognised";
+TEST(Databases, ANewStatementNamesTheEngine) {
+  const std::vector volumes{sealed::VolumeSpec{"data", {}, "db"}.as_database(sealed::VolumeSpec::Engine::mysql)};
+  const std::string written = boost::json::serialize(sealed::volumes_to_json(volumes));
+  EXPECT_EQ(written, R"([{"name":"data","method":"mysql","container":"db","ready":[],"needs":[],"timeout_s":3600}])");
+  EXPECT_EQ(sealed::volumes_from_json(boost::json::parse(written).as_array()).value(), volumes);
 }
 
 TEST(Databases, AServerHasMoreEvidenceThanAToolThatMountsItsData) {
@@ -43,7 +50,7 @@ TEST(Databases, AServerHasMoreEvidenceThanAToolThatMountsItsData) {
   EXPECT_EQ(found[1].evidence, Evidence::command);
   EXPECT_EQ(found[1].password, "$(cat $POSTGRES_PASSWORD_FILE)");
   spec.containers[0].read_only.insert("/var/lib/postgresql/data");
-  spec.volumes.push_back(with_postgres_commands({"data", {}, "db"}));
+  spec.volumes.push_back(sealed::VolumeSpec{"data", {}, "db"}.as_database(sealed::VolumeSpec::Engine::postgresql));
   EXPECT_EQ(postgres_containers(spec), std::vector<std::string>{"db"});
   EXPECT_EQ(find_databases(spec).at(0).evidence, Evidence::declared);
 }

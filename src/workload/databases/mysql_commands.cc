@@ -5,8 +5,6 @@
 namespace holdfast::workload {
 namespace {
 
-// Signed releases contain the next four scripts, and are recognised by them. Do not edit them.
-
 /// The variables are those of the official images' entry points. Without root's password, the app's account must do.
 /// The socket leads to this container's server, while another one may have the port. There, root may have no password.
 /// The entry points first run a temporary server without TCP.
@@ -47,6 +45,14 @@ ask="SELECT concat(@@skip_networking + 0, ' ', @@version)"
 server=$(sql -e "$ask") || { MYSQL_PWD=; server=$(sql -e "$ask" 2>/dev/null); } ||
   fail "cannot connect as $user; set MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD, and MYSQL_UNIX_PORT for another socket"
 [ "${server%% *}" = 0 ] || fail 'the server does not listen on TCP yet'
+owner=$1; shift
+if [ -n "$owner" ]; then
+  folder=$(sql -e 'SELECT @@datadir')
+  case $owner in
+    *" $(stat -Lc %d:%i "$folder/mysql") "*) ;;
+    *) fail "the server in this container has its data in $folder, which is not in this volume" ;;
+  esac
+fi
 )sh";
 
 /// The server keeps the account that connects, its internal ones, and the one whose password MariaDB's image has
@@ -154,17 +160,6 @@ done
 [ "${granted##*"$IFS"}" = granted ] || fail 'the grants were not restored'
 )sh";
 
-constexpr const char* kMysqlCheckOwner = R"sh(
-owner=$1; shift
-if [ -n "$owner" ]; then
-  folder=$(sql -e 'SELECT @@datadir')
-  case $owner in
-    *" $(stat -Lc %d:%i "$folder/mysql") "*) ;;
-    *) fail "the server in this container has its data in $folder, which is not in this volume" ;;
-  esac
-fi
-)sh";
-
 /// $1 is true if rows are counted. A dump has no rows of the engines that only refer to other tables. Only root can
 /// create an object for another definer, and MySQL has no file for a view.
 constexpr const char* kMysqlInventory = R"sh(
@@ -184,23 +179,11 @@ sql -e "SELECT concat('SELECT ', quote(concat('D 0 ', schema_name)), ';') $schem
   SELECT 'SELECT ''E 0 '';'" | sql
 )sh";
 
-std::string mysql_script(const char* last) { return std::string(kMysqlConnect) + kMysqlDefinitions + last; }
-
 }  // namespace
-
-sealed::VolumeSpec with_mysql_commands(sealed::VolumeSpec volume) {
-  volume.method = sealed::VolumeSpec::Method::command;
-  volume.restore_when = {"sh", "-c", kMysqlConnect};
-  volume.save = {"sh", "-c", mysql_script(kMysqlSave)};
-  volume.restore = {"sh", "-c", mysql_script(kMysqlRestore)};
-  return volume;
-}
-
-bool has_mysql_commands(const sealed::VolumeSpec& volume) { return volume == with_mysql_commands(volume); }
 
 std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::string& script,
                                        const std::vector<std::string>& arguments) {
-  std::vector<std::string> out{"sh", "-c", mysql_script(kMysqlCheckOwner) + script, "sh", owner.folders};
+  std::vector<std::string> out{"sh", "-c", kMysqlConnect + (kMysqlDefinitions + script), "sh", owner.folders};
   out.insert(out.end(), arguments.begin(), arguments.end());
   return out;
 }

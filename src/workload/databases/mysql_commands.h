@@ -1,5 +1,5 @@
-// The commands for which the word `mysql` stands in a workload file's `volumes`. They serve MySQL and MariaDB. As with
-// postgres.h, a statement has the commands themselves, and a gateway that recognises them adds lines of its own.
+// The commands that save and restore a volume whose engine is `mysql`. They serve MySQL and MariaDB, and must restore
+// every stored dump.
 #pragma once
 
 #include "sealed/provenance/workload_spec.h"
@@ -9,9 +9,7 @@ namespace holdfast::workload {
 
 inline constexpr std::string_view kMysqlWord = "mysql";
 
-/// Sets the method, `save`, `restore-when` and `restore`. `save` prints nothing until it has fixed its view.
-sealed::VolumeSpec with_mysql_commands(sealed::VolumeSpec volume);
-bool has_mysql_commands(const sealed::VolumeSpec& volume);
+inline bool is_mysql(const sealed::VolumeSpec& volume) { return volume.engine == sealed::VolumeSpec::Engine::mysql; }
 
 /// The device and inode of each folder in a volume that may be a server's database `mysql`. If it is empty, the
 /// commands accept any server in their container.
@@ -26,6 +24,7 @@ inline constexpr const char* kFindMysqlScript =
 /// `sql` and `fail`.
 std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::string& script,
                                        const std::vector<std::string>& arguments = {});
+/// It prints nothing until it has fixed its view.
 std::vector<std::string> mysql_save_command(const MysqlOwner& owner);
 std::vector<std::string> mysql_restore_command(const MysqlOwner& owner);
 /// Runs the SQL of its input, after it has created `database` if that is named and missing.

@@ -8,22 +8,26 @@
 namespace holdfast::workload {
 namespace {
 
-// Signed releases contain the next four scripts, and are recognised by them. Do not edit them.
-
+/// On a shared network, another server may have the usual port. A server's postmaster.pid has its process, its start,
+/// its port, and a key that depends on its data folder (PostgreSQL's src/include/utils/pidfile.h).
+///
 /// The stock image first runs a temporary server, which listens only on the Unix socket. The variables that name
 /// another server are dropped, because a restore replaces every database. The server's own programs come first,
-/// because Debian's wrappers in /usr/bin need Perl.
-constexpr const char* kPostgresAccepts = R"sh(set -eu
+/// because Debian's wrappers in /usr/bin need Perl. The socket is tried first, because the stock image trusts it also
+/// after the password has changed.
+constexpr const char* kPostgresConnect = R"sh(port=$1 owner=$2; shift 2
+if [ -z "$port" ] && [ -r "${PGDATA-}/postmaster.pid" ]; then
+  { read -r pid; read -r key; read -r start; read -r port; read -r key; read -r key; read -r key id; } <"$PGDATA/postmaster.pid"
+  owner="$pid $start $port $key"
+fi
+[ -z "$port" ] || export PGPORT="$port"
+set -eu
 for folder in /usr/lib/postgresql/*/bin /usr/pgsql-*/bin; do PATH=$PATH:$folder; done
 if server=$(command -v postgres); then PATH=${server%/*}:$PATH; fi
 unset PGHOST PGHOSTADDR PGSERVICE PGCLIENTENCODING
 [ -z "${POSTGRES_USER_FILE-}" ] || POSTGRES_USER=$(cat "$POSTGRES_USER_FILE")
 export PGUSER="${POSTGRES_USER:-${PGUSER:-postgres}}" PGDATABASE=postgres
 answer=$(pg_isready -h 127.0.0.1) || { echo "$answer" >&2; exit 1; }
-)sh";
-
-/// The socket comes first, because the stock image trusts it also after the password has changed.
-constexpr const char* kPostgresConnect = R"sh(
 [ -z "${POSTGRES_PASSWORD_FILE-}" ] || POSTGRES_PASSWORD=$(cat "$POSTGRES_PASSWORD_FILE")
 export PGPASSWORD="${POSTGRES_PASSWORD:-${PGPASSWORD-}}"
 export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c synchronous_commit=off -c role=none'
@@ -32,30 +36,49 @@ fail() { echo "$*" >&2; exit 1; }
 sql -c '' 2>/dev/null || export PGHOST=127.0.0.1
 [ "$(sql -c 'SHOW is_superuser')" = on ] ||
   fail "cannot connect as the superuser $PGUSER; set POSTGRES_USER and POSTGRES_PASSWORD_FILE in this container"
+[ -z "$owner" ] || [ "$owner" = "$(sql -c "SELECT concat_ws(' ', line[1], line[3], line[4], split_part(btrim(line[7]), ' ', 1))
+    FROM string_to_array(pg_read_file('postmaster.pid'), chr(10)) line")" ] ||
+  fail "the PostgreSQL that answers on port $port is not the one that uses this volume"
 header='-- Holdfast: PostgreSQL 1' divider='-- Holdfast: databases'
 )sh";
 
 /// pg_dumpall alone would lose the settings of the database `postgres`, and skip a closed database in silence.
 /// postgresql.auto.conf is copied as a file, because ALTER SYSTEM would quote a list as one item.
+///
+/// For each OID among the arguments, a psql keeps a transaction open for pg_dump to share. Its `cat` blocks on the full
+/// pipe, and ends with the reader.
 constexpr const char* kPostgresSave = R"sh(
 names() { sql -c 'SELECT oid, rolname FROM pg_roles UNION SELECT oid, datname FROM pg_database ORDER BY 1, 2'; }
-before=$(names)
-echo "$header"
-pg_dumpall -w --globals-only
-echo "$divider"
-databases=$(sql -c "SELECT oid FROM pg_database
-  WHERE datname <> 'template0' AND (datallowconn OR NOT datistemplate) AND datconnlimit <> -2 ORDER BY datname")
-for oid in $databases; do
-  name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $oid")
-  PGDATABASE=$name pg_dump -w --create
-done
-sql -c "SELECT format('BEGIN; CREATE TEMP TABLE holdfast_settings AS SELECT lo_from_bytea(0, decode(%L, ''hex'')) id;
+save() {
+  before=$(names)
+  echo "$header"
+  pg_dumpall -w --globals-only
+  echo "$divider"
+  databases=$(sql -c "SELECT oid FROM pg_database
+    WHERE datname <> 'template0' AND (datallowconn OR NOT datistemplate) AND datconnlimit <> -2 ORDER BY datname")
+  for oid in $databases; do
+    name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $oid")
+    eval "view=\${view_$oid-}"
+    PGDATABASE=$name pg_dump -w --create ${view:+"--snapshot=$view"}
+  done
+  sql -c "SELECT format('BEGIN; CREATE TEMP TABLE holdfast_settings AS SELECT lo_from_bytea(0, decode(%L, ''hex'')) id;
     SELECT lo_export(id, %L) FROM holdfast_settings; ROLLBACK;',
     encode(level::bytea || pg_read_binary_file(file), 'hex'), file)
   FROM concat('postgresql.auto.conf') file, concat((SELECT format(E'wal_level = %s\n', setting) FROM pg_settings
     WHERE name = 'wal_level' AND sourcefile NOT LIKE '%.auto.conf')) level"
-[ "$(names)" = "$before" ] || fail 'a role or database was created, renamed or dropped during the dump'
-echo "SET holdfast.dump = 'complete';"
+  [ "$(names)" = "$before" ] || fail 'a role or database was created, renamed or dropped during the dump'
+  echo "SET holdfast.dump = 'complete';"
+}
+hold() {
+  [ $# -gt 0 ] || { save; return; }
+  name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $1")
+  PGDATABASE=$name sql -c "SELECT FROM pg_settings WHERE name ~ 'transaction.*_timeout' HAVING count(set_config(name, '0', false)) < 0" \
+    -c 'BEGIN ISOLATION LEVEL REPEATABLE READ' -c 'SELECT pg_export_snapshot()' -c '\! cat /dev/zero 2>&-' | {
+    read -r view || fail 'the view of a database cannot be fixed'
+    eval "view_$1=\$view"; shift; hold "$@"
+  }
+}
+hold "$@"
 )sh";
 
 /// It first drops what the image's init scripts have created. The superuser cannot be dropped, so its CREATE ROLE is
@@ -82,39 +105,6 @@ own=$(sql -c "SELECT format('CREATE ROLE %I;', current_user)")
   RAISE ''the dump is incomplete''; END IF; END'" -c 'DROP DATABASE holdfast_restore (FORCE)' -c CHECKPOINT >/dev/null
 )sh";
 
-/// On a shared network, another server may have the usual port. A server's postmaster.pid has its process, its start,
-/// its port, and a key that depends on its data folder (PostgreSQL's src/include/utils/pidfile.h).
-constexpr const char* kPostgresLocate = R"sh(port=$1 owner=$2; shift 2
-if [ -z "$port" ] && [ -r "${PGDATA-}/postmaster.pid" ]; then
-  { read -r pid; read -r key; read -r start; read -r port; read -r key; read -r key; read -r key id; } <"$PGDATA/postmaster.pid"
-  owner="$pid $start $port $key"
-fi
-[ -z "$port" ] || export PGPORT="$port"
-)sh";
-
-constexpr const char* kPostgresCheckOwner = R"sh(
-[ -z "$owner" ] || [ "$owner" = "$(sql -c "SELECT concat_ws(' ', line[1], line[3], line[4], split_part(btrim(line[7]), ' ', 1))
-    FROM string_to_array(pg_read_file('postmaster.pid'), chr(10)) line")" ] ||
-  fail "the PostgreSQL that answers on port $port is not the one that uses this volume"
-)sh";
-
-/// Each psql keeps a transaction open for pg_dump to share. Its `cat` blocks on the full pipe, and ends with the
-/// reader. The script in the middle is kPostgresSave, whose loop sets `oid`.
-constexpr const char* kPostgresHoldViews = R"sh(
-pg_dump() {{ eval "view=\${{view_$oid-}}"; command pg_dump ${{view:+"--snapshot=$view"}} "$@"; }}
-save() {{ {} }}
-hold() {{
-  [ $# -gt 0 ] || {{ save; return; }}
-  name=$(sql -c "SELECT datname FROM pg_database WHERE oid = $1")
-  PGDATABASE=$name sql -c "SELECT FROM pg_settings WHERE name ~ 'transaction.*_timeout' HAVING count(set_config(name, '0', false)) < 0" \
-    -c 'BEGIN ISOLATION LEVEL REPEATABLE READ' -c 'SELECT pg_export_snapshot()' -c '\! cat /dev/zero 2>&-' | {{
-    read -r view || fail 'the view of a database cannot be fixed'
-    eval "view_$1=\$view"; shift; hold "$@"
-  }}
-}}
-hold "$@"
-)sh";
-
 /// pg_dump omits the tables of extensions, and replaces line breaks in its comments. $1 is true if rows are counted. A
 /// template has the number 0, because a view that is held in it would block the app's CREATE DATABASE.
 constexpr const char* kPostgresInventory = R"sh(
@@ -136,17 +126,6 @@ echo 'E 0 '
 )sh";
 
 }  // namespace
-
-sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume) {
-  const std::string connect = std::string(kPostgresAccepts) + kPostgresConnect;
-  volume.method = sealed::VolumeSpec::Method::command;
-  volume.restore_when = {"sh", "-c", kPostgresAccepts};
-  volume.save = {"sh", "-c", connect + kPostgresSave};
-  volume.restore = {"sh", "-c", connect + kPostgresRestore};
-  return volume;
-}
-
-bool has_postgres_commands(const sealed::VolumeSpec& volume) { return volume == with_postgres_commands(volume); }
 
 std::optional<PostgresOwner> parse_postgres_owner(std::string_view printed) {
   constexpr std::size_t kStartLine = 2, kPortLine = 3, kAddressLine = 5, kKeyLine = 6;
@@ -172,19 +151,13 @@ std::optional<PostgresOwner> parse_postgres_owner(std::string_view printed) {
 
 std::vector<std::string> postgres_command(const PostgresOwner& owner, const std::string& script,
                                           const std::vector<std::string>& arguments) {
-  std::vector<std::string> out{
-      "sh",
-      "-c",
-      std::string(kPostgresLocate) + kPostgresAccepts + kPostgresConnect + kPostgresCheckOwner + script,
-      "sh",
-      owner.port,
-      owner.identity};
+  std::vector<std::string> out{"sh", "-c", kPostgresConnect + script, "sh", owner.port, owner.identity};
   out.insert(out.end(), arguments.begin(), arguments.end());
   return out;
 }
 
 std::vector<std::string> postgres_save_command(const PostgresOwner& owner, const std::vector<std::string>& held) {
-  return postgres_command(owner, fmt::format(kPostgresHoldViews, kPostgresSave), held);
+  return postgres_command(owner, kPostgresSave, held);
 }
 
 std::vector<std::string> postgres_restore_command(const PostgresOwner& owner) {

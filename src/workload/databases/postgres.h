@@ -1,5 +1,4 @@
-// The commands for which the word `postgresql` stands in a workload file's `volumes`. A statement has the commands
-// themselves. A gateway that recognises them runs them after lines of its own, which choose the server and the view.
+// The commands that save and restore a volume whose engine is `postgresql`. They must restore every stored dump.
 #pragma once
 
 #include "sealed/provenance/workload_spec.h"
@@ -9,9 +8,9 @@ namespace holdfast::workload {
 
 inline constexpr std::string_view kPostgresWord = "postgresql";
 
-/// Sets the method, `save`, `restore-when` and `restore`.
-sealed::VolumeSpec with_postgres_commands(sealed::VolumeSpec volume);
-bool has_postgres_commands(const sealed::VolumeSpec& volume);
+inline bool is_postgres(const sealed::VolumeSpec& volume) {
+  return volume.engine == sealed::VolumeSpec::Engine::postgresql;
+}
 
 /// The running server that owns a volume. If it is empty, the commands look in the container's PGDATA.
 struct PostgresOwner {

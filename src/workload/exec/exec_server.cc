@@ -78,7 +78,7 @@ Result<void> ExecServer::check_container(const std::string& name, bool is_decisi
   if (is_handing_over_) return refuse("the workload is being handed over, so its data must not change");
   if (is_decision) {
     const auto is_it = [&name](const ContainerState& each) { return each.is_undecided && each.name == name; };
-    if (std::ranges::any_of(runtime_.state().containers, is_it)) return {};
+    if (std::ranges::any_of(runtime_.containers(), is_it)) return {};
     return refuse(fmt::format("no task '{}' waits for a decision here; the gateway names one that does", name));
   }
   if (launch_.cluster) {
@@ -90,7 +90,7 @@ Result<void> ExecServer::check_container(const std::string& name, bool is_decisi
     return {};
   }
   std::vector<std::string> running;
-  for (const ContainerState& each : runtime_.state().containers) {
+  for (const ContainerState& each : runtime_.containers()) {
     if (each.has_process) running.push_back(each.name);
   }
   if (std::ranges::count(running, name) > 0) return {};

@@ -65,10 +65,9 @@ class Gateway {
   /// Keeps attempts for the next report, without counting them in the metrics.
   void keep_blocked(const std::string& attempt, std::uint64_t count);
   void add_metrics(Exposition& out) const;
-  /// START-END in Unix seconds for each HTTPS certificate in use, separated by commas. The server announces their end.
-  std::string certificate_validities() const;
-  /// NAME:NUMBER for each staff port that listens, separated by commas. The server writes the number into links.
-  std::string staff_port_numbers() const;
+  std::set<protocol::Validity> certificate_validities() const;
+  /// Of the staff ports that listen, by name.
+  std::map<std::string, std::uint16_t> staff_port_numbers() const;
   std::uint64_t agreement_version() const { return agreement_; }
   /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
   Async<std::string> find_awaited_port();

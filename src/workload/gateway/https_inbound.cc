@@ -100,14 +100,17 @@ Async<void> Gateway::serve_fallback(ConnectionPtr connection) {
   start_task(loop_, copy_uncharged(connection, connection->outside, connection->inside));
 }
 
-std::string Gateway::certificate_validities() const {
-  std::set<std::string> out;
+std::set<protocol::Validity> Gateway::certificate_validities() const {
+  const auto seconds = [](UnixMillis at) {
+    return static_cast<std::uint32_t>(std::clamp<UnixMillis>(at / 1000, 0, std::numeric_limits<std::uint32_t>::max()));
+  };
+  std::set<protocol::Validity> out;
   for (const auto& [name, endpoint] : endpoints_) {
     if (!endpoint->https) continue;
     for (const auto& [host, each] : endpoint->https->certificates())
-      out.insert(fmt::format("{}-{}", each.not_before / 1000, each.not_after / 1000));
+      out.insert({seconds(each.not_before), seconds(each.not_after)});
   }
-  return fmt::format("{}", fmt::join(out, ","));
+  return out;
 }
 
 }  // namespace holdfast::workload

@@ -144,7 +144,7 @@ Async<bool> Gateway::reserve(Connection& connection, bool connects) {
     co_return true;
   }
   if (refuses_for_limit(endpoint)) co_return false;
-  ReserveCall call{endpoint.rule.name, agreement_, 0, connects};
+  ReserveCall call{{endpoint.rule.name, agreement_, 0}, connects};
   if (!endpoint.is_reserving && endpoint.credit.available(steady_now()) == 0) {
     endpoint.is_reserving = true;
     call.bytes = endpoint.credit.next_block(steady_now());

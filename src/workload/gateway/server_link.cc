@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/gateway_proof.h"
+#include "base/protocol.h"
 #include "workload/gateway/resolve.h"
 
 namespace holdfast::workload {
@@ -144,8 +145,10 @@ Async<Result<ServerLink::Response>> ServerLink::post(const std::string& path, co
   // The proof must match the connection's key, so nothing waits between here and the choice of a connection.
   static_cast<void>(refresh());
   const std::string request = fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}:{}\r\n{}: {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{}",
-      path, authority, port_, kGatewayProofField, credentials_->gateway_proof, body.size(), body);
+      "POST {} HTTP/1.1\r\nHost: {}:{}\r\n{}: {}\r\n{}: {}\r\nContent-Type: application/json\r\n"
+      "Content-Length: {}\r\n\r\n{}",
+      path, authority, port_, kGatewayProofField, credentials_->gateway_proof, kProtocolField, kProtocol, body.size(),
+      body);
   std::optional<Response> response = co_await exchange(request);
   --calls_in_flight_;
   call_ended_.cancel_one();

@@ -85,7 +85,7 @@ Async<std::string> Gateway::redeem_link(const Endpoint& endpoint, std::string li
   const bool is_listed = co_await std::move(listed);
   if (!is_listed) co_return gate_refusal(kUnusable);
   const std::string cookie = to_hex(random_bytes(agreement::kStaffSecretBytes));
-  const SignInCall call{std::move(link), pass_digest(cookie)};
+  const protocol::SignIn call{std::move(link), pass_digest(cookie)};
   const Result<void> logged = co_await control_->sign_in(*server_, call);
   if (!logged && logged.error().code != Code::unavailable) co_return gate_refusal(kUnusable);
   if (!logged) {
@@ -101,15 +101,15 @@ Async<std::string> Gateway::redeem_link(const Endpoint& endpoint, std::string li
                                       kStaffCookie, cookie));
 }
 
-std::string Gateway::staff_port_numbers() const {
-  std::vector<std::string> out;
+std::map<std::string, std::uint16_t> Gateway::staff_port_numbers() const {
+  std::map<std::string, std::uint16_t> out;
   for (const auto& [name, endpoint] : endpoints_) {
     if (!endpoint->staff || !endpoint->https || !endpoint->https->failure().empty()) continue;
     boost::system::error_code unpublished;
     const std::uint16_t number = endpoint->listener.local_endpoint(unpublished).port();
-    if (!unpublished) out.push_back(fmt::format("{}:{}", name, number));
+    if (!unpublished) out[name] = number;
   }
-  return fmt::format("{}", fmt::join(out, ","));
+  return out;
 }
 
 }  // namespace holdfast::workload

@@ -10,18 +10,14 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/result.h"
+#include "protocol/snapshots.h"
 
 namespace holdfast::workload {
 
-/// What the server asks of an instance.
-enum class SnapshotDemand : std::uint8_t {
-  off,   ///< The agreement has no snapshots for this workload.
-  none,  ///< Nothing is due. Writers that were stopped for a handover start again.
-  due,
-  test,
-  final,   ///< A handover waits: close the ports, stop the writers, and take the last snapshot.
-  frozen,  ///< The last snapshot is stored, and the writers must stay stopped.
-};
+using protocol::SnapshotDemand;
+using protocol::SnapshotInfo;
+using protocol::SnapshotResult;
+using protocol::SnapshotTest;
 
 using ByteSink = std::function<Result<void>(ByteView)>;
 
@@ -33,13 +29,6 @@ inline std::string index_part(const std::string& volume) { return "index/" + vol
 /// snapshot's end in 64 bits, and the volumes. A volume is its name, its index and its archive. An empty frame ends
 /// an index, an archive and the volumes.
 inline constexpr const char* kAheadTitle = "holdfast volumes 1 ";
-
-enum class SnapshotResult : std::uint8_t {
-  saved,
-  final,   ///< It is the last one before a handover.
-  marked,  ///< It is kept, but does not count as good.
-  failed,
-};
 
 /// One attempt at a snapshot. `digests` are those of pieces, one after the other. Threads may write different parts at
 /// the same time.
@@ -55,25 +44,6 @@ class SnapshotWriter {
   virtual Result<bool> reuse(const std::string& part) = 0;
   /// Logs the result, and returns the snapshot's id.
   virtual Result<std::uint64_t> end(SnapshotResult result, const Hash& release) = 0;
-};
-
-struct SnapshotInfo {
-  std::uint64_t id = 0;  ///< the index of its workload.saved
-  UnixMillis at = 0;
-  std::string machine;
-  std::uint32_t version = 0;  ///< of the release
-  bool is_final = false, is_restored = false;
-  bool is_machine_running = false;
-  bool is_marked = false;  ///< It may be inconsistent.
-  std::uint64_t size_bytes = 0;
-  std::vector<std::string> parts;
-};
-
-struct SnapshotTest {
-  std::uint64_t snapshot = 0;
-  std::string result;  ///< "passed", "failed" or "skipped"
-  std::vector<std::string> untested;
-  bool is_proven = false;  ///< The restored data equals what was saved, and the snapshot has no gap.
 };
 
 struct PieceRange {

@@ -3,7 +3,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include <memory>
+#include <utility>
 
 #include "base/plain.h"
 
@@ -18,28 +18,50 @@ bool is_zstd(ByteView start) {
   return start.size() >= 4 && (start[0] & 0xf0) == 0x50 && start.substr(1, 3) == "\x2a\x4d\x18";
 }
 
-class ZstdStream {
- public:
-  Result<void> add(ByteView compressed, const ByteSink& sink) {
-    ZSTD_inBuffer in{compressed.data(), compressed.size(), 0};
-    for (bool has_more = true; has_more;) {
-      ZSTD_outBuffer out{buffer_.data(), buffer_.size(), 0};
-      wanted_ = ZSTD_decompressStream(context_.get(), &out, &in);
-      if (ZSTD_isError(wanted_) != 0) return damaged_image("its zstd data cannot be decompressed");
-      HF_CHECK(sink({buffer_.data(), out.pos}));
-      has_more = in.pos < in.size || (out.pos == out.size && wanted_ != 0);
-    }
-    return {};
-  }
-  bool is_complete() const { return wanted_ == 0; }
-
- private:
-  std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context_{ZSTD_createDCtx(), ZSTD_freeDCtx};
-  Bytes buffer_ = Bytes(kChunkBytes, '\0');
-  std::size_t wanted_ = 0;
-};
-
 }  // namespace
+
+Decompressor::Decompressor(gzFile_s* file, bool allows_long_window)
+    : file_(file, gzclose), zstd_(nullptr, ZSTD_freeDCtx), allows_long_window_(allows_long_window) {}
+
+Result<Decompressor> Decompressor::open(const std::string& path, bool allows_long_window) {
+  // zlib returns a file that is not gzip as it is.
+  gzFile file = gzopen(path.c_str(), "rbe");
+  if (!file) return system_failure("read " + path);
+  return Decompressor(file, allows_long_window);
+}
+
+std::uint64_t Decompressor::offset() const { return static_cast<std::uint64_t>(gzoffset(file_.get())); }
+
+bool Decompressor::read_stored() {
+  stored_.resize(kChunkBytes);
+  stored_.resize(static_cast<std::size_t>(std::max(gzread(file_.get(), stored_.data(), kChunkBytes), 0)));
+  used_ = 0;
+  int error = Z_OK;
+  gzerror(file_.get(), &error);
+  return error == Z_OK;
+}
+
+std::optional<ByteView> Decompressor::next() {
+  if (!zstd_) {
+    if (!read_stored()) return std::nullopt;
+    if (!std::exchange(is_first_, false) || !is_zstd(stored_)) return stored_;
+    zstd_.reset(ZSTD_createDCtx());
+    if (allows_long_window_)
+      ZSTD_DCtx_setParameter(zstd_.get(), ZSTD_d_windowLogMax, ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound);
+    content_.resize(kChunkBytes);
+  }
+  while (true) {
+    ZSTD_inBuffer in{stored_.data(), stored_.size(), used_};
+    ZSTD_outBuffer out{content_.data(), content_.size(), 0};
+    const std::size_t wanted = ZSTD_decompressStream(zstd_.get(), &out, &in);
+    if (ZSTD_isError(wanted) != 0) return std::nullopt;
+    if (std::exchange(used_, in.pos) < in.pos || out.pos > 0) is_in_frame_ = wanted != 0;
+    if (out.pos > 0) return ByteView(content_.data(), out.pos);
+    if (used_ < stored_.size()) continue;
+    if (!read_stored() || (stored_.empty() && is_in_frame_)) return std::nullopt;
+    if (stored_.empty()) return ByteView();
+  }
+}
 
 tl::unexpected<Error> damaged_image(const std::string& what) {
   return fail(Code::invalid, "workload.image.damaged", "",
@@ -54,27 +76,13 @@ Result<void> SizeBudget::take(std::uint64_t bytes) {
 }
 
 Result<void> read_decompressed(const std::string& path, SizeBudget& budget, const ByteSink& sink) {
-  // zlib returns a file that is not gzip as it is.
-  const std::unique_ptr<gzFile_s, decltype(&gzclose)> file(gzopen(path.c_str(), "rbe"), gzclose);
-  if (!file) return system_failure("read " + path);
-  const ByteSink bounded = [&](ByteView bytes) -> Result<void> {
-    HF_CHECK(budget.take(bytes.size()));
-    return sink(bytes);
-  };
-  Bytes chunk(kChunkBytes, '\0');
-  std::unique_ptr<ZstdStream> zstd;
-  for (bool is_first = true;; is_first = false) {
-    const int size = gzread(file.get(), chunk.data(), kChunkBytes);
-    if (size <= 0) break;
-    const ByteView bytes(chunk.data(), static_cast<std::size_t>(size));
-    if (is_first && is_zstd(bytes)) zstd = std::make_unique<ZstdStream>();
-    HF_CHECK(zstd ? zstd->add(bytes, bounded) : bounded(bytes));
+  HF_TRY(Decompressor file, Decompressor::open(path, false));
+  while (const std::optional<ByteView> bytes = file.next()) {
+    if (bytes->empty()) return {};
+    HF_CHECK(budget.take(bytes->size()));
+    HF_CHECK(sink(*bytes));
   }
-  int error = Z_OK;
-  gzerror(file.get(), &error);
-  if (error == Z_ERRNO) return system_failure("read " + path);
-  if (error != Z_OK || (zstd && !zstd->is_complete())) return damaged_image("compressed data is incomplete or corrupt");
-  return {};
+  return damaged_image("compressed data is incomplete or corrupt, or the file cannot be read");
 }
 
 }  // namespace holdfast::workload

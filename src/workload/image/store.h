@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -18,6 +19,12 @@ Result<Hash> complete_layout(const Image& image, const std::vector<std::uint64_t
 
 /// A text that changes whenever the archive, which may be a folder, changes.
 std::string size_and_time(const std::string& path);
+
+/// The source of the image that sealed::kOwnImage stands for.
+struct OwnImage {
+  std::function<Hash()> stamp;  ///< It is quick, and changes whenever the image would.
+  std::function<Result<void>(const std::string& folder)> write_layout;
+};
 
 struct UnpackedImage {
   std::string rootfs;

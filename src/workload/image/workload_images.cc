@@ -16,6 +16,7 @@ namespace {
 constexpr const char* kPinsFile = "/pinned-images";
 constexpr const char* kStartedFile = "/started-images";
 constexpr const char* kPreviousFile = "/previous-images";
+constexpr const char* kOwnImageFile = "/own-image";  ///< a stamp in hex, and the ID of the image that it gave
 /// An import can fail for a reason that passes, such as a full disk.
 constexpr std::chrono::minutes kImportRetryAfter{2};
 /// A failing import fills the disk of the app that serves, so it is repeated earlier only with this much more room.
@@ -60,17 +61,38 @@ Result<Descriptor> WorkloadImages::lock_pins() const {
   return out;
 }
 
-Result<void> WorkloadImages::add_pins(const sealed::WorkloadSpec& spec) const {
+Result<void> WorkloadImages::add_pins(const std::vector<Hash>& images) const {
   HF_TRY(const Descriptor lock, lock_pins());
-  std::set<Hash> pins = spec.cluster ? std::set<Hash>() : read_pins(folder_ + kPinsFile, store_);
-  for (const sealed::ContainerSpec& each : spec.containers) pins.insert(each.image);
+  std::set<Hash> pins = read_pins(folder_ + kPinsFile, store_);
+  pins.insert(images.begin(), images.end());
   return write_pins(folder_ + kPinsFile, pins);
 }
 
 Result<void> WorkloadImages::pin_release(const sealed::WorkloadSpec& spec) {
   const std::lock_guard lock(pins_mutex_);
   release_ = spec.images();
-  return add_pins(spec);
+  // A cluster's images are in its registry.
+  return spec.cluster ? write_pins(folder_ + kPinsFile, {}) : add_pins(release_);
+}
+
+Result<Hash> WorkloadImages::require_own() {
+  const std::lock_guard lock(pins_mutex_);
+  if (own_) return *own_;
+  const std::string stamp = to_hex(settings_.own.stamp().view()) + " ", scratch = folder_ + "/scratch";
+  const std::string noted = read_file(folder_ + kOwnImageFile).value_or("");
+  if (const auto id = sealed::parse_image_digest(noted.starts_with(stamp) ? noted.substr(stamp.size()) : "")) {
+    HF_CHECK(add_pins({*id}));
+    if (store_.has(*id)) return own_.emplace(*id);
+  }
+  settings_.notify("preparing the mirror's image from this program");
+  HF_TRY(const auto layout, TemporaryFolder::create(scratch));
+  HF_CHECK(settings_.own.write_layout(layout.path()));
+  HF_TRY(const auto archive, ImageArchive::open(layout.path(), scratch, std::numeric_limits<std::uint32_t>::max()));
+  HF_TRY(const Image* const image, archive.choose(std::nullopt));
+  HF_CHECK(add_pins({image->id}));
+  if (!store_.has(image->id)) HF_CHECK(store_.import(archive, *image, scratch));
+  HF_CHECK(write_file(folder_ + kOwnImageFile, stamp + sealed::image_digest_text(image->id), 0600));
+  return own_.emplace(image->id);
 }
 
 bool WorkloadImages::lacks(const sealed::WorkloadSpec& spec, const std::vector<Hash>& among) const {
@@ -121,6 +143,7 @@ Result<void> WorkloadImages::import_from(const std::string& path, const sealed::
 
 Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named) {
   HF_CHECK(pin_release(spec));
+  if (spec.has_mirror()) HF_CHECK(require_own());
   if (!lacks(spec, spec.images())) return {};
   const std::lock_guard lock(import_mutex_);
   std::string others;
@@ -138,7 +161,7 @@ Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std
     }
   }
   for (const sealed::ContainerSpec& each : spec.containers) {
-    if (store_.has(each.image)) continue;
+    if (each.is_mirror() || store_.has(each.image)) continue;
     if (no_room) return tl::unexpected<Error>(*no_room);
     return fail(Code::invalid, "workload.image.digest", each.name,
                 fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with "
@@ -149,7 +172,8 @@ Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std
 }
 
 Result<void> WorkloadImages::prepare(const sealed::WorkloadSpec& spec, const std::function<void()>& on_import) {
-  HF_CHECK(add_pins(spec));
+  HF_CHECK(add_pins(spec.images()));
+  if (spec.has_mirror()) HF_CHECK(require_own());
   if (!lacks(spec, spec.images())) return {};
   const std::unique_lock lock(import_mutex_, std::try_to_lock);
   if (!lock) return {};
@@ -180,6 +204,7 @@ Result<void> WorkloadImages::keep_only(std::set<Hash> needed) {
   const std::lock_guard own_lock(pins_mutex_);
   HF_TRY(const Descriptor lock, lock_pins());
   needed.insert(release_.begin(), release_.end());
+  if (own_) needed.insert(*own_);
   if (access((folder_ + kPreviousFile).c_str(), F_OK) == 0) needed.merge(read_pins(folder_ + kPreviousFile, store_));
   HF_CHECK(write_pins(folder_ + kPinsFile, needed));
   const std::set<Hash> stored = store_.list();

@@ -17,6 +17,7 @@ class WorkloadImages {
     std::uint64_t image_bytes_max = 0;
     std::function<std::vector<std::string>()> list_archives;
     std::function<void(const std::string&)> notify;
+    OwnImage own{};
   };
   explicit WorkloadImages(Settings settings);
 
@@ -24,6 +25,8 @@ class WorkloadImages {
   Result<void> pin_release(const sealed::WorkloadSpec& spec);
   /// Pins and imports them. Errors: invalid "workload.image.digest"; those of ImageStore, and of an archive in `named`.
   Result<void> require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named = {});
+  /// The ID of the image of this process's program. The first call pins it, and imports it unless that was done before.
+  Result<Hash> require_own();
   /// Pins a proposal's images, and imports them from the archives that have not changed since the last call.
   Result<void> prepare(const sealed::WorkloadSpec& spec, const std::function<void()>& on_import);
   /// Remembers the images that ran before these, which stay for a rollback.
@@ -43,7 +46,7 @@ class WorkloadImages {
     std::uint64_t free_bytes = 0;    ///< which had this much space afterwards.
   };
   Result<Descriptor> lock_pins() const;
-  Result<void> add_pins(const sealed::WorkloadSpec& spec) const;
+  Result<void> add_pins(const std::vector<Hash>& images) const;
   bool lacks(const sealed::WorkloadSpec& spec, const std::vector<Hash>& among) const;
   /// True if the archive is as it was at the last call. Otherwise its contents are forgotten.
   bool is_unchanged(const std::string& path);
@@ -53,8 +56,9 @@ class WorkloadImages {
   const Settings settings_;
   const std::string folder_;
   const ImageStore store_;
-  std::mutex pins_mutex_;  ///< guards release_; it is taken before lock_pins()
+  std::mutex pins_mutex_;  ///< guards the next two; it is taken before lock_pins()
   std::vector<Hash> release_;
+  std::optional<Hash> own_;
   std::mutex import_mutex_;  ///< guards archives_, and is held during an import
   std::map<std::string, Archive> archives_;
 };

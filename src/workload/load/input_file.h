@@ -4,10 +4,9 @@
 #include <memory>
 
 #include "base/stream.h"
+#include "workload/image/decompress.h"
 
 struct archive;
-struct gzFile_s;
-struct ZSTD_DCtx_s;
 
 namespace holdfast::workload {
 
@@ -23,7 +22,7 @@ class InputFile {
  public:
   /// It borrows `count`.
   static Result<std::unique_ptr<InputFile>> open(const std::string& path, ReadCount& count);
-  explicit InputFile(ReadCount& count) : count_(count) {}
+  InputFile(Decompressor file, ReadCount& count) : file_(std::move(file)), count_(count) {}
   InputFile(const InputFile&) = delete;
   InputFile& operator=(const InputFile&) = delete;
   ~InputFile();
@@ -37,17 +36,11 @@ class InputFile {
 
  private:
   static ssize_t read_stored(archive* reader, void* self, const void** bytes);
-  ssize_t read_file(const void** bytes);
-  ssize_t read_zstd(const void** bytes);
 
+  Decompressor file_;
   ReadCount& count_;
-  gzFile_s* file_ = nullptr;
   archive* reader_ = nullptr;
-  Bytes stored_ = Bytes(kChunkBytes, '\0'), content_;
-  ZSTD_DCtx_s* zstd_ = nullptr;
-  ByteView compressed_;  ///< the rest of stored_, for zstd_
-  Bytes decompressed_;
-  bool is_first_read_ = true, is_in_frame_ = false;
+  Bytes content_;
   std::size_t used_ = 0;  ///< of content_
   bool has_ended_ = false, has_failed_ = false;
 };

@@ -69,7 +69,9 @@ bool restores_with(const sealed::VolumeSpec& volume, std::initializer_list<std::
       words, [&](std::string_view each) { return command.find(fmt::format(" {} ", each)) != std::string::npos; });
 }
 
-bool is_mysql_volume(const sealed::VolumeSpec& volume) { return restores_with(volume, {"mariadb", "mysql"}); }
+bool is_mysql_volume(const sealed::VolumeSpec& volume) {
+  return is_mysql(volume) || restores_with(volume, {"mariadb", "mysql"});
+}
 
 /// Such a command expects what its `save` has packed.
 bool unpacks_itself(const sealed::VolumeSpec& volume) {
@@ -78,6 +80,7 @@ bool unpacks_itself(const sealed::VolumeSpec& volume) {
 }
 
 bool expects_sql(const sealed::VolumeSpec& volume) {
+  if (volume.engine != sealed::VolumeSpec::Engine::none) return true;
   return (is_mysql_volume(volume) || restores_with(volume, {"psql", "pg_restore"})) && !unpacks_itself(volume);
 }
 
@@ -131,6 +134,7 @@ Result<void> plan_files(const sealed::WorkloadSpec& spec, const FileSurvey& file
         "this volume is a database's, but no data folder is where its server is known to look. Name a dump's file, or "
         "exactly the folder that was mounted. Convert pg_dump's directory format with: pg_restore -f dump.sql FOLDER");
   }
+  plan.volume.engine = sealed::VolumeSpec::Engine::none;
   plan.volume.restore.clear();
   plan.volume.restore_to.clear();
   return {};
@@ -150,7 +154,7 @@ Result<void> plan_tar(const sealed::WorkloadSpec& spec, InputFile& in, LoadPlan&
 
 Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool is_archive, LoadPlan& plan) {
   sealed::VolumeSpec& volume = plan.volume;
-  const bool has_own_commands = volume.method == sealed::VolumeSpec::Method::command && !has_postgres_commands(volume);
+  const bool has_own_commands = volume.method == sealed::VolumeSpec::Method::command && !is_postgres(volume);
   if (volume.container.empty()) volume.container = find_server(spec, Database::Engine::postgres, volume.name);
   if (volume.container.empty() || is_mysql_volume(volume) ||
       (has_own_commands && expects_sql(volume) && !restores_with(volume, {is_archive ? "pg_restore" : "psql"}))) {
@@ -169,16 +173,16 @@ Result<void> plan_postgres(const sealed::WorkloadSpec& spec, InputFile& in, bool
     return {};
   }
   plan.form = is_archive ? Form::postgres_archive : Form::postgres_script;
-  volume.restore = {"psql"};
+  volume = volume.as_database(sealed::VolumeSpec::Engine::postgresql);
   return {};
 }
 
 Result<void> plan_mysql(const sealed::WorkloadSpec& spec, InputFile& in, LoadPlan& plan) {
   if (plan.volume.container.empty()) {
     plan.volume.container = find_server(spec, Database::Engine::mysql, plan.volume.name);
-    if (!plan.volume.container.empty()) plan.volume = with_mysql_commands(plan.volume);
+    if (!plan.volume.container.empty()) plan.volume = plan.volume.as_database(sealed::VolumeSpec::Engine::mysql);
   }
-  if (plan.volume.restore.empty() || (expects_sql(plan.volume) && !is_mysql_volume(plan.volume))) {
+  if (!plan.volume.restores_by_command() || (expects_sql(plan.volume) && !is_mysql_volume(plan.volume))) {
     return wrong_input(
         "this is a dump of MariaDB or MySQL, but the volume has no 'restore' command for it; declare it as "
         "'mysql' under 'volumes', or load the stopped server's data folder");

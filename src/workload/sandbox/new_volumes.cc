@@ -86,13 +86,13 @@ Result<void> fill_empty_volume(const std::string& volume, const std::vector<Volu
 
 }  // namespace
 
-Result<std::set<std::string>> create_volumes(const sealed::WorkloadSpec& spec, const ImageStore& images,
+Result<std::set<std::string>> create_volumes(const sealed::WorkloadSpec& spec, const ImageOf& image_of,
                                              const std::string& folder, const std::set<std::string>& added) {
   HF_CHECK(make_folder(folder));
   std::error_code unknown;
   std::map<std::string, std::vector<VolumeUse>> volumes;
   for (const sealed::ContainerSpec& each : spec.containers) {
-    HF_TRY(const UnpackedImage image, images.get(each.image));
+    HF_TRY(const UnpackedImage image, image_of(each));
     HF_TRY(const ContainerUser user, resolve_user(image.rootfs, each.user.empty() ? image.config.user : each.user));
     for (const auto& [path, name] : each.volumes) {
       const std::string initial = find_folder(image.rootfs, path).value_or("");

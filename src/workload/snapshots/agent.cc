@@ -294,7 +294,7 @@ Result<void> SnapshotAgent::await_volumes(const Work& work) {
     for (Result<void> ready = copier.await_ready(volume, steady_now() + kBlockerCheckEvery); !ready;
          ready = copier.repeat(volume, "ready", volume.ready, steady_now() + kBlockerCheckEvery)) {
       if (work.stop.stop_requested()) return ready;
-      const std::string blocker = find_blocker(work.spec, runtime_.state().containers, volume.container);
+      const std::string blocker = find_blocker(work.spec, runtime_.containers(), volume.container);
       const std::string text = fmt::format(
           "waiting for container '{}', which fails, so volume '{}' is not ready; see 'holdfast workload logs'. "
           "Destinations are closed until then. If it needs one, release a version in which 'ready' does not depend on "
@@ -311,7 +311,7 @@ Result<void> SnapshotAgent::await_volumes(const Work& work) {
 Result<void> SnapshotAgent::await_health(const Work& work) {
   WaitStatus waiting;
   for (Moment since = steady_now(); !launch_.cluster;) {
-    const std::vector<std::string> awaited = not_yet_healthy(work.spec, runtime_.state().containers);
+    const std::vector<std::string> awaited = not_yet_healthy(work.spec, runtime_.containers());
     if (awaited.empty()) break;
     if (runtime_.is_migrating()) since = steady_now();
     if (steady_now() > since + time_to_start(work.spec) &&
@@ -345,7 +345,7 @@ Result<void> SnapshotAgent::finish_restore(const Work& work) {
     HF_CHECK(store(std::move(next)));
   }
   const std::string restored = fmt::format("restored snapshot {}", state_.restored);
-  const bool is_healthy = launch_.cluster || not_yet_healthy(work.spec, runtime_.state().containers).empty();
+  const bool is_healthy = launch_.cluster || not_yet_healthy(work.spec, runtime_.containers()).empty();
   if (state_.loaded.empty() && !is_healthy) setup_.notify(restored + "; the ports open once the app is healthy");
   HF_CHECK(await_health(work));
   HF_CHECK(enter(Phase::serving));
@@ -485,8 +485,8 @@ Result<void> SnapshotAgent::stay_frozen(const Work& work) {
   // The gateway may have been killed just after the server stored the snapshot.
   HF_TRY(const auto all, setup_.store.list());
   const auto last = std::ranges::find(all, setup_.machine, &SnapshotInfo::machine);
-  if (state_.phase != Phase::freezing || last == all.end() || !last->is_final) return enter(Phase::frozen);
-  return enter(Phase::frozen, volumes_in(*last), last->id);
+  if (state_.phase != Phase::freezing || last == all.end() || !last->final) return enter(Phase::frozen);
+  return enter(Phase::frozen, volumes_in(*last), last->snapshot);
 }
 
 }  // namespace holdfast::workload

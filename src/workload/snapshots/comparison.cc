@@ -46,10 +46,10 @@ Result<void> RestoreComparison::compare(const sealed::VolumeSpec& volume) {
   } else if (!volume.restore_to.empty()) {
     HF_CHECK(compare_file(volume));
     is_compared = is_mirror(volume);
-  } else if (has_postgres_commands(volume)) {
+  } else if (is_postgres(volume)) {
     HF_CHECK(compare_postgres(volume, listed));
     is_compared = listed.server.has_value();
-  } else if (has_mysql_commands(volume)) {
+  } else if (is_mysql(volume)) {
     HF_CHECK(compare_mysql(volume, listed));
     is_compared = listed.server.has_value();
   } else if (listed.server && listed.server->engine == kMysqlWord) {

@@ -21,7 +21,8 @@ std::set<std::string> volumes_in(const SnapshotInfo& snapshot) {
 }
 
 std::string form_of(const sealed::VolumeSpec& volume) {
-  if (volume.method == sealed::VolumeSpec::Method::command) return volume.restore.empty() ? "restore-to" : "restore";
+  if (volume.method == sealed::VolumeSpec::Method::command)
+    return volume.restores_by_command() ? "restore" : "restore-to";
   return volume.method == sealed::VolumeSpec::Method::files ? "files" : "none";
 }
 

@@ -49,7 +49,7 @@ Result<void> Inventory::write(SnapshotWriter& writer) const {
 
 Result<std::optional<Inventory>> Inventory::read(SnapshotStore& store, const SnapshotInfo& snapshot) {
   if (std::ranges::count(snapshot.parts, kInventoryPart) == 0) return std::nullopt;
-  HF_TRY(const boost::json::value stored, read_json_part(store, snapshot.id, kInventoryPart));
+  HF_TRY(const boost::json::value stored, read_json_part(store, snapshot.snapshot, kInventoryPart));
   Inventory out;
   for (const auto& each : json_object(stored, "volumes")) {
     Volume& volume = out.volumes[each.key()] = {json_string(each.value(), "form"), json_number(each.value(), "files"),

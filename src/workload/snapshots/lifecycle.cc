@@ -21,7 +21,7 @@ using Snapshots = std::vector<SnapshotInfo>;
 using VolumeNames = std::set<std::string>;
 
 std::string describe(const SnapshotInfo& snapshot) {
-  return fmt::format("snapshot {} of machine '{}' ({})", snapshot.id, snapshot.machine, to_rfc3339(snapshot.at));
+  return fmt::format("snapshot {} of machine '{}' ({})", snapshot.snapshot, snapshot.machine, snapshot.at);
 }
 
 Result<VolumeNames> existing_among(WorkloadData& data, VolumeNames names) {
@@ -52,7 +52,7 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
   // A gateway of 0.5.0 confirmed nothing.
   const auto last = std::ranges::find(all, setup.machine, &SnapshotInfo::machine);
   const std::uint64_t confirmed =
-      state.confirmed != 0 ? state.confirmed : std::max(state.restored + 1, last == all.end() ? 0 : last->id);
+      state.confirmed != 0 ? state.confirmed : std::max(state.restored + 1, last == all.end() ? 0 : last->snapshot);
   const bool has_been_current =
       state.is_restoring() ? state.confirmed != 0 && state.loaded.empty() : state.phase != VolumeState::Phase::unknown;
   if (has_been_current && replaced_at > confirmed) return refuse("another machine has continued from the volumes here");
@@ -60,13 +60,13 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
   if (state.phase == VolumeState::Phase::unknown)
     return refuse("the volumes here do not stem from " + describe(all.front()));
   // The service may have returned to its former trustee.
-  const auto is_later = [&](const SnapshotInfo& each) { return each.id > state.last && !each.is_final; };
+  const auto is_later = [&](const SnapshotInfo& each) { return each.snapshot > state.last && !each.final; };
   if (awaits_deletion(state) && std::ranges::any_of(all, is_later))
     return refuse("the volumes here were handed over before " + describe(all.front()));
   const auto own = std::ranges::find_if(
-      all, [&](const SnapshotInfo& each) { return each.machine == setup.machine || each.id == state.restored; });
+      all, [&](const SnapshotInfo& each) { return each.machine == setup.machine || each.snapshot == state.restored; });
   // These volumes may have people whom the other machine has erased since.
-  if (own != all.end() && own->is_restored && own->id != state.restored)
+  if (own != all.end() && own->restored && own->snapshot != state.restored)
     return refuse("another machine has continued from " + describe(*own));
   if (own != all.begin()) setup.notify("keeping the volumes here; the newest is " + describe(all.front()));
   const SnapshotInfo& compared = own == all.end() ? all.front() : *own;
@@ -150,24 +150,24 @@ Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted,
   std::string newest;
   bool is_ambiguous = false;
   for (const SnapshotInfo& each : all) {
-    if (each.id == wanted) return each;
-    if (each.is_marked || !machines.insert(each.machine).second) continue;
-    newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
-    if (machines.size() == 1 || each.is_restored) continue;
+    if (each.snapshot == wanted) return each;
+    if (each.marked || !machines.insert(each.machine).second) continue;
+    newest += fmt::format("--restore {} for {}, or ", each.snapshot, describe(each));
+    if (machines.size() == 1 || each.restored) continue;
     // The restore of an earlier snapshot replaces a machine too.
     HF_TRY(const std::uint64_t replaced, replaced_at(each.machine));
-    is_ambiguous = is_ambiguous || each.is_machine_running || replaced < each.id;
+    is_ambiguous = is_ambiguous || each.machine_running || replaced < each.snapshot;
   }
   if (wanted != 0 || all.empty()) {
     return fail(Code::not_found, "workload.restore.unknown", "",
                 fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
   }
-  const auto good = std::ranges::find(all, false, &SnapshotInfo::is_marked);
+  const auto good = std::ranges::find(all, false, &SnapshotInfo::marked);
   if (good == all.end()) {
     return fail(
         Code::conflict, "workload.restore.marked", "",
         fmt::format("every snapshot is marked, so files may be missing or torn. Pass --restore {} for the newest",
-                    all.front().id));
+                    all.front().snapshot));
   }
   if (!is_ambiguous || !has_volumes(all)) return *good;
   return fail(Code::conflict, "workload.restore.ambiguous", "",
@@ -181,7 +181,7 @@ Result<void> discard_unfinished(const SnapshotSetup& setup, const VolumeState& s
 
 Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
                                   const SnapshotInfo& snapshot, const RestoreRequest& request) {
-  HF_TRY(const boost::json::value contents, read_json_part(setup.store, snapshot.id, kContentsPart));
+  HF_TRY(const boost::json::value contents, read_json_part(setup.store, snapshot.snapshot, kContentsPart));
   HF_CHECK(check_forms(setup, spec, snapshot, contents));
   JobHistory history;
   for (const auto& each : json_items(contents, "finished_jobs")) history.marks.insert(json_string(each));
@@ -190,25 +190,25 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
         Code::conflict, "workload.restore.release", "",
         fmt::format("a hook of the release in force failed before {}, and would run again on what it has changed. "
                     "Release corrected or earlier files, or pass --restore {} to repeat the hook",
-                    describe(snapshot), snapshot.id));
+                    describe(snapshot), snapshot.snapshot));
   }
-  if (snapshot.is_marked) setup.notify("warning: this snapshot is marked, so files may be missing or torn");
+  if (snapshot.marked) setup.notify("warning: this snapshot is marked, so files may be missing or torn");
   setup.notify("restoring " + describe(snapshot));
-  HF_CHECK(fetch_secrets(setup, snapshot.id, request.secrets_folder));
+  HF_CHECK(fetch_secrets(setup, snapshot.snapshot, request.secrets_folder));
   const std::vector<Hash> images = spec.images();
   for (const Hash& image : std::set(images.begin(), images.end())) {
     if (std::ranges::count(snapshot.parts, image_part(image)) == 0 || setup.data.has_image(image)) continue;
     // The trustee may have the image's file. Otherwise the import asks for it.
-    const Result<void> fetched = fetch_image(setup, snapshot.id, image, request.archives_folder);
+    const Result<void> fetched = fetch_image(setup, snapshot.snapshot, image, request.archives_folder);
     if (!fetched && is_out_of_space(fetched.error())) HF_CHECK(fetched);
     if (!fetched) setup.notify("an image of the snapshot cannot be read: " + fetched.error().text());
   }
-  VolumeState out{VolumeState::Phase::loading, snapshot.id};
+  VolumeState out{VolumeState::Phase::loading, snapshot.snapshot};
   const bool has_data = !volumes_in(snapshot).empty();
   // The data may be outside, where it has survived, and an install hook would empty it.
   if (!has_data && spec.cluster)
     setup.notify("finished Jobs and install hooks do not run again; for a new installation, pass --restore none");
-  if (has_data && !snapshot.is_final &&
+  if (has_data && !snapshot.final &&
       std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
     setup.notify("no volume has a 'ready' command, so the app may serve people who were erased after this snapshot");
   if (spec.cluster && !history.has_begun()) history.assume_installed();
@@ -265,14 +265,14 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
     return VolumeState{.phase = request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown,
                        .confirmed = replaced_at};
   HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot, ask_store));
-  if (request.snapshot == 0 && snapshot.is_machine_running && snapshot.machine != setup.machine && has_volumes(all)) {
+  if (request.snapshot == 0 && snapshot.machine_running && snapshot.machine != setup.machine && has_volumes(all)) {
     return fail(
         Code::conflict, "workload.restore.ambiguous", snapshot.machine,
         fmt::format("this machine still runs the workload. Stop it first, or pass --restore {} for a second copy "
                     "of its data, or --restore none to start empty",
-                    snapshot.id));
+                    snapshot.snapshot));
   }
-  if (request.snapshot == 0 && all.front().is_marked) setup.notify("skipping the marked " + describe(all.front()));
+  if (request.snapshot == 0 && all.front().marked) setup.notify("skipping the marked " + describe(all.front()));
   return begin_restore(setup, spec, snapshot, request);
 }
 

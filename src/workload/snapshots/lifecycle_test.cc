@@ -7,7 +7,7 @@ namespace {
 
 SnapshotInfo saved_on(const std::string& machine, std::uint64_t id) {
   SnapshotInfo out;
-  out.id = id;
+  out.snapshot = id;
   out.machine = machine;
   out.parts = {"volume/database"};
   return out;
@@ -18,7 +18,7 @@ struct SnapshotChoice : ::testing::Test {
 
   std::string choose(std::uint64_t replaced_at, std::uint64_t wanted = 0) const {
     const auto chosen = choose_snapshot(all, wanted, [=](const std::string&) { return replaced_at; });
-    return chosen ? std::to_string(chosen->id) : std::string(chosen.error().slug);
+    return chosen ? std::to_string(chosen->snapshot) : std::string(chosen.error().slug);
   }
 };
 
@@ -28,7 +28,7 @@ TEST_F(SnapshotChoice, AMachineWithDataOfItsOwnNeedsANumber) {
   EXPECT_EQ(choose(0), "workload.restore.ambiguous");
   EXPECT_EQ(choose(100), "workload.restore.ambiguous");
   EXPECT_EQ(choose(0, 35), "35");
-  all[1].is_machine_running = true;
+  all[1].machine_running = true;
   EXPECT_EQ(choose(200), "workload.restore.ambiguous");
 }
 

@@ -69,7 +69,7 @@ class VolumeLoader {
       HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
       return write_postgres(owner);
     }
-    if (has_mysql_commands(volume_)) {
+    if (is_mysql(volume_)) {
       HF_TRY(const MysqlOwner owner, copier_.await_mysql(volume_, until));
       HF_CHECK(choose_mysql_database());
       HF_CHECK(copier_.run_restore(volume_, mysql_load_command(owner, database_), source()));
@@ -122,8 +122,9 @@ class VolumeLoader {
       return Result<void>();
     };
     HF_CHECK(copier_.check(volume_, "restore",
-                           volume_.restore.empty() ? setup_.data.run_tool(volume_.name, words, {{}, keep, stop_})
-                                                   : runtime_.execute(volume_.container, words, {{}, keep, stop_})));
+                           !volume_.restores_by_command()
+                               ? setup_.data.run_tool(volume_.name, words, {{}, keep, stop_})
+                               : runtime_.execute(volume_.container, words, {{}, keep, stop_})));
     return reply.substr(0, reply.find('\n'));
   }
 

@@ -61,8 +61,7 @@ Result<void> await_started(const Runtime& runtime, std::chrono::seconds within, 
     return !each.host.empty() || accepts_connection(runtime, network, each);
   };
   Moment down_at = steady_now();
-  for (const Moment until = down_at + within;
-       steady_now() < until && !has_failed_to_start(runtime.state().containers);) {
+  for (const Moment until = down_at + within; steady_now() < until && !has_failed_to_start(runtime.containers());) {
     if (!runtime.is_up() || !std::ranges::all_of(endpoints, is_served)) down_at = steady_now();
     if (steady_now() - down_at > kTestStaysUpFor) return {};
     HF_CHECK(sleep_unless_stopped(stop, kTestCheckEvery));
@@ -78,10 +77,10 @@ Result<bool> fits_schema(const SchemaCheck& check, const sealed::WorkloadSpec& s
   for (const sealed::VolumeSpec& each : spec.volumes) {
     if (each.container != check.container) continue;
     std::vector<std::string> words;
-    if (has_postgres_commands(each)) {
+    if (is_postgres(each)) {
       HF_TRY(const PostgresOwner owner, copier.await_postgres(each, steady_now() + kTestStartsWithin));
       words = postgres_schema_command(owner, check);
-    } else if (has_mysql_commands(each)) {
+    } else if (is_mysql(each)) {
       HF_TRY(const MysqlOwner owner, copier.await_mysql(each, steady_now() + kTestStartsWithin));
       words = mysql_schema_command(owner, check);
     }
@@ -119,13 +118,13 @@ Result<std::vector<std::string>> restore_and_start(const Launch& live, const sea
   const auto data = open_local_data(launch);
   const SnapshotSetup setup{live.snapshots->store, *data, live.pod.name, live.snapshots->machine,
                             [&live](const std::string& text) { live.snapshots->notify("test: " + text); }};
-  HF_TRY(
-      const VolumeState state,
-      begin_restore(setup, spec, snapshot, {snapshot.id, false, launch.pod.secrets_folder, copy->path() + "/images"}));
+  HF_TRY(const VolumeState state,
+         begin_restore(setup, spec, snapshot,
+                       {snapshot.snapshot, false, launch.pod.secrets_folder, copy->path() + "/images"}));
   // This machine has the images, but a restore elsewhere needs those of the snapshot.
   for (const std::string& part : snapshot.parts) {
     if (part.starts_with("image/"))
-      HF_CHECK(setup.store.read(snapshot.id, part, [&stop](ByteView) { return sleep_unless_stopped(stop, {}); }));
+      HF_CHECK(setup.store.read(snapshot.snapshot, part, [&stop](ByteView) { return sleep_unless_stopped(stop, {}); }));
   }
   HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
   // This gateway gets no policy and has no vault, so it only answers lookups.
@@ -144,9 +143,9 @@ Result<std::vector<std::string>> restore_and_start(const Launch& live, const sea
   runtime->start_staged();
   VolumeCopier copier(setup, *runtime, launch.events, stop);
   HF_TRY(std::optional<Inventory> inventory, Inventory::read(setup.store, snapshot));
-  RestoreComparison comparison(setup, copier, snapshot.id, std::move(inventory), stop);
+  RestoreComparison comparison(setup, copier, snapshot.snapshot, std::move(inventory), stop);
   HF_CHECK(copier.load(
-      spec, snapshot.id, [](const std::string&) { return Result<void>(); }, run_only,
+      spec, snapshot.snapshot, [](const std::string&) { return Result<void>(); }, run_only,
       [&comparison](const sealed::VolumeSpec& volume) { return comparison.compare(volume); }));
   std::set<std::string> containers;
   for (const sealed::ContainerSpec& each : spec.containers) containers.insert(each.name);
@@ -171,12 +170,12 @@ Result<std::vector<std::string>> restore_and_start(const Launch& live, const sea
 Result<void> run_test(const Launch& launch, const sealed::WorkloadSpec& spec,
                       const std::vector<EndpointRule>& endpoints, const std::stop_token& stop, SnapshotTest& out) {
   HF_TRY(std::vector<SnapshotInfo> good, launch.snapshots->store.list());
-  std::erase_if(good, [](const SnapshotInfo& each) { return each.is_marked; });
+  std::erase_if(good, [](const SnapshotInfo& each) { return each.marked; });
   if (good.empty())
     return fail(Code::not_found, "workload.snapshot.unknown", "", "there is no good snapshot to test; take one first");
   const auto own = std::ranges::find(good, launch.snapshots->machine, &SnapshotInfo::machine);
   const SnapshotInfo& snapshot = own == good.end() ? good.front() : *own;
-  out.snapshot = snapshot.id;
+  out.snapshot = snapshot.snapshot;
   HF_CHECK(require_room(launch.pod.volumes_folder, snapshot.size_bytes));
   // A loaded dump can be much larger than its snapshot, and must not fill the disk of the app that serves.
   std::stop_source ended;

@@ -12,6 +12,9 @@ namespace {
 constexpr std::array<std::string_view, 7> kPhaseNames{"unknown",  "starting", "serving", "loading",
                                                       "checking", "freezing", "frozen"};
 
+/// A state without a number has 1.
+constexpr std::uint64_t kStateFormat = 2;
+
 boost::json::value encode_release(const std::optional<sealed::WorkloadSpec>& spec) {
   if (!spec) return nullptr;
   boost::json::object out{{"containers", sealed::spec_to_json(*spec)},
@@ -20,7 +23,7 @@ boost::json::value encode_release(const std::optional<sealed::WorkloadSpec>& spe
   if (!spec->cluster) return out;
   out["manifests"] = sealed::image_digest_text(spec->cluster->manifests);
   boost::json::array& images = out["images"].emplace_array();
-  for (const Hash& image : spec->images()) images.emplace_back(sealed::image_digest_text(image));
+  for (const Hash& image : spec->cluster->images) images.emplace_back(sealed::image_digest_text(image));
   return out;
 }
 
@@ -68,7 +71,8 @@ std::set<std::string> VolumeState::containers_for_saving() const {
 
 std::string VolumeState::encode() const {
   return boost::json::serialize(
-      boost::json::object{{"phase", std::string(kPhaseNames.at(static_cast<std::size_t>(phase)))},
+      boost::json::object{{"format", kStateFormat},
+                          {"phase", std::string(kPhaseNames.at(static_cast<std::size_t>(phase)))},
                           {"restored", restored},
                           {"last", last},
                           {"confirmed", confirmed},
@@ -85,7 +89,7 @@ Result<VolumeState> VolumeState::parse(const std::string& text) {
   boost::system::error_code damaged;
   const boost::json::value stored = boost::json::parse(text, damaged);
   const auto* const name = std::ranges::find(kPhaseNames, json_string(stored, "phase"));
-  if (name == kPhaseNames.end()) {
+  if (name == kPhaseNames.end() || json_number(stored, "format") > kStateFormat) {
     return fail(Code::corrupt, "workload.volumes.state", "",
                 "the volumes' snapshot-state is damaged, or a newer build wrote it. If the volumes are complete, "
                 "delete it and pass --restore none");

@@ -216,10 +216,10 @@ Result<void> VolumeCopier::run_script(const sealed::VolumeSpec& volume, const ch
 }
 
 Result<void> VolumeCopier::write(const sealed::VolumeSpec& volume, const ByteSource& data) {
-  if (has_postgres_commands(volume)) {
+  if (is_postgres(volume)) {
     HF_TRY(const PostgresOwner owner, await_postgres(volume, steady_now() + timeout_of(volume)));
     HF_CHECK(run_restore(volume, postgres_restore_command(owner), with_search_path(data)));
-  } else if (has_mysql_commands(volume)) {
+  } else if (is_mysql(volume)) {
     HF_TRY(const MysqlOwner owner, await_mysql(volume, steady_now() + timeout_of(volume)));
     HF_CHECK(run_restore(volume, mysql_restore_command(owner), data));
   } else if (!volume.restore.empty()) {
@@ -254,24 +254,25 @@ Result<void> VolumeCopier::load(const sealed::WorkloadSpec& spec, std::uint64_t 
 
 Result<void> VolumeCopier::fill(std::vector<sealed::VolumeSpec> volumes, const OnVolume& write_one,
                                 const BeforeWriting& before_writing, const RunOnly& run_only) {
-  std::ranges::stable_partition(volumes, [](const auto& each) { return each.restore.empty(); });
+  std::ranges::stable_partition(volumes, [](const auto& each) { return !each.restores_by_command(); });
   HF_CHECK(run_only({}));
   for (const sealed::VolumeSpec& volume : volumes) {
     HF_CHECK(setup_.data.require_unused(volume.name, stop_));
     HF_CHECK(before_writing(volume.name));
-    if (volume.restore.empty()) HF_CHECK(write_one(volume));
+    if (!volume.restores_by_command()) HF_CHECK(write_one(volume));
   }
   setup_.data.detach();
   std::set<std::string> running, to_restart;
   for (const sealed::VolumeSpec& volume : volumes) {
-    if (volume.restore.empty()) continue;
+    if (!volume.restores_by_command()) continue;
     std::set<std::string> used(volume.needs.begin(), volume.needs.end());
     used.insert(volume.container);
     running.insert(used.begin(), used.end());
     HF_CHECK(run_only(running));
-    HF_CHECK(has_mysql_commands(volume) ? fill_mysql(volume, write_one) : write_one(volume));
+    HF_CHECK(is_mysql(volume) ? fill_mysql(volume, write_one) : write_one(volume));
     // PostgreSQL applies a restored wal_level only at its start. Another database may keep its data in memory.
-    if (fmt::format("{}", fmt::join(volume.restore, " ")).find("psql") != std::string::npos) to_restart.merge(used);
+    if (is_postgres(volume) || fmt::to_string(fmt::join(volume.restore, " ")).find("psql") != std::string::npos)
+      to_restart.merge(used);
   }
   std::erase_if(running, [&](const std::string& each) { return to_restart.contains(each); });
   return to_restart.empty() ? Result<void>() : run_only(running);

@@ -28,7 +28,7 @@ VolumeDump::VolumeDump(const SnapshotSetup& setup, const Runtime& runtime, const
 Result<void> VolumeDump::prepare() {
   // A database that is still being initialised would give an empty dump.
   const Moment until = steady_now() + std::min(kAcceptsSaveWithin, std::chrono::seconds(volume_.timeout_s));
-  if (has_postgres_commands(volume_)) {
+  if (is_postgres(volume_)) {
     HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume_, until));
     HF_TRY(ListedServer listed, copier_.list_postgres(volume_, owner, false));
     postgres_ = owner;
@@ -37,7 +37,7 @@ Result<void> VolumeDump::prepare() {
     if (shows_view_) held_ = std::move(listed.used);
     return {};
   }
-  if (has_mysql_commands(volume_)) {
+  if (is_mysql(volume_)) {
     HF_TRY(const auto found, copier_.await_mysql(volume_, until));
     mysql_ = found;
     HF_TRY(files_, list_mysql_files());

@@ -66,7 +66,7 @@ void VolumeFiles::recall(const std::string& volume) {
     if (group.stamp != GroupStamp()) groups[group.stamp].digests = group.digests;
     return Result<void>();
   };
-  if (!visit_groups(read_index(setup_.store, last->id, volume).value_or(""), add)) groups.clear();
+  if (!visit_groups(read_index(setup_.store, last->snapshot, volume).value_or(""), add)) groups.clear();
 }
 
 Result<void> VolumeFiles::refuse_databases(const VolumeSource& source, const Listing& listing) {

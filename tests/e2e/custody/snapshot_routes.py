@@ -21,7 +21,7 @@ def exercise_snapshots(call, old):
 
     for instance, batch in ((gateway.path, 0), (gateway.path, 7), (gateway.path + "99", 0)):
         post(f"{instance}/pieces?batch={batch}", b"", BYTES)
-        post(f"{instance}/snapshots", '{"result": "saved", "batches": 1}', JSON)
+        post(f"{instance}/snapshots", json.dumps({"result": "saved", "batches": 1, "serving": gateway.serving}), JSON)
     snapshot = gateway.save(b"rows")
     post(f"{listed}/{snapshot}/deletion", '{"step": "look"}', JSON)
     for client in callers:

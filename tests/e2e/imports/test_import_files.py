@@ -181,10 +181,10 @@ def test_cells_mean_what_programs_put_into_them(bring, held):
     assert "1001.0" in bring("subject,zip\n@,10001.0\n").told["warnings"][0]
 
 
-def test_a_polish_file_is_told_its_encoding(bring, held):
+def test_a_polish_file_needs_its_encoding(bring, held):
     rows = "subject,name\r\n@,Łukasz Wałęsa\r\n"
     refused = bring(rows, encoding="cp1250", check=False)
-    assert refused.returncode == 2 and "--encoding windows-1250 (Central Europe) reads ęŁł" in refused.stderr
+    assert refused.returncode == 2 and "line 2" in refused.stderr and "--encoding" in refused.stderr
     done = bring(rows, "--encoding", "windows-1252", encoding="cp1250")
     assert "wrong encoding" in done.told["warnings"][0]
     bring(rows, "--encoding", "windows-1250", encoding="cp1250")

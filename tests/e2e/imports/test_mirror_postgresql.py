@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from holdfast import HANG_SECONDS, Holdfast
+from holdfast import HANG_SECONDS, ROOT, Holdfast
 from mirroring import Shop
 from postgres import MISSING, PASSWORD, Postgres
 from snapshot_rig import SnapshotTrustee
@@ -62,8 +62,8 @@ def contents(server):
     return re.sub(rb"(?m)^\\(un)?restrict .*", b"", text), server.sql("SHOW wal_level; SHOW search_path; SHOW max_connections")
 
 
-def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(trustee, tmp_path):
-    volume = signed_volume(trustee, "postgresql", db=DATABASE)
+def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(tmp_path):
+    scripts = dict(re.findall(r'kPostgres(\w+) = R"sh\((.*?)\)sh"', (ROOT / "src/workload/databases/postgres.cc").read_text(), re.S))
     (tmp_path / "user").write_text("Shop's owner\n")
     (tmp_path / "password").write_text(PASSWORD)
     (tmp_path / "cat").symlink_to(shutil.which("cat"))
@@ -71,7 +71,8 @@ def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(tru
     def execute(step, server, data=b"", shell="/bin/busybox", error=None):
         variables = {"PATH": f"{server.programs}:{tmp_path}", "PGPORT": str(server.port), "POSTGRES_USER_FILE": tmp_path / "user",
                      "POSTGRES_PASSWORD_FILE": tmp_path / "password"}
-        done = subprocess.run(volume[step], executable=shell, input=data, env=variables, capture_output=True, timeout=HANG_SECONDS)
+        command = ["sh", "-c", scripts["Connect"] + scripts.get(step.title(), ""), "sh", "", ""]
+        done = subprocess.run(command, executable=shell, input=data, env=variables, capture_output=True, timeout=HANG_SECONDS)
         assert (done.returncode != 0 and error in done.stderr.decode()) if error else done.returncode == 0, done.stderr
         return done.stdout
 
@@ -87,11 +88,11 @@ def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(tru
         shop.sql("""ALTER DATABASE "a=b 'c'" ALLOW_CONNECTIONS false""")
         execute("save", old, shell="/bin/sh", error="not currently accepting")
 
-        execute("restore_when", new, error="no response")
+        execute("wait", new, error="no response")
         new.sql(INIT_SCRIPT + "ALTER SYSTEM SET listen_addresses = '127.0.0.1'")
         new.stop()
         new.start()
-        execute("restore_when", new)
+        execute("wait", new)
         execute("restore", new, dump(shop).encode(), error="not saved by 'postgresql'")
         execute("restore", new, saved)
         new.sql("ALTER SYSTEM SET listen_addresses = '127.0.0.1'", shop.database)

@@ -9,6 +9,7 @@ from holdfast import BINARY, HANG_SECONDS, Holdfast, run
 from mirroring import ERASE, SETTINGS, Shop, app_endpoint, with_shop
 from network.test_sign_in import JSON, Browser, link
 from postgres import MISSING, Postgres
+from workload_api import PROTOCOL, mirror_report
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
 
@@ -120,8 +121,7 @@ def test_somebody_who_got_an_erased_persons_id_after_the_snapshot_is_withheld(sh
 
 def test_a_list_of_withheld_people_applies_with_its_last_page(shop):
     def withheld_after(**page):
-        report = json.dumps({"pauses": {}, "failing": False, "withheld": page})
-        assert shop.server.client("app-us").call("POST", "/v1/mirror/reports", report, JSON).status == 200
+        assert shop.server.client("app-us").call("POST", "/v1/mirror/reports", mirror_report(withheld=page), JSON | PROTOCOL).status == 200
         return [person for person in range(1, 5) if shop.read(person) == 403]
 
     shop.sql("INSERT INTO users SELECT generate_series(11, 2100)")

@@ -72,7 +72,7 @@ class AdministeredShop(Shop):
                                          for each in client.call("GET", "/v1/tickets").json()["tickets"]))
 
     def is_open(self):
-        return self.gateway.policy().json()["ports"][0]["open"]
+        return not self.gateway.endpoints()["web"]["closed"]
 
     def findings(self):
         status = self.server.client("treasury").call("GET", "/v1/status").json()

@@ -28,7 +28,7 @@ class Activity:
         search.order("ticket", "approve", ticket, signer=OVERSEER)
         first = self.gateway.start(release).json()["receipt"]
         assert self.gateway.connect(self.markers["reserved"]).status == 201
-        totals = {"sent_bytes": self.markers["sent"], "received_bytes": self.markers["received"]}
+        totals = {"sent": self.markers["sent"], "received": self.markers["received"]}
         assert self.gateway.report({f"dns {self.markers['attempt']}.example": self.markers["count"]}, mail=totals).status == 201
         read = json.dumps({"digest": "0" * 64, "size_bytes": self.markers["output size"]})
         last = search.must(TRUSTEE, "POST", f"/v1/workloads/{WORKLOAD}/log-reads", read, JSON).json()["receipt"]

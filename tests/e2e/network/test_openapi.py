@@ -18,7 +18,7 @@ from media import start_media
 from mirroring import with_mirror
 from openapi_files import exercise_files, with_limited_watch
 from social import start_social
-from workload_api import KUBERNETES, SECTION, SERVICE, Gateway, Release, with_workload
+from workload_api import KUBERNETES, PROTOCOL, SECTION, SERVICE, Gateway, Release, mirror_report, rights_report, with_workload
 
 DOCUMENT = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
 METHODS = {"get", "put", "post", "patch", "delete", "head", "options"}
@@ -393,17 +393,17 @@ def exercise_workloads(call, one, nobody):
         post(operator, "/v1/workloads", release.submission())
     assert release.show().status == 200 and release.release().status == 201
     post(oracle, "/v1/workloads/site/log-reads", json.dumps({"digest": "ab" * 32, "size_bytes": 10}))
-    start = {"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": "m"}
+    start = {"version": 1, "hash": release.hash, "images": [release.containers[0]["image"][7:]], "machine": "m", "mirror": None}
     instance = post(gateway.client, "/v1/workloads/site/instances", json.dumps(start), gateway.proof).json()["receipt"]
     wanted = json.dumps({"destination": "mail", "agreement": version + 1, "bytes": 1 << 19})
-    report = json.dumps({"traffic": [], "blocked": [{"attempt": "dns telemetry.example", "count": 1}]})
+    report = json.dumps({"traffic": {}, "blocked": {"dns telemetry.example": 1}})
     for name in ("x", 99999, instance, instance):  # The first round for the instance uses up the limit.
         path = f"/v1/workloads/site/instances/{name}"
         for route, body in (("connections", wanted), ("reservations", wanted), ("reports", report)):
             post(gateway.client, f"{path}/{route}", body, gateway.proof)
     for name in ("x", 99999, instance, instance):  # The first round for the instance stops it.
+        post(gateway.client, f"/v1/workloads/site/instances/{name}/policy", json.dumps(gateway.state(machine="m")), gateway.proof)
         for client in (nobody, operator, gateway.client):
-            call(client, "GET", f"/v1/workloads/site/instances/{name}?machine=m", None, gateway.proof)
             call(client, "DELETE", f"/v1/workloads/site/instances/{name}", None, gateway.proof)
     for route in ("connections", "reservations"):
         post(gateway.client, f"{path}/{route}", wanted, gateway.proof)
@@ -466,13 +466,13 @@ def exercise_enrolment(call, one, party, nobody):
 
 
 def exercise_mirror(call, trustee, app, nobody):
-    report = {"pauses": {"returned": 2}, "failing": False}
-    for client, body in ((nobody, report), (trustee, report), (app, []), (app, {**report, "withheld": {"ids": [], "offset": 1}}), (app, report)):
-        call(client, "POST", "/v1/mirror/reports", json.dumps(body), JSON)
-    for client, body in ((nobody, {"holders": []}), (trustee, {"holders": []}), (app, {"holders": [7]}), (app, {"holders": ["7"]})):
-        call(client, "POST", "/v1/mirror/rights", json.dumps(body), JSON)
+    report, headers = mirror_report(pauses={"returned": 2}), JSON | PROTOCOL
+    for client, body in ((nobody, report), (trustee, report), (app, "[]"), (app, mirror_report(withheld={"ids": [], "offset": 1})), (app, report)):
+        call(client, "POST", "/v1/mirror/reports", body, headers)
+    for client, holders in ((nobody, []), (trustee, []), (app, [7]), (app, ["7"])):
+        call(client, "POST", "/v1/mirror/rights", rights_report(holders), headers)
     for holders in ([], ["7"]):
-        call(app, "POST", "/v1/mirror/rights", json.dumps({"holders": holders}), {**JSON, "Idempotency-Key": "rights"})
+        call(app, "POST", "/v1/mirror/rights", rights_report(holders), {**headers, "Idempotency-Key": "rights"})
     for client, count in ((nobody, 2), (app, 2), (trustee, "all"), (trustee, 1), (trustee, 2)):
         call(client, "POST", "/v1/mirror/confirmations", json.dumps({"pause": "returned", "count": count}), JSON)
 

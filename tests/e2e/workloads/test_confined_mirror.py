@@ -68,7 +68,7 @@ def start(trustee):
     oci_image.write_layout(folder / "db", layers, {"Entrypoint": ["docker-entrypoint.sh"], "Cmd": ["postgres"], "StopSignal": "SIGINT",
                                                    "Env": ["PGDATA=/var/lib/postgresql/data", "PGHOST=/tmp"]})
     trustee.release(mirror="mirror.yaml", **APP)
-    images = [word for name in ("web.tar", "db", "holdfast-images") for word in ("--image", folder / name)]
+    images = [word for name in ("web.tar", "db") for word in ("--image", folder / name)]
     return Machine(trustee, "one", (*images, "--secrets", folder / "secrets")).says("starting site")
 
 
@@ -85,19 +85,13 @@ def avatars(machine):
     return sorted(each.stem for each in machine.volumes.glob("uploads/*.png"))
 
 
-def test_the_mapping_is_signed_and_the_image_stays_pinned(trustee):
-    mapping, pinned = draft(trustee), trustee.folder / "holdfast-images/holdfast-mirror"
+def test_only_the_mapping_is_signed(trustee):
+    mapping = draft(trustee)
     Image(Cmd=["postgres"]).save(trustee.folder / "db")
     shown = trustee.submit(mirror="mirror.yaml", **APP).stdout
     assert '| source: "postgres://db/postgres"' in shown and "postgres -c wal_level=logical" in shown and "holdfast mirror save" in shown
     assert shown.startswith("The signers will see the following")
-    words = ("holdfast", "mirror", "status", "--help")
-    assert "--wait" in run("workload", "try", pinned, "--", *words).stderr
-    former = Image()
-    for name, content in former.oci_files().items():
-        (pinned / name).write_bytes(content)
-    done = trustee.submit(mirror={"mapping": "mirror.yaml", "memory": "2GiB"}, **APP)
-    assert former.id in done.stdout.split("container mirror")[1] and "pinned to another version" in done.stderr
+    assert "sha256:" not in shown.split("container mirror")[1].split("volume")[0] and not (trustee.folder / "holdfast-images").exists()
     edit(mapping, "//db/", "//shop:canary@db/")
     refused = trustee.submit(False, mirror="mirror.yaml", **APP)
     assert refused.returncode == 2 and "remove the password" in refused.stderr and "canary" not in refused.stdout + refused.stderr

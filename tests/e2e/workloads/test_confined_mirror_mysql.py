@@ -54,7 +54,7 @@ def test_erasures_pass_both_ways_and_survive_a_restart_and_a_restore(folder):
     with SnapshotTrustee(folder) as trustee:
         draft(trustee)
         trustee.release(mirror="mirror.yaml", **APP)
-        images = [word for name in ("web.tar", "db", "holdfast-images") for word in ("--image", folder / name)]
+        images = [word for name in ("web.tar", "db") for word in ("--image", folder / name)]
         one = Machine(trustee, "one", (*images, "--secrets", folder / "secrets")).says("starting site").says("web: up")
         put(one.volumes / "uploads", {f"{number}.png": "" for number in range(1, 5)})
         sql(one, TABLES)

@@ -14,7 +14,7 @@ import pytest
 
 from holdfast import run
 from https_rig import HOST, App, Certificates, fetch, https_port
-from workload_api import LOGS, Gateway
+from workload_api import LOGS
 from workload_rig import Image, Site, needs_root, wait_until
 
 pytestmark = needs_root
@@ -267,15 +267,6 @@ def test_a_restarted_gateway_admits_the_same_cookies_and_no_used_link(desk):
     desk.site.cli("ticket", "end", ended, profile="mailer")
     desk.launch()
     assert [desk.status(each) for each in cookies] == [200, 401] and desk.get(link).status == 401
-
-
-def test_an_earlier_gateway_sees_closed_ports(desk):
-    gateway = Gateway(desk.site, "one", party="app-us")
-    gateway.instance = next(each["instance"] for each in desk.site.listed()["instances"] if each["state"] == "running")
-    for port in gateway.policy().json()["ports"]:
-        levels = [port, port["https"], port["https"]["state"]]
-        assert [(each["open"], "upgrade Holdfast" in each["closed"]) for each in levels] == [(False, True)] * 3
-        assert levels[-1]["staff"] == {"open": True}
 
 
 def test_a_new_staff_path_closes_for_open_connections_and_a_ticket_needs_a_staff_port(tmp_path):

@@ -13,7 +13,7 @@ import pytest
 from holdfast import Client, Holdfast, disclose, run
 from leaks.routes import documented_operations
 from test_sign_in import OWN, Browser, link
-from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
+from workload_api import JSON, PARTY, PROTOCOL, SECTION, Gateway, Release, approve, container, mirror_report, with_workload
 
 LIMIT = 1 << 20
 #: Each documented operation with a path that fits it. A response to HEAD has no error code, and the other methods of its path stand for it.
@@ -112,7 +112,7 @@ def outcome(answer):
 
 
 def outcomes(client, headers=None):
-    return {name: outcome(client.call(method, path, None, headers)) for name, (method, path) in OPERATIONS.items()}
+    return {name: outcome(client.call(method, path, None, PROTOCOL | (headers or {}))) for name, (method, path) in OPERATIONS.items()}
 
 
 def other_than(code, found):
@@ -120,8 +120,7 @@ def other_than(code, found):
 
 
 def is_open(gateway):
-    policy = gateway.policy().json()
-    return {each["name"]: each["open"] for each in policy["destinations"] + policy["ports"]}
+    return {name: not each["closed"] for name, each in gateway.endpoints().items()}
 
 
 # ---- who may call
@@ -136,7 +135,7 @@ def test_an_adoption_confines_the_party_s_certificates_connections_and_sessions(
     one.adopt(2, edit=with_workload)
     assert not other_than("caller.confined", outcomes(earlier))
     assert not other_than("caller.confined", outcomes(one.client(PARTY), gateway.proof))
-    assert {outcome(browser.call(method, path)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
+    assert {outcome(browser.call(method, path, None, PROTOCOL)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
     late = Browser(one)
     late.enter(unused_link)
     assert outcome(disclose(late, "site-account", "ida")) in ("caller.confined", "session.none")
@@ -181,7 +180,7 @@ def test_without_the_proof_a_gateway_certificate_reaches_only_a_backend_s_routes
     # The connection has carried a valid proof by now, and no later request may profit from that.
     other_key = Gateway(released, party="app-us").proof["Holdfast-Gateway-Proof"]
     for proof in (None, "", "x", other_key, gateway.proof["Holdfast-Gateway-Proof"][:-4]):
-        headers = {} if proof is None else {"Holdfast-Gateway-Proof": proof}
+        headers = {} if proof is None else {"Holdfast-Gateway-Proof": proof, **PROTOCOL}
         assert gateway.client.call("GET", "/v1/workloads", None, headers).code == "caller.workload"
 
 
@@ -252,17 +251,23 @@ def test_a_gateway_certificate_survives_a_new_authority_but_not_a_revocation(sit
 def test_a_replaced_release_keeps_only_its_ports_and_only_until_it_is_withdrawn(site):
     first = approve(site)
     gateway = site.running(first)
-
-    def policy(query="grace=true"):
-        return gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&{query}")
-    assert "superseded" not in policy().json()
-    for wrong in ("web:asleep:0", "web:running", "-web:running:0", "web:running:1x", ",".join(["web:running:0"] * 65)):
-        assert policy(f"containers={wrong}").code == "request.query"
+    assert not gateway.policy().json()["is_superseded"]
     approve(site, 2, containers=[container(command=["other"])])
-    replaced = policy().json()
-    assert replaced["superseded"] and {each["open"] for each in replaced["ports"]} == {True}
-    assert {each["open"] for each in replaced["destinations"]} == {False} and outcome(gateway.connect()) == "workload.release"
-    assert first.withdraw().status == 200 and policy().code == "workload.release"
+    assert gateway.policy().json()["is_superseded"] and is_open(gateway) == {"mail": False, "web": True}
+    assert outcome(gateway.connect()) == "workload.release"
+    assert first.withdraw().status == 200 and gateway.policy().code == "workload.release"
+
+
+def test_another_protocol_or_a_wrong_member_gets_no_policy(released):
+    gateway, web = released.running(released.release, "other"), {"name": "web", "state": "running", "restarts": 0}
+    assert gateway.policy(containers=[web]).status == 200
+    for wrong in ([{**web, "state": "asleep"}], [{"name": "web"}], [{**web, "name": "-web"}], [{**web, "restart": 0}], [web] * 65):
+        assert gateway.policy(containers=wrong).code == "request.json"
+    for number, side in (("", "gateway"), ("2", "server")):
+        gateway.proof["Holdfast-Protocol"] = number
+        for refusal in (gateway.policy(), gateway.connect(), gateway.call("GET", gateway.path)):
+            assert (refusal.status, refusal.code) == (503, "server.protocol") and f"upgrade Holdfast for the {side}" in refusal.json()["detail"]
+    assert "for the mirror" in gateway.client.call("POST", "/v1/mirror/reports", mirror_report(), JSON).json()["detail"]
 
 
 def test_only_a_release_with_the_quorum_starts_and_only_until_it_is_replaced_or_withdrawn(site):
@@ -279,13 +284,13 @@ def test_only_a_release_with_the_quorum_starts_and_only_until_it_is_replaced_or_
     assert first.release().status == 403, "the overseer has not viewed it"
     assert first.show().json()["said"]["predicate"]["containers"] == first.containers
     assert first.release().status == 201
-    assert gateway.start(first, images=[container("db")["image"], settings["image"]]).code == "workload.images"
+    assert gateway.start(first, images=[container("db")["image"][7:], settings["image"][7:]]).code == "workload.images"
     assert gateway.start(first, version=2).code == "workload.release"
     assert gateway.start(first, machine="no name").code == "workload.machine"
     assert gateway.start(first).status == gateway.connect().status == 201
 
     second = approve(site, 2)
-    assert outcome(gateway.policy()) == outcome(gateway.connect()) == outcome(gateway.start(first)) == "workload.release"
+    assert outcome(gateway.connect()) == outcome(gateway.start(first)) == "workload.release"
     assert first.release().code == "module.version.stale"
     assert gateway.start(second).status == gateway.connect().status == 201
     assert second.withdraw("app-us").status == 403 and second.withdraw().status == 200
@@ -382,14 +387,14 @@ def test_two_instances_share_a_limit_and_can_return_only_what_they_did_not_send(
         granted = list(threads.map(use_up, gateways))
     assert 5000 + sum(granted) == LIMIT and site.left() == 0
     assert second.connect(1).code == "workload.limit"
-    assert first.report(mail={"sent_bytes": granted[0] + 1000, "returned_bytes": LIMIT}).status == 201
-    assert first.report(mail={"returned_bytes": LIMIT}).status == 201
+    assert first.report(mail={"sent": granted[0] + 1000, "returned": LIMIT}).status == 201
+    assert first.report(mail={"returned": LIMIT}).status == 201
     assert site.left() == 4000
 
     # A new start on a machine forfeits what the earlier instance there had reserved.
     again = site.running(release, "b")
     assert second.policy().code == "workload.instance.replaced"
-    assert second.report(mail={"returned_bytes": 1}).code == second.connect().code == "workload.instance.unknown"
+    assert second.report(mail={"returned": 1}).code == second.connect().code == "workload.instance.unknown"
     assert again.reserve(LIMIT).json()["bytes"] == 4000
     assert again.connect(destination="web").code == again.connect(destination="other").code == "agreement.version.stale"
     site.assert_verifies()
@@ -413,7 +418,7 @@ def test_a_new_agreement_takes_effect_at_once_and_refills_nothing(site):
     assert gateway.connect(LIMIT - 100).status == 201
     site.adopt(2, edit=lambda text: with_workload(text, SECTION.replace("mail.example.com", "smtp.example.net")))
     assert gateway.connect().code == "agreement.version.stale"
-    assert gateway.policy().json()["destinations"][0]["host"] == "smtp.example.net"
+    assert gateway.endpoints()["mail"]["rule"]["host"] == "smtp.example.net"
     assert gateway.connect(LIMIT).json()["bytes"] == 100
     site.adopt(3, edit=without_workload)
     assert gateway.policy().code == gateway.connect().code == "caller.gateway"
@@ -453,7 +458,7 @@ def test_names_and_byte_counts_are_only_in_private_parts(released):
     gateway = released.running(released.release, "private")
     secrets = {"bytes": 736251, "sent": 645342198, "received": 534231987, "connections": 423129876}
     receipt = gateway.connect(secrets["bytes"]).json()["receipt"]
-    totals = {"sent_bytes": secrets["sent"], "received_bytes": secrets["received"], "connections": secrets["connections"]}
+    totals = {"sent": secrets["sent"], "received": secrets["received"], "connections": secrets["connections"]}
     assert gateway.reserve(1).status == gateway.report({"dns ida-at-example-org.example": 312987654}, web=totals).status == 201
     assert released.client("oracle").call("POST", "/v1/workloads/site/log-reads", LOG_READ, JSON).status == 201
     assert gateway.stop().status == 200
@@ -477,7 +482,7 @@ def test_names_and_byte_counts_are_only_in_private_parts(released):
 
 @pytest.mark.parametrize("blocked, traffic", [
     ({"two\nlines": 1}, {}), ({"x" * 301: 1}, {}), ({f"dns {number}": 1 for number in range(65)}, {}), ({"udp": -1}, {}), ({"udp": 1 << 60}, {}),
-    ({}, {"undeclared": {}}), ({}, {"mail": {"sent_bytes": 1 << 60}})], ids=range(7))
+    ({}, {"undeclared": {}}), ({}, {"mail": {"sent": 1 << 60}})], ids=range(7))
 def test_a_bad_report_is_refused_and_counts_nothing(released, blocked, traffic):
     gateway, before = released.running(released.release, "careless"), released.activity()
     assert gateway.report(blocked, **traffic).status in (400, 403)

@@ -156,18 +156,17 @@ def test_check_warns_of_a_host_that_is_another_partys_destination(document):
         assert any("move it from 'hosts'" in note for note in agreement("check", path)[1]["notes"]) == warns
 
 
-def test_the_policy_follows_suspensions_and_is_closed_for_an_earlier_gateway(holdfast):
+def test_the_policy_follows_suspensions(holdfast):
     def state():
-        [port] = gateway.policy().json()["ports"]
-        assert not port["open"] and "upgrade Holdfast" in port["closed"]
-        return port["https"]["open"], [each["to"] for each in port["https"]["origins"] if each["open"]]
+        port = gateway.endpoints()["web"]
+        return not port["closed"], [origin == CDN for origin in port["browser"]["origins"]]
 
     holdfast.adopt(2, edit=with_port())
     gateway = Gateway(holdfast)
     gateway.start(approve(holdfast))
-    assert state() == (True, ["mailer", "cdn"])
+    assert state() == (True, [False, True])
     holdfast.cli("suspend", "cdn", "--key", holdfast.folder / "oracle.key", profile="oracle")
-    assert state() == (True, ["mailer"])
+    assert state() == (True, [False])
     [closed] = [line for line in holdfast.cli("workload", "list", profile="bytedance").stdout.splitlines() if "CLOSED" in line]
     assert CDN in closed
     holdfast.adopt(3, edit=with_port(*REPORT_ONLY))
@@ -177,16 +176,6 @@ def test_the_policy_follows_suspensions_and_is_closed_for_an_earlier_gateway(hol
     keys = [word for party in ("bytedance", "oracle", "treasury") for word in ("--party", holdfast.folder / f"{party}.vkey")]
     told = agreement("ask", time.strftime("who could have had access on %Y-%m-%d?", time.gmtime()), holdfast.evidence_url, *keys)[1]
     assert [span["open"] for span in told["ways"] if span.get("origin") == CDN] == [False, True, False, True, False]
-
-
-def test_an_isolated_port_is_closed_for_a_gateway_that_knows_only_https(holdfast):
-    holdfast.adopt(2, edit=with_port(*ISOLATED))
-    gateway = Gateway(holdfast)
-    gateway.start(approve(holdfast))
-    https = gateway.policy().json()["ports"][0]["https"]
-    assert not https["open"] and "upgrade Holdfast" in https["closed"] and https["state"] == {"open": True}
-    holdfast.cli("suspend", "site-us", "--key", holdfast.folder / "oracle.key", profile="oracle")
-    assert not gateway.policy().json()["ports"][0]["https"]["state"]["open"]
 
 
 def test_the_evidence_and_an_export_name_a_former_origin_and_imply_no_count(holdfast):

@@ -101,7 +101,7 @@ def build_images(folder):
     unpacked = folder / "unpacked" / stub.id.removeprefix("sha256:")
     copy_programs(folder / "root")
     create_clusters(folder / "root")
-    for layout in unpacked / "layout", folder / "holdfast-images/holdfast-mirror":
+    for layout in unpacked / "layout", folder / "holdfast-images/stub":
         write_files(layout, stub.oci_files())
     (unpacked / "config.json").write_bytes(stub.config)
     (unpacked / "rootfs").symlink_to(folder / "root")
@@ -139,7 +139,7 @@ def mapping(setup):
 
 def write_workload(folder, images, setup, version, code, flaw=None):
     """`code` numbers the app's files, which a later version can release again. `flaw` is "migration" or "command"."""
-    stub, data = {"image": "holdfast-images/holdfast-mirror", "user": "app"}, f"/clusters/{setup.database}"
+    stub, data = {"image": "holdfast-images/stub", "user": "app"}, f"/clusters/{setup.database}"
     containers = {
         "db": {**stub, "command": ["postgres", "-D", data], "volumes": {data: "database"}, "stop-signal": "SIGINT",
                "environment": {"POSTGRES_PASSWORD": {"secret": "database"}}},

@@ -38,9 +38,12 @@ interface Statement {
   predicate: { manifests: string; images: string[] };
 }
 
+/** As kOwnImage, which stands for the trustee's program. */
+const OWN_IMAGE = toHex(utf8.encode("holdfast")).padEnd(64, "0");
+
 /** As WorkloadSpec::hash. A name has fewer than 128 bytes, so its length takes one. */
 function hashOf(name: string, { manifests, images }: Statement["predicate"]): string {
-  const digests = fromHex(manifests + images.map((image) => image.replace("sha256:", "")).join("")) ?? [];
+  const digests = fromHex(manifests + images.map((image) => (image === "holdfast" ? OWN_IMAGE : image.replace("sha256:", ""))).join("")) ?? [];
   return toHex(sha256(Uint8Array.of(...utf8.encode("holdfast kubernetes workload 1\n"), name.length, ...utf8.encode(name), ...digests)));
 }
 
@@ -51,7 +54,7 @@ export function readCluster(envelope: Envelope, shown: Manifests & { module: str
     subject: [subject],
     predicate,
   } = JSON.parse(payloadText(envelope)) as Statement;
-  if (predicateType !== "urn:holdfast:kubernetes-workload:1") return undefined;
+  if (predicateType !== "urn:holdfast:kubernetes-workload:1" && predicateType !== "urn:holdfast:kubernetes-workload:2") return undefined;
   const isSameRelease = subject.name === shown.module && subject.digest.sha256 === shown.hash && hashOf(shown.module, predicate) === shown.hash;
   const hasSameManifests = shown.manifests === undefined || toHex(sha256(utf8.encode(shown.manifests))) === predicate.manifests;
   return { ...shown, isIntact: isSameRelease && hasSameManifests };

@@ -1,2 +1,2 @@
 namespace: site
-resources: [database.yaml, migrate.yaml, mirror.yaml, web.yaml]
+resources: [database.yaml, migrate.yaml, mirror.yaml, ../../mirror, web.yaml]

@@ -25,16 +25,18 @@ spec:
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: site, key: mirror-password}}}
       containers:
         - name: mirror
-          image: example/mirror:1
+          image: holdfast   # The trustee supplies it.
           # The volume itself belongs to root.
           command: [holdfast, mirror, run, /srv/mirror/mirror.yaml, --state, /var/lib/holdfast-mirror/state]
           envFrom: [{configMapRef: {name: holdfast}}]
           env:
-            - {name: PGHOSTADDR, value: $(DATABASE_SERVICE_HOST)}   # overrides the address in the image's mapping
+            - {name: PGHOSTADDR, value: $(DATABASE_SERVICE_HOST)}   # overrides the address in the mapping
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: site, key: mirror-password}}}
           volumeMounts:
             - {name: state, mountPath: /var/lib/holdfast-mirror}
+            - {name: mapping, mountPath: /srv/mirror}
             - {name: holdfast, mountPath: /run/holdfast}
       volumes:
         - {name: state, persistentVolumeClaim: {claimName: mirror}}
+        - {name: mapping, configMap: {name: mapping}}
         - {name: holdfast, secret: {secretName: holdfast}}

@@ -71,9 +71,8 @@ Result<KeyStatus> ask_key_status(Client& client, const server::Config& config) {
   const json::value status = json::parse(answer.body, wrong);
   const json::value* const leader = status.is_object() ? status.get_object().if_contains("keys") : nullptr;
   if (!leader) {
-    return fail(
-        Code::invalid, "cli.token.server", client.server(),
-        "the server does not report on its keys. Call it as the trustee, and restart it if it runs an earlier release");
+    return fail(Code::invalid, "cli.token.server", client.server(),
+                "the server does not report on its keys; call it as the trustee");
   }
   KeyStatus out{config.rados ? json::value() : *leader, {}, !json_string(*leader, "rotation-due").empty()};
   const json::value* const rows = status.get_object().if_contains("servers-keys");

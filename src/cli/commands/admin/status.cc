@@ -45,7 +45,6 @@ void print_outcomes(const json::array& rows) {
 }
 
 void print_attention(const json::object& status) {
-  if (!status.contains("attention")) return;  // The server is of an earlier release.
   for (const std::string& line : findings::to_lines(json_items(status, "attention"))) print_line(line);
   if (status.contains("attention-partial"))
     print_line("This party does not get all findings about limits and erasures; an auditor does.");

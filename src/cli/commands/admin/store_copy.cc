@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "agreement/syntax/yaml.h"
 #include "base/plain.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
@@ -96,27 +97,19 @@ Result<T> of_copy(Result<T> done, const std::string& to) {
   return done;
 }
 
-/// As it stands in a configuration, where it is plain, and else in quotes.
-std::string yaml_word(const std::string& text) {
-  const bool is_plain = !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
-  });
-  return is_plain ? text : json::serialize(json::string(text));
-}
-
 /// The lines of holdfast.yaml that name the copy.
 std::vector<std::string> lines_for(const server::Config& target, const std::string& working_directory) {
   const fs::path relative = fs::path(target.data).lexically_relative(resolved(working_directory));
   const bool is_inside = !relative.empty() && *relative.begin() != "..";
-  std::vector<std::string> out{"data: " + yaml_word(is_inside ? relative.string() : target.data)};
+  std::vector<std::string> out{"data: " + agreement::yaml_text(is_inside ? relative.string() : target.data)};
   if (!target.rados) {
     out.emplace_back("store: rocksdb");
     return out;
   }
   const server::RadosConfig usual;
-  std::string section = "rados: {pool: " + yaml_word(target.rados->pool);
+  std::string section = "rados: {pool: " + agreement::yaml_text(target.rados->pool);
   const auto add = [&section](const char* key, const std::string& value, const std::string& by_default) {
-    if (value != by_default) section += fmt::format(", {}: {}", key, yaml_word(value));
+    if (value != by_default) section += fmt::format(", {}: {}", key, agreement::yaml_text(value));
   };
   add("user", target.rados->user, usual.user);
   add("keyring", target.rados->keyring, usual.keyring);

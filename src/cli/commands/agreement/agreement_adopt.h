@@ -10,11 +10,6 @@
 
 namespace holdfast::cli {
 
-/// Of a request that sends an agreement.
-inline const std::pair<std::string, std::string> kTextType{"Content-Type", "text/plain"};
-/// Lets an adoption destroy data that is held.
-inline const std::pair<std::string, std::string> kConfirmsDataLoss{"Holdfast-Confirm", "data-loss"};
-
 /// The agreement in force on the server, by the rule packs in the folder `rules`. Errors: the server's, and those of a
 /// document that cannot be read here.
 Result<agreement::PlanPtr> read_in_force(Client& client, const std::string& rules);

@@ -64,16 +64,6 @@ Result<AgreementFile> with_signers(AgreementFile file) {
 
 }  // namespace
 
-Result<std::string> read_agreement_text(const std::string& path) {
-  HF_TRY(std::string text, read_input(path, kNoteBytesMax));
-  std::size_t kept = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '\r' || i + 1 == text.size() || text[i + 1] != '\n') text[kept++] = text[i];
-  }
-  text.resize(kept);
-  return text;
-}
-
 Result<AgreementFile> read_agreement(const std::string& path, const std::string& rules) {
   HF_TRY(std::string bytes, read_agreement_text(path));
   AgreementFile out{path, {}, {}, {}};
@@ -149,12 +139,6 @@ std::vector<agreement::Finding> excuse_missing_keys(AgreementFile& file, const s
   std::vector<agreement::Finding> out = list_missing_keys(file.note.text);
   if (out.empty()) return missing;  // Only a term's need for the log's key is left.
   return out;
-}
-
-Result<std::string> read_document(const std::string& path) {
-  HF_TRY(std::string bytes, read_agreement_text(path));
-  auto note = Note::parse(bytes);
-  return note ? std::move(note->text) : std::move(bytes);
 }
 
 agreement::Checked check_without_keys(std::string_view document, const std::string& rules) {

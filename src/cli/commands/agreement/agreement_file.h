@@ -8,6 +8,7 @@
 #include "analysis/draft.h"
 #include "base/note.h"
 #include "base/result.h"
+#include "workdir/named_file.h"
 
 namespace holdfast::cli {
 
@@ -20,10 +21,6 @@ struct AgreementFile {
   agreement::Checked checked;                    ///< of its text, findings and all
   std::vector<agreement::PartyIndex> signed_by;  ///< of the plan, or of the broken one
 };
-
-/// The file's text. Lines that end as Windows has them (CRLF) end in LF, as they do in all that is signed.
-/// Errors: of read_input.
-Result<std::string> read_agreement_text(const std::string& path);
 
 /// Reads and checks it; `rules` is the folder of the rule packs. That a document has findings is no error.
 /// Errors: of read_file; invalid "note.signature.wrong": a party's signature is under it that does not belong to it.
@@ -45,8 +42,6 @@ Result<AgreementFile> read_draft_or_adopted(const std::string& path, const std::
 /// as `dev` does, and returns the findings about those keys. A damaged or repeated key stays a finding of the file.
 std::vector<agreement::Finding> excuse_missing_keys(AgreementFile& file, const std::string& rules);
 
-/// The document of a file, without the signatures that it may have. Errors: of read_input.
-Result<std::string> read_document(const std::string& path);
 /// The findings of a document but for those about keys.
 agreement::Checked check_without_keys(std::string_view document, const std::string& rules);
 /// What a document says, whatever keys it names or lacks: for trials and for code, not to judge who signed.

@@ -50,12 +50,10 @@ struct Proposal {
   std::string adopted_by;  ///< "takeover" or "offline"; empty if the running server can adopt it
 };
 
-/// Throws if the member has another shape. An older server does not send it.
+/// Throws if the member has another shape.
 std::vector<ProposalDecline> read_declines(const json::object& members) {
   std::vector<ProposalDecline> out;
-  const json::value* const all = members.if_contains("declined");
-  if (!all) return out;
-  for (const json::value& each : all->as_array()) {
+  for (const json::value& each : members.at("declined").as_array()) {
     const auto text = [&each](std::string_view name) { return to_plain(each.at(name).as_string()); };
     out.push_back({text("party"), text("at"), text("reason")});
   }

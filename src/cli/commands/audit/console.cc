@@ -7,6 +7,7 @@
 #include <boost/url/parse.hpp>
 #include <memory>
 
+#include "base/address.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -43,10 +44,8 @@ void warn_of_local_link(std::string_view link, const ConsoleOptions& options, co
   const auto url = boost::urls::parse_uri(link);
   if (!url) return;
   const std::string host(url->encoded_host());
-  const bool is_address = url->host_type() == boost::urls::host_type::ipv4;
-  const bool is_local = (is_address && host.starts_with("127.")) || host == "localhost" || host == "[::1]";
   const auto ready = read_ready(WorkDir(options.client.dir).ready_file());
-  if (!is_local || (ready && ready->url == server)) return;
+  if (!is_loopback(host) || (ready && ready->url == server)) return;
   print_warning(fmt::format(
       "this link opens only on the server's own machine, or through a tunnel (ssh -L {0}:{1}:{0}). For other machines, "
       "the trustee must give the console a public address: see 'Access from other machines' in oversee/console.md",

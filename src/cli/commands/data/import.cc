@@ -4,8 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
-#include <deque>
 #include <filesystem>
 #include <memory>
 #include <mutex>
@@ -14,10 +12,8 @@
 
 #include "agreement/agreement.h"
 #include "agreement/sections/deposits.h"
-#include "base/hash.h"
 #include "base/near.h"
 #include "base/plain.h"
-#include "base/secret.h"
 #include "cli/commands/data/import_database.h"
 #include "importer/mysql/url.h"
 #include "importer/deferred/import_deferred.h"
@@ -29,7 +25,7 @@
 #include "cli/frame/interruption.h"
 #include "cli/frame/progress.h"
 #include "importer/table/chunks.h"
-#include "ledger/ledger.h"
+#include "importer/upload/uploader.h"
 #include "server/http/problem.h"
 #include "workdir/certificates.h"
 #include "workdir/workdir.h"
@@ -37,7 +33,7 @@
 namespace holdfast::cli {
 namespace {
 
-constexpr unsigned kAttempts = 5;
+using importer::Turns;
 
 struct ImportOptions {
   std::string collection, file, format, rejects, timezone;
@@ -48,139 +44,6 @@ struct ImportOptions {
   bool row_security = false;
 
   bool from_database() const { return importer::postgres::is_url(file); }
-};
-
-/// Between the thread that reads the file and those that talk to the server: one chunk that waits, no more.
-class Queue {
- public:
-  bool put(importer::Chunk&& chunk) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return chunks_.empty() || stopped_; });
-    if (stopped_) return false;
-    chunks_.push_back(std::move(chunk));
-    changed_.notify_all();
-    return true;
-  }
-  void end() { set(ended_); }
-  void stop() { set(stopped_); }
-  std::optional<importer::Chunk> take() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !chunks_.empty() || ended_; });
-    if (chunks_.empty()) return std::nullopt;
-    importer::Chunk chunk = std::move(chunks_.front());
-    chunks_.pop_front();
-    changed_.notify_all();
-    return chunk;
-  }
-
- private:
-  void set(bool& flag) {
-    const std::lock_guard lock(mutex_);
-    flag = true;
-    changed_.notify_all();
-  }
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::deque<importer::Chunk> chunks_;
-  bool ended_ = false, stopped_ = false;
-};
-
-/// Lets one chunk after the other into custody, while the next is on its way: of two rows with the same key the later
-/// one counts, and rows of one person are taken up fastest in their order.
-class Turns {
- public:
-  /// Until every chunk before `number` was answered. An Error once one of them was not taken.
-  Result<void> wait(std::uint64_t number) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return next_ >= number || !outcome_; });
-    return outcome_;
-  }
-  /// Chunk `number` was answered, or had nothing to send. False once one was not taken.
-  bool end(std::uint64_t number, const Result<void>& taken) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return next_ == number || !outcome_; });
-    if (!taken && outcome_) outcome_ = taken;
-    next_ = number + 1;
-    changed_.notify_all();
-    return outcome_.has_value();
-  }
-  Result<void> outcome() const {
-    const std::lock_guard lock(mutex_);
-    return outcome_;
-  }
-
- private:
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  std::uint64_t next_ = 0;
-  Result<void> outcome_;
-};
-
-/// Sends chunks, each again under the same key while the server is away or when another agreement came into force: what
-/// it has taken already it knows.
-class Uploader {
- public:
-  Uploader(const ImportOptions& options, bool append_only)
-      : append_only_(append_only),
-        if_exists_(options.if_exists),
-        recreates_(options.database.sync.recreate),
-        sync_(!options.from_database()         ? ""
-              : options.database.sync.recreate ? "all"
-                                               : "skip-erased"),
-        run_(to_hex(random_bytes(16))),
-        method_(options.replace || (append_only && sync_.empty())
-                    ? "POST"
-                    : "PATCH"),  // which keeps the fields that the file does not have
-        path_(fmt::format("/v1/collections/{}/import", percent_encode(options.collection))) {}
-
-  /// Thread-safe, with a client each. The chunk's last byte, and with it the whole, goes out when its turn has come.
-  /// Answers what the server said. `references` is the value of Holdfast-References, or empty.
-  Result<std::string> send(Client& client, const importer::Chunk& chunk, Turns& turns, std::string_view references) const {
-    // Names this run, not the file: importing it again another day, after an erasure say, is another deposit, and rows
-    // that are there already are recognised by their content.
-    fetch::Headers headers{{"Content-Type", chunk.format == importer::Chunk::Format::csv ? "text/csv" : "application/x-ndjson"},
-                           kIdsAsWritten};
-    if (sync_.empty()) {
-      headers.emplace_back("Idempotency-Key", fmt::format("{}-{}", run_, chunk.number));
-    } else {
-      // A person who is held has returned since any earlier erasure.
-      headers.emplace_back("Holdfast-Sync", chunk.only_held ? "all" : sync_);
-    }
-    if (if_exists_ || chunk.only_held) headers.emplace_back("If-Match", "*");
-    if (recreates_) headers.emplace_back("Holdfast-Recreate", "true");
-    if (chunk.blanks_erased) headers.emplace_back("Holdfast-Erased-References", "blank");
-    if (!references.empty()) headers.emplace_back("Holdfast-References", references);
-    // A server that is short of memory deposits what has come of a chunk. Of a person's one record the last row counts,
-    // so there nothing may come before its turn.
-    if (!append_only_) HF_CHECK(turns.wait(chunk.number));
-    for (unsigned attempt = 1;; ++attempt) {
-      std::string_view rest(chunk.body);
-      const auto source = [&](char* out, std::size_t size) -> Result<std::size_t> {
-        if (rest.size() == 1) HF_CHECK(turns.wait(chunk.number));
-        const std::size_t count = rest.copy(out, rest.size() > 1 ? std::min(size, rest.size() - 1) : size);
-        rest.remove_prefix(count);
-        return count;
-      };
-      auto answer = client.upload(method_, path_, source, headers);
-      if (answer) return std::move(answer->body);
-      HF_CHECK(turns.wait(chunk.number));
-      // Another agreement came into force meanwhile: the rest is judged by that one.
-      const bool overtaken = ledger::is_of_other_agreement(answer.error());
-      if (server::is_other_method(answer.error())) {
-        answer.error().what =
-            "this server is an older release, which cannot keep fields that the file lacks; use --replace to import "
-            "anyway and remove those fields";
-      }
-      const bool again = (overtaken || answer.error().code == Code::unavailable) && attempt < kAttempts;
-      if (!again) return tl::unexpected(answer.error());
-      if (overtaken) continue;
-      std::this_thread::sleep_for(std::chrono::seconds(std::max(answer.error().retry_after_s, 1 << (attempt - 1))));
-    }
-  }
-
- private:
-  const bool append_only_, if_exists_, recreates_;
-  const std::string sync_, run_, method_, path_;
 };
 
 Result<agreement::Collection> find_collection(Client& client, const ImportOptions& options) {
@@ -211,7 +74,7 @@ using Send =
 /// `sum` tells also of an error how far it came. `database` is null for a file.
 Result<void> transfer(const ImportOptions& options, const agreement::Collection& collection,
                       std::span<Client, 2> clients, const Send& send, DatabaseImport* database, Sum& sum) {
-  Queue queue;
+  importer::ChunkQueue queue;
   Result<importer::ReadSummary> read;
   std::jthread reader([&] {
     const auto take = [&](importer::Chunk&& chunk) { return queue.put(std::move(chunk)); };
@@ -335,7 +198,7 @@ Result<void> prepare(ImportOptions& options) {
                 "tables with 'holdfast mirror run'");
   }
   if (!options.timezone.empty()) {
-    HF_TRY(options.mapping.writing.zone, importer::Zone::parse(options.timezone));  // before there are threads
+    HF_TRY(options.mapping.writing.zone, importer::Zone::parse(options.timezone));
   }
   if (options.mapping.writing.list_separator == "\\n") options.mapping.writing.list_separator = "\n";
   const importer::MappingOptions& mapping = options.mapping;
@@ -379,11 +242,16 @@ Result<int> import(ImportOptions& options, bool as_json) {
   HF_TRY(Client second, Client::create(options.client));
   std::array<Client, 2> clients{std::move(first), std::move(second)};
   HF_TRY(const agreement::Collection collection, find_collection(clients[0], options));
-  const Uploader uploader(options, collection.append_only());
+  const importer::Uploader uploader({.collection = options.collection,
+                                     .is_append_only = collection.append_only(),
+                                     .replaces = options.replace,
+                                     .if_exists = options.if_exists,
+                                     .recreates = options.database.sync.recreate,
+                                     .is_sync = options.from_database()});
   DryRun dry_run(collection, !options.replace && !collection.append_only());
   const Send send = [&](Client& client, const importer::Chunk& chunk, Turns& turns,
                         std::string_view references) -> Result<std::string> {
-    if (!options.dry_run) return uploader.send(client, chunk, turns, references);
+    if (!options.dry_run) return uploader.send(std::bind_front(&Client::upload, &client), chunk, turns, references);
     HF_CHECK(turns.wait(chunk.number));
     return dry_run.judge(chunk);
   };

@@ -170,9 +170,9 @@ Result<int> try_module(const TryOptions& options, bool as_json) {
   HF_TRY(const agreement::FlowIndex index, find_flow(*plan, options.flow));
   const agreement::Flow& flow = plan->flows[index];
   std::vector<std::string> inputs{options.module, options.agreement};
-  std::vector<DataFile> files;
+  std::vector<dev::DataFile> files;
   for (const std::string& given : options.data) {
-    HF_TRY(DataFile file, place_data(*plan, given, options.subject));
+    HF_TRY(dev::DataFile file, dev::place_data(*plan, given, options.subject));
     inputs.push_back(file.path);
     files.push_back(std::move(file));
   }

@@ -42,7 +42,7 @@ class Reading {
     }
   }
 
-  Result<void> read(const DataFile& file, const std::string& id_column) {
+  Result<void> read(const dev::DataFile& file, const std::string& id_column) {
     const auto source = std::ranges::find(sources_, file.collection, &Source::collection);
     if (source == sources_.end()) {
       return fail(
@@ -107,11 +107,11 @@ class Reading {
     out_.tables.push_back(std::move(table));
   }
 
-  void reject(const DataFile& file, std::uint64_t row, const std::string& why) {
+  void reject(const dev::DataFile& file, std::uint64_t row, const std::string& why) {
     if (out_.problems.size() < kProblemsTold) out_.problems.push_back(fmt::format("{}:{}: {}", file.path, row, why));
   }
 
-  Result<void> read_chunk(const DataFile& file, std::size_t table, const importer::Chunk& chunk) {
+  Result<void> read_chunk(const dev::DataFile& file, std::size_t table, const importer::Chunk& chunk) {
     const agreement::Collection& collection = plan_.collections[file.collection];
     for (const importer::RowProblem& problem : chunk.problems) reject(file, problem.row, problem.field + ": " + problem.detail);
     out_.rejected += chunk.rejected;
@@ -180,10 +180,10 @@ class Reading {
 }  // namespace
 
 Result<TryInput> read_try_input(const agreement::Plan& plan, const agreement::Flow& flow,
-                                const std::vector<DataFile>& files, const std::string& id_column,
+                                const std::vector<dev::DataFile>& files, const std::string& id_column,
                                 const std::string& subject) {
   Reading reading(plan, flow, subject);
-  for (const DataFile& file : files) HF_CHECK(reading.read(file, id_column));
+  for (const dev::DataFile& file : files) HF_CHECK(reading.read(file, id_column));
   return reading.finish();
 }
 

@@ -6,7 +6,7 @@
 #include "agreement/plan.h"
 #include "base/bytes.h"
 #include "base/result.h"
-#include "cli/commands/dev/dev_data.h"
+#include "dev/dev_data.h"
 
 namespace holdfast::cli {
 
@@ -28,7 +28,7 @@ struct TryInput {
 /// `id_column`: of the subject's id. `subject`: whose request; empty: that of the first row. Errors: those of reading
 /// tables; not_found "cli.try.subject": the files have nothing of this subject, or of anybody.
 Result<TryInput> read_try_input(const agreement::Plan& plan, const agreement::Flow& flow,
-                                const std::vector<DataFile>& files, const std::string& id_column,
+                                const std::vector<dev::DataFile>& files, const std::string& id_column,
                                 const std::string& subject);
 
 }  // namespace holdfast::cli

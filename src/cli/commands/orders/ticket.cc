@@ -6,7 +6,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "cli/commands/dev/dev_ticket.h"
+#include "cli/commands/orders/dev_ticket.h"
 #include "cli/commands/orders/order.h"
 #include "cli/commands/orders/order_counter.h"
 #include "cli/commands/orders/ticket_names.h"

@@ -87,8 +87,9 @@ Result<workload::ClusterRelease> read_checked_manifests(const workload::Workload
     return std::ranges::count(file.omitted, name) > 0;
   };
   const auto note_image = [&](const std::string& /*path*/, const boost::json::value& container) {
-    if (const std::string name = json_string(container, "image"); file.named_images.contains(name))
-      out.images[name] = {};
+    const std::string name = json_string(container, "image");
+    if (name == sealed::kOwnImageName) out.images[name] = sealed::kOwnImage;
+    if (file.named_images.contains(name)) out.images[name] = {};
   };
   HF_TRY(const auto paths, list_manifest_files(file.manifests));
   for (const std::string& path : paths) {

@@ -80,6 +80,24 @@ Result<https_check::Access> https_access(const HttpsCheckFlags& flags) {
   return out;
 }
 
+/// Reads a listed port's `https`, and leaves out the origins that are closed.
+static agreement::BrowserPolicy listed_browser_policy(const boost::json::value& https) {
+  const auto texts = [&https](std::string_view name) {
+    std::vector<std::string> out;
+    for (const boost::json::value& each : json_items(https, name)) out.push_back(json_string(each));
+    return out;
+  };
+  const auto is_set = [&https](std::string_view name) { return json_member(https, name) == true; };
+  agreement::BrowserPolicy out{texts("hosts"),         {},
+                               is_set("report_only"),  is_set("isolated"),
+                               texts("app_redirects"), texts("staff_paths"),
+                               is_set("staff"),        is_set("external_links")};
+  for (const boost::json::value& each : json_items(https, "origins")) {
+    if (json_member(each, "open") == true) out.origins.push_back(json_text(each, "origin"));
+  }
+  return out;
+}
+
 Result<boost::json::array> examine_https_ports(const ClientOptions& options, const std::string& name,
                                                const HttpsCheckFlags& flags) {
   HF_TRY(const https_check::Access access, https_access(flags));
@@ -91,8 +109,7 @@ Result<boost::json::array> examine_https_ports(const ClientOptions& options, con
   for (const boost::json::value& each : json_items(listed, "ports")) {
     const boost::json::value& https = json_member(each, "https");
     if (!https.is_object()) continue;
-    ports.push_back(
-        {name, json_text(each, "name"), workload::parse_browser_policy(https), json_member(each, "open") == true});
+    ports.push_back({name, json_text(each, "name"), listed_browser_policy(https), json_member(each, "open") == true});
     names.insert(ports.back().name);
     names.insert(ports.back().policy.hosts.begin(), ports.back().policy.hosts.end());
   }

@@ -4,11 +4,10 @@
 
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
-#include "cli/commands/dev/dev_folder.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/modules/withdrawal.h"
+#include "dev/dev_folder.h"
 #include "sealed/provenance/workload_spec.h"
-#include "workload/image/stop_signal.h"
 
 namespace holdfast::cli {
 
@@ -28,8 +27,8 @@ void add_workload(CLI::App& program, Session& session) {
 std::string choose_state_folder(const std::string& given, const ClientOptions& client) {
   if (!given.empty()) return given;
   const WorkDir dir(client.dir);
-  const std::string own = dev_state_folder(dir);
-  return is_dev_folder(dir) && access(own.c_str(), F_OK) == 0 ? own : kWorkloadStateDefault;
+  const std::string own = dev::dev_state_folder(dir);
+  return dev::is_dev_folder(dir) && access(own.c_str(), F_OK) == 0 ? own : kWorkloadStateDefault;
 }
 
 void add_image_limit(CLI::App& command, std::string& limit) {
@@ -51,24 +50,6 @@ Result<void> check_workload_name(const std::string& name) {
 Result<workload::WorkloadFile> read_workload_file(const std::string& path, const workload::PullOptions& pull) {
   HF_CHECK(require_input(path));
   return workload::parse_workload_file(path, print_warning, pull);
-}
-
-Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image) {
-  if (container.stop_signal.empty()) HF_CHECK(workload::parse_stop_signal(image.stop_signal, container.name));
-  std::vector<std::string> writable = container.tmpfs;
-  writable.insert(writable.end(), {"/tmp", "/run", "/var/run"});
-  for (const auto& volume : container.volumes) writable.push_back(volume.first);
-  for (const std::string& path : image.volumes) {
-    if (container.files.contains(path)) continue;
-    const auto overlaps = [&path](const std::string& each) {
-      return (path + "/").starts_with(each + "/") || each.starts_with(path + "/");
-    };
-    if (std::ranges::any_of(writable, overlaps)) continue;
-    print_warning(fmt::format("container '{}': the image keeps data in {}, which is {}; add it to 'volumes'",
-                              container.name, to_plain(path.substr(0, 200)),
-                              container.has_writable_root ? "discarded at each start" : "read-only"));
-  }
-  return {};
 }
 
 }  // namespace holdfast::cli

@@ -7,6 +7,7 @@
 
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "workload/client/release_checks.h"
 #include "workload/client/responses.h"
 #include "workload/client/workload_file.h"
 #include "workload/image/archive.h"
@@ -44,8 +45,4 @@ Result<void> check_workload_name(const std::string& name);
 
 /// Prints the warnings of parse_workload_file.
 Result<workload::WorkloadFile> read_workload_file(const std::string& path, const workload::PullOptions& pull = {});
-/// Warns about each path at which the image expects a volume and the container has nothing writable. Errors: invalid
-/// "workload.image.signal".
-Result<void> check_against_image(const sealed::ContainerSpec& container, const workload::ImageConfig& image);
-
 }  // namespace holdfast::cli

@@ -12,7 +12,6 @@
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/cluster_release.h"
-#include "cli/commands/workloads/public_values.h"
 #include "cli/commands/workloads/rollback.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
@@ -59,10 +58,9 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
   for (const sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.method == sealed::VolumeSpec::Method::files) print_line("volume " + volume.name + ": saved as files");
     if (volume.method != sealed::VolumeSpec::Method::command) continue;
-    if (const bool is_mysql = workload::has_mysql_commands(volume);
-        is_mysql || workload::has_postgres_commands(volume)) {
+    if (volume.engine != sealed::VolumeSpec::Engine::none) {
       print_line(fmt::format("volume {}: saved by Holdfast's commands for {} in {}", volume.name,
-                             is_mysql ? "MySQL or MariaDB" : "PostgreSQL", volume.container));
+                             workload::is_mysql(volume) ? "MySQL or MariaDB" : "PostgreSQL", volume.container));
     } else {
       print_line(fmt::format("volume {}: saved by a command in {}", volume.name, volume.container));
       print_release_row("save", words_in_one_line(volume.save));
@@ -147,7 +145,7 @@ void print_containers(const sealed::WorkloadSpec& spec) {
   for (const sealed::ContainerSpec& container : spec.containers) {
     const auto row = print_release_row;
     print_line("container " + container.name);
-    row("image", sealed::image_digest_text(container.image));
+    row("image", container.is_mirror() ? "the trustee's Holdfast" : sealed::image_digest_text(container.image));
     row("command", container.command.empty() ? "the image's" : words_in_one_line(container.command));
     row("user", container.user);
     row("workdir", container.workdir);
@@ -225,7 +223,7 @@ Result<boost::json::array> fetch_objects_in_force(Client& client, const std::str
 Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions& options, workload::WorkloadFile file,
                                            const SigningKey& key) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
-  HF_CHECK(check_public_values(client, file, options.public_values));
+  HF_CHECK(check_public_values(client, file, options.public_values, print_warning));
   std::error_code ignored;
   const std::string scratch = std::filesystem::temp_directory_path(ignored);
   std::set<std::pair<std::string, Hash>> verified;
@@ -233,7 +231,7 @@ Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions
     fmt::print(stderr, "checking {}\n", file.images[i].path);
     HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, bytes_max));
     HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
-    HF_CHECK(check_against_image(file.spec.containers[i], image->config));
+    HF_CHECK(check_against_image(file.spec.containers[i], image->config, print_warning));
     if (verified.emplace(file.images[i].path, image->id).second) HF_CHECK(archive.verify_layers(*image));
     file.spec.containers[i].image = image->id;
   }
@@ -311,12 +309,7 @@ bool signer_agrees(std::string_view question) {
 }
 
 /// A Compose project takes values from files that its author may never have read, and a mapping was private before.
-bool needs_preview(const workload::WorkloadFile& file) {
-  const auto is_mirror = [](const sealed::ContainerSpec& each) {
-    return each.files.contains(workload::kConfinedMappingPath);
-  };
-  return file.is_from_compose || std::ranges::any_of(file.spec.containers, is_mirror);
-}
+bool needs_preview(const workload::WorkloadFile& file) { return file.is_from_compose || file.spec.has_mirror(); }
 
 /// Scripts are not asked.
 Result<void> preview_submission(const WorkloadSubmission& submission, const ApprovalOptions& options) {

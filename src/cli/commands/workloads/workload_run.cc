@@ -14,14 +14,16 @@
 #include "base/disk_space.h"
 #include "base/file.h"
 #include "base/json_access.h"
+#include "base/own_program.h"
 #include "base/plain.h"
 #include "base/service_status.h"
-#include "cli/commands/dev/dev_gateway.h"
 #include "cli/commands/workloads/workload.h"
+#include "dev/dev_gateway.h"
 #include "ledger/modules/workloads.h"
 #include "workdir/certificate_keeper.h"
 #include "workdir/certificates.h"
 #include "workdir/config/config.h"
+#include "workload/client/own_image.h"
 #include "workload/client/release_preparer.h"
 #include "workload/client/released_mapping.h"
 #include "workload/client/server_control.h"
@@ -97,6 +99,7 @@ Result<workload::ServerControl::Settings> control_settings(const WorkloadRunOpti
   }
   HF_TRY(out.http, find_credentials(keeper.client()));
   HF_TRY(out.server, find_server(options.client));
+  HF_TRY(out.program, own_program_digest());
   HF_CHECK(keeper.loaded());
   if (out.http.credentials()->gateway_proof.empty()) {
     return fail(Code::invalid, "workload.certificate", out.http.cert_file,
@@ -255,7 +258,8 @@ Result<workload::ClusterSetup> open_cluster(const WorkloadRunOptions& options, c
                   inbox,
                   network.descriptor(),
                   bytes_max,
-                  [&options, folder] { return image_candidates(options, folder); }};
+                  [&options, folder] { return image_candidates(options, folder); },
+                  workload::own_image()};
   HF_CHECK(workload::install_admission(out.kubectl));
   return out;
 }
@@ -377,7 +381,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const auto keeper, CertificateKeeper::start(options.client, state, launch.gateway.notify));
   HF_TRY(const workload::ServerControl::Settings settings, control_settings(options, *keeper));
-  HF_TRY(launch.gateway.dev, open_dev_access(options.dev, options.client));
+  HF_TRY(launch.gateway.dev, dev::open_dev_access(options.dev, options.client, print_event));
   workload::ServerControl control(settings);
   launch.machine = settings.machine;
   const std::string folder = state + "/workloads/" + options.name;
@@ -412,8 +416,10 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   workload::SnapshotSetup snapshots{control.snapshots(), *data, options.name, settings.machine, launch.gateway.notify};
   if (has_moved) return await_volume_deletion(snapshots, control, release.error());
   HF_TRY(const std::uint64_t image_bytes_max, parse_image_limit(options.image_limit));
-  workload::WorkloadImages images(
-      {state, options.name, image_bytes_max, [&] { return image_candidates(options, folder); }, launch.gateway.notify});
+  workload::WorkloadImages images({state, options.name, image_bytes_max,
+                                   [&] { return image_candidates(options, folder); }, launch.gateway.notify,
+                                   workload::own_image()});
+  launch.mirror_image = [&images] { return images.require_own(); };
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});

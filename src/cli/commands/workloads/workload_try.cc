@@ -67,7 +67,7 @@ Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::s
     HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, bytes_max));
     HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
     if (!is_workload_file(options.image)) add_declared_volumes(file.spec, image->config);
-    HF_CHECK(check_against_image(file.spec.containers[i], image->config));
+    HF_CHECK(check_against_image(file.spec.containers[i], image->config, print_warning));
     if (!store.has(image->id)) HF_CHECK(store.import(archive, *image, scratch));
     file.spec.containers[i].image = image->id;
   }

@@ -1,0 +1,60 @@
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "dev/dev_config.h"
+#include "dev/trial.h"
+#include "dev/watched.h"
+
+namespace holdfast::dev {
+namespace {
+
+TEST(DevConfig, KeepsAnEditUnlessTheRunNeedsItsOwn) {
+  const std::string previous = "listen: a\nconsole: b\n", wanted = "listen: c\nconsole: d\n";
+  const std::string edited = "listen: a\nconsole: mine\ndata: elsewhere\n";
+  const MergedConfig kept = merge_config(edited, previous, wanted, {});
+  EXPECT_EQ(kept.text, "listen: c\nconsole: mine\ndata: elsewhere\n");
+  EXPECT_EQ(merge_config(kept.text, kept.generated, wanted, {}).text, kept.text);
+  const MergedConfig replaced = merge_config(edited, previous, wanted, {"console"});
+  EXPECT_EQ(replaced.text, wanted + "data: elsewhere\n");
+  EXPECT_EQ(replaced.replaced, std::vector<std::string>{"console"});
+}
+
+TEST(Watched, ReportsAFileOnceItIsNoLongerWritten) {
+  const std::string path = testing::TempDir() + "/watched-" + std::to_string(getpid());
+  Watched file(path);
+  for (const char* part : {"a", "b"}) {
+    std::ofstream(path, std::ios::app) << part;
+    EXPECT_FALSE(file.changed());
+  }
+  EXPECT_TRUE(file.changed());
+  EXPECT_FALSE(file.changed());
+  std::filesystem::remove(path);  // Some editors do that before they save.
+  EXPECT_FALSE(file.changed() || file.changed());
+}
+
+TEST(DevPlaces, AreOnlyOnThisMachine) {
+  DevOptions options;
+  options.listen = "0.0.0.0:8443";
+  EXPECT_EQ(choose_places(options).error().slug, "cli.dev.loopback");
+  options.listen = kAnyPort;
+  EXPECT_EQ(choose_places(options).value().console_listen, kAnyPort);
+}
+
+TEST(DevOutput, ShowsARunningContainerOnlyWhenItExits) {
+  const std::string path = testing::TempDir() + "/output-" + std::to_string(getpid());
+  std::string printed;
+  DevOutput output({.print = [&](std::string_view line) { printed += std::string(line) + "\n"; }});
+  std::ofstream(path) << "T web: before\n";
+  output.follow(path);
+  std::ofstream(path, std::ios::app) << "T web: GET /\nT mirror: copied\n";
+  output.print_containers(false);
+  EXPECT_EQ(printed, "  mirror | copied\n");
+  std::ofstream(path, std::ios::app) << "T web: [exited with code 1]\n";
+  output.print_containers(false);
+  EXPECT_EQ(printed, "  mirror | copied\n  web | GET /\n  web | [exited with code 1]\n");
+  std::filesystem::remove(path);
+}
+
+}  // namespace
+}  // namespace holdfast::dev
