@@ -2587,7 +2587,7 @@ paths:
     post:
       tags: [gateways]
       operationId: instancePolicy
-      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}]
       summary: Report an instance's state, and get the destinations and ports that it may use now
       description: |
         A gateway repeats this request continuously, and relays nothing while it fails. The errors include 403 `workload.release`

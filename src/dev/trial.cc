@@ -48,7 +48,7 @@ class EndSignals {
 };
 
 /// Waits for the process, for a signal, or so long (-1: for ever). Answers which of the two came.
-enum class Came { nothing, signal, end };
+enum class Came : std::uint8_t { nothing, signal, end };
 Came wait_for(const EndSignals& signals, const OwnProcess& process, int milliseconds) {
   pollfd events[] = {{signals.fd(), POLLIN, 0}, {process.pidfd(), POLLIN, 0}};
   if (::poll(events, 2, milliseconds) <= 0) return Came::nothing;

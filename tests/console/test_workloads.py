@@ -67,7 +67,7 @@ def with_cluster(text):
 
 class FailingDeployer(Gateway):
     def policy(self, seen=""):
-        return self.call("GET", f"{self.path}?machine={self.machine}&rollout=failed" + (f"&seen={seen}" if seen else ""))
+        return super().policy(seen, rollout="failed")
 
 
 def add_cluster_history(holdfast):

@@ -2,6 +2,7 @@
 
 The tests are the steps of one story, so they run in order. Two machines take each step at the same time.
 """
+import base64
 import concurrent.futures
 import functools
 import json
@@ -96,7 +97,8 @@ def test_the_earlier_snapshot_restores_with_the_installed_mirror(confined):
     def check_mirror():
         confined.shell('cmp "/proc/$(pgrep -f "^holdfast mirror run")/exe" /usr/bin/holdfast')
         started = [each for each in confined.holdfast("log", "tail", "-n", "999", "--json").stdout.splitlines() if '"workload.started"' in each]
-        assert confined("sha256sum", "/usr/bin/holdfast").stdout[:64] in started[-1]
+        digest = bytes.fromhex(confined("sha256sum", "/usr/bin/holdfast").stdout[:64])
+        assert base64.urlsafe_b64encode(digest).decode().rstrip("=") in started[-1]
     check_mirror()
     snapshot = json.loads(confined.holdfast("workload", "snapshot", "site", "--list", "--json").stdout)["snapshots"][-1]["snapshot"]
     settings = confined.path("/etc/holdfast/workloads/site.conf")

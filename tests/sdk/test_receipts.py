@@ -1,7 +1,6 @@
 """Receipts that the clients fetch hold offline, and those that were changed are found."""
 import base64
 import hashlib
-import json
 
 import pytest
 

@@ -79,10 +79,7 @@ export class WorkloadRules {
       case "workload.saved":
       case "workload.restored":
       case "workload.tested":
-        return (
-          this.judgeRunning(entry) ??
-          (workload.snapshots && this.isValidSnapshot(entry) ? undefined : "workload-snapshot")
-        );
+        return this.judgeRunning(entry) ?? (workload.snapshots && this.isValidSnapshot(entry) ? undefined : "workload-snapshot");
       // Totals describe the time before their entry, so they may follow a stop.
       case "workload.traffic":
         return this.judgeKnown(entry) ?? (endpoint ? undefined : "workload-destination");

@@ -38,7 +38,9 @@ class Activity:
             "spare release": Release(search.server, 2, workload=WORKLOAD, objects=[SERVICE]).submission(),
             "release": release.hash,
             "log ticket": ticket,
-            "start": json.dumps({"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": self.gateway.machine})})
+            "state": json.dumps(self.gateway.state()),
+            "start": json.dumps({"version": 1, "hash": release.hash, "images": [release.containers[0]["image"][7:]],
+                                 "machine": self.gateway.machine, "mirror": None})})
 
     def open_staff_ticket(self):
         """The mirror and the auditors then get the account's id."""

@@ -6,6 +6,7 @@ from typing import NamedTuple
 import yaml
 from holdfast import ROOT
 from media import TUS
+from workload_api import PROTOCOL, mirror_report, rights_report
 
 from . import linked
 from .files import CHUNK, LINK_CHANNEL
@@ -218,16 +219,21 @@ def register_subjects(search, party):
     return (Request({"collection": collection}, json.dumps({UNKNOWN: None}), JSON) for collection in FIELDS)
 
 
-@route("reportMirror", "confirmMirrorPause")
+@route("reportMirror")
 def report_mirror(search, party):
-    yield Request({}, json.dumps({"pauses": {}, "failing": False, "pause": "returned", "count": 1}), JSON)
+    yield Request({}, mirror_report(), JSON | PROTOCOL)
+
+
+@route("confirmMirrorPause")
+def confirm_mirror_pause(search, party):
+    yield Request({}, json.dumps({"pause": "returned", "count": 1}), JSON)
 
 
 @route("reportRights", channel="mirror")
 def report_rights(search, party):
     """The first response names the account that is to get rights. The last report stays in the server's status."""
     for holders in ([], ids_to_read(search.world)):
-        yield Request({}, json.dumps({"holders": holders}), JSON)
+        yield Request({}, rights_report(holders), JSON | PROTOCOL)
 
 
 @route("syncBasis")
@@ -543,7 +549,7 @@ def instance(search):
 
 @route("instancePolicy")
 def fetch_policy(search, party):
-    yield Request(instance(search), query="?machine=machine-1")
+    yield Request(instance(search), search.known.get("state", "{}"), JSON)
 
 
 @route("recordConnection", "reserveBytes")
@@ -553,7 +559,7 @@ def reserve(search, party):
 
 @route("reportActivity")
 def report_activity(search, party):
-    yield Request(instance(search), json.dumps({"traffic": [], "blocked": [{"attempt": "udp", "count": 1}]}), JSON)
+    yield Request(instance(search), json.dumps({"traffic": {}, "blocked": {"udp": 1}}), JSON)
 
 
 @route("addSnapshotPieces", "reportSnapshot", "relayVolumeDeletion")

@@ -42,7 +42,7 @@ def changing():
     for path, operations in DOCUMENT["paths"].items():
         for method in METHODS.intersection(operations) - {"get", "head", "options"}:
             is_unguarded = operations[method]["tags"] == ["files"] and method != "put"
-            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith(("/output", "{ticket}/links")) and not is_unguarded:
+            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith(("/output", "/policy", "{ticket}/links")) and not is_unguarded:
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
@@ -368,7 +368,7 @@ def exercise_staff_links(call, post, one, gateway, nobody):
     run("ticket", "approve", ticket, "--key", one.folder / "oracle.key", "--dir", one.dir)
     for client, name in ((nobody, ticket), (one.client("oracle"), ticket), (staff, "x"), (staff, 99999), (staff, ticket)):
         call(client, "POST", f"/v1/tickets/{name}/links")  # No gateway has reported the port.
-    gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&staff_ports=desk:443")
+    gateway.policy(staff_ports={"desk": 443})
     url, _, link = call(staff, "POST", f"/v1/tickets/{ticket}/links").json()["links"][0]["url"].partition("?link=")
     assert url == "https://desk.example/.holdfast/sign-in"
     for _ in range(2):
@@ -735,7 +735,7 @@ def test_every_error_is_a_problem_with_a_code(answers):
 def test_no_route_that_changes_something_ignores_a_precondition(shared, condition):
     app = shared.client("app-us")
     for method, path, _ in changing():
-        answer = app.call(method, path, None, {**(NDJSON if path.endswith("/import") else JSON), **condition})
+        answer = app.call(method, path, None, {**(NDJSON if path.endswith("/import") else JSON), **PROTOCOL, **condition})
         assert (answer.status, answer.code) == (400, "request.precondition"), (method, path)
 
 
@@ -744,7 +744,7 @@ def test_every_route_that_changes_something_reads_the_idempotency_key(shared):
     for method, path, parameters in changing():
         assert {"$ref": "#/components/parameters/IdempotencyKey"} in parameters, (method, path)
         lines = path.endswith(("/import", "/erasures", "/v1/writes")) or "/objections/" in path
-        answer = app.call(method, path, None, {**(NDJSON if lines else JSON), "Idempotency-Key": "k" * 256})
+        answer = app.call(method, path, None, {**(NDJSON if lines else JSON), **PROTOCOL, "Idempotency-Key": "k" * 256})
         assert answer.code == "request.idempotency_key", (method, path)
 
 

@@ -8,6 +8,7 @@ import yaml
 from holdfast import ROOT, run
 from scenario import JSON, Scenario, with_scenario
 from test_sign_in import Browser, signed
+from workload_api import PROTOCOL
 
 NAME = "Zoë Núñez"
 POWERS = "read,decide-tickets,review-emergencies,suspend"
@@ -95,7 +96,7 @@ def test_a_session_of_the_trustees_staff_reaches_only_the_listed_routes(one):
     browser, reached = sign_in(one, "oracle"), set()
     for path, methods in yaml.load((ROOT / "docs/openapi.yaml").read_text(), yaml.CSafeLoader)["paths"].items():
         for method in set(methods) & {"get", "put", "post", "patch", "delete"}:
-            answer = browser.call(method.upper(), re.sub(r"\{.*?\}", "1", path))
+            answer = browser.call(method.upper(), re.sub(r"\{.*?\}", "1", path), None, PROTOCOL)
             # The status can name the code too, in a finding about these refusals.
             if path.startswith("/v1/") and (answer.status < 400 or b'"staff.route"' not in answer.body):
                 reached.add(f"{method} {path.removeprefix('/v1/')}")

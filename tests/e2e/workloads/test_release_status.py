@@ -14,7 +14,7 @@ def test_the_word_needs_the_term_covers_all_machines_and_never_changes(tmp_path,
         return response.json()["status"] if response.status == 200 else response.status
 
     def report(gateway, outcome):
-        return gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&grace=true&outcome={outcome}").status
+        return gateway.policy(outcome=outcome).status
 
     def answer(edit):
         (tmp_path / "asked.yaml").write_text(site.agreement(2, edit))

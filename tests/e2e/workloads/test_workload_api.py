@@ -135,7 +135,8 @@ def test_an_adoption_confines_the_party_s_certificates_connections_and_sessions(
     one.adopt(2, edit=with_workload)
     assert not other_than("caller.confined", outcomes(earlier))
     assert not other_than("caller.confined", outcomes(one.client(PARTY), gateway.proof))
-    assert {outcome(browser.call(method, path, None, PROTOCOL)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
+    answers = (browser.call(method, path, None, PROTOCOL) for method, path in OPERATIONS.values() if path.startswith("/v1/"))
+    assert set(map(outcome, answers)) == {"caller.confined"}
     late = Browser(one)
     late.enter(unused_link)
     assert outcome(disclose(late, "site-account", "ida")) in ("caller.confined", "session.none")
@@ -253,7 +254,7 @@ def test_a_replaced_release_keeps_only_its_ports_and_only_until_it_is_withdrawn(
     gateway = site.running(first)
     assert not gateway.policy().json()["is_superseded"]
     approve(site, 2, containers=[container(command=["other"])])
-    assert gateway.policy().json()["is_superseded"] and is_open(gateway) == {"mail": False, "web": True}
+    assert gateway.policy().json()["is_superseded"] and is_open(gateway) == {"mail": True, "web": True}
     assert outcome(gateway.connect()) == "workload.release"
     assert first.withdraw().status == 200 and gateway.policy().code == "workload.release"
 

@@ -306,12 +306,12 @@ def test_the_operator_gets_only_a_fixed_word_about_the_release_in_force(site):
         return answer.json()["status"] if answer.status == 200 else answer.status
 
     def report(word):
-        return gateway.call("GET", f"{gateway.path}?machine={gateway.machine}&grace=true&rollout={word}").status
+        return gateway.policy(rollout=word).status
     gateway = site.running(approve(site, next(VERSIONS), objects=[SERVICE]))
     assert status() == "no-deployer"
     for word in ("pending", "missing-image", "missing-secret", "refused", "rolling-out", "failed", "ready"):
         assert (report(word), status()) == (200, word)
-    assert (report("ana"), report("ready%20failed"), status(), status("mailer")) == (400, 400, "ready", 403)
+    assert (report("ana"), report("ready failed"), status(), status("mailer")) == (400, 400, "ready", 403)
     assert "rollout      ready" in site.cli("workload", "list", profile="bytedance").stdout
     site.submit()
     waited = site.release("--wait", 1, check=False)
