@@ -854,6 +854,7 @@ paths:
                   remembered_since: {type: string, format: date-time, description: '`Holdfast-Sync: skip-erased` covers all erasures after this time'}
                   restored_at: {type: [string, 'null'], format: date-time, description: When the store was last restored from a backup}
                   agreement: {type: integer, description: The version in force}
+                  acknowledged: {type: integer, description: 'The highest notice that the caller has acknowledged, or 0'}
               example:
                 key: 3q2+7wAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=
                 erasures: 2
@@ -3218,6 +3219,7 @@ paths:
                         finished: {type: boolean, description: True once the party has acknowledged its notice. See `outcome` for what may remain}
                         due: {type: string, format: date, description: Present until it has finished}
                         overdue: {type: boolean}
+                        by_hand: {type: boolean, description: Present while erasures in the app wait for somebody to act}
                         outcome: {$ref: '#/components/schemas/ErasureOutcome'}
                         caveat: {type: string, description: 'Whose claim the outcome is, and what was not searched'}
               example: {erased: '2026-11-23', legal_hold: false, recipients: [{party: bytedance, app: false, finished: true}]}
@@ -3475,13 +3477,19 @@ paths:
       tags: [governing]
       operationId: confirmMirrorPause
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Let a pause of the mirror go ahead (trustee only)
-      description: It is refused if more than `count` wait. It expires unless the mirror fetches it within 30 seconds.
+      summary: Let a pause of the mirror go ahead, or ask it about the erasures that wait (trustee only)
+      description: |
+        A confirmation is refused if more than `count` wait. With `erasures`, the mirror lists the waiting erasures, or previews or retries that
+        of `subject`. Its answer is in the trustee's status as `mirror.answer` for 30 seconds, with the receipt as `entry`. Either request expires
+        unless the mirror fetches it within 30 seconds.
       requestBody:
         required: true
         content:
           application/json:
-            schema: {type: object, required: [pause, count], properties: {pause: {type: string}, count: {type: integer}}}
+            schema:
+              oneOf:
+                - {type: object, required: [pause, count], properties: {pause: {type: string}, count: {type: integer}}}
+                - {type: object, required: [erasures], properties: {erasures: {enum: [list, preview, retry]}, subject: {type: string}}}
             example: {pause: missing-people, count: 1}
       responses:
         '200':

@@ -161,7 +161,7 @@ holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::ex
 # Follows an app's database. It uses the server's row parser to compare values.
 holdfast_room(mirror FOLDERS source residue state sync erasure rights postgres mysql
   USES protocol mirror_stores importer_draft importer_sql importer_mysql importer_postgres importer_table written ingest fetch agreement base
-  LIBS ZLIB::ZLIB PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+  LIBS PkgConfig::icu Boost::headers ZLIB::ZLIB PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki DIR workdir/pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster
@@ -242,7 +242,7 @@ holdfast_room(cli_evidence DIR cli/evidence
   USES cli_frame workdir log_copy verify ledger agreement evidence_formats base
   LIBS CLI11::CLI11 fmt::fmt)
 holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
-  USES dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
+  USES protocol dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
     workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_sql importer_mysql

@@ -18,9 +18,10 @@ mirroring: Any = importlib.import_module("mirroring")  # Of the tests, which hav
 
 NEEDS = ("postgresql-15",)
 ROWS = scaled(2_000_000, "MIRROR_ROWS", least=500_000)
-SETTINGS = "wal_level = logical\nautovacuum = off\nmax_wal_size = 8GB\nwal_retrieve_retry_interval = 50ms\n"
+SETTINGS = "wal_level = logical\nmax_slot_wal_keep_size = 100GB\nautovacuum = off\nmax_wal_size = 8GB\nwal_retrieve_retry_interval = 50ms\n"
 SCHEMA = f"CREATE TABLE profile (subject text PRIMARY KEY, zip text); CREATE TABLE views ({TABLES['views']}, PRIMARY KEY (event));"
 MAPPING = """
+ignore-tables: [views.video]
 collections:
   profile: {table: profile, subject: t.subject, people: {erase: by hand}}
   views: {table: views, subject: t.subject, key: t.event}

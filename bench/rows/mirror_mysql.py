@@ -26,6 +26,7 @@ INSERT INTO profile SELECT seq, '0' FROM {people};
 INSERT INTO views SELECT seq, 1 + seq % {count}, concat('video ', seq % 5000), seq % 600, '2026-03-01 12:00:00' FROM {views};
 """
 MAPPING = """
+ignore-tables: [views.video]
 collections:
   profile:
     table: profile

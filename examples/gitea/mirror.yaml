@@ -2,6 +2,21 @@
 mirror: 1
 source: postgres://database/gitea
 
+# These have no content of this site's members, who use no reviews, releases, packages, LFS or Actions. Map those that your site uses.
+# An erasure still searches them for the person's id, name and addresses.
+ignore-tables: [repository.avatar, access, access_token, action_artifact, action_run, action_run_index, action_run_job, action_runner,
+  action_runner_token, action_schedule, action_schedule_spec, action_task, action_task_output, action_task_step, action_tasks_version,
+  action_variable, app_state, auth_token, badge, branch, collaboration, commit_status, commit_status_index, commit_status_summary, dbfs_data,
+  dbfs_meta, deploy_key, email_hash, external_login_user, follow, gpg_key, gpg_key_import, hook_task, issue_assignees, issue_dependency,
+  issue_index, issue_label, issue_pin, issue_user, issue_watch, label, language_stat, lfs_lock, lfs_meta_object, login_source, milestone, mirror,
+  notice, notification, oauth2_application, oauth2_authorization_code, oauth2_grant, org_user, package, package_blob, package_blob_upload,
+  package_cleanup_rule, package_file, package_property, package_version, project, project_board, project_issue, protected_branch, protected_tag,
+  public_key, pull_auto_merge, pull_request, push_mirror, reaction, release, renamed_branch, repo_archiver, repo_indexer_status, repo_license,
+  repo_redirect, repo_topic, repo_transfer, repo_unit, review, review_state, secret, session, star, stopwatch, system_setting, task, team,
+  team_invite, team_repo, team_unit, team_user, topic, tracked_time, two_factor, upload, user_badge, user_blocking, user_open_id, user_redirect,
+  user_setting, version, watch, webauthn_credential, webhook]
+ignore-volumes: [gitea, storage]        # settings and queues, and the files of the bucket below
+
 stores:
   avatars: {folder: /data/avatars}
   repositories: {folder: /data/repositories}

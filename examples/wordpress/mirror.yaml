@@ -3,6 +3,9 @@
 mirror: 1
 source: mysql://database/wordpress
 
+# These describe the site. An erasure still searches them for the member.
+ignore-tables: [wp_links, wp_options, wp_term_relationships, wp_term_taxonomy, wp_termmeta, wp_terms]
+
 stores:
   uploads: {folder: /var/lib/wordpress/wp-content/uploads}
 

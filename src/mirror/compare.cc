@@ -77,7 +77,7 @@ struct Comparison {
       if (fate == RowSource::Fate::removed || is_withheld(source, row)) return {};
       hashes.clear();
       has_values = true;
-      if (source.convert(row, line)) HF_CHECK(parser->feed("-" + line));
+      if (source.convert_leniently(row, line, false)) HF_CHECK(parser->feed("-" + line));
       if (!has_values && !source.collection().key) return {};
       if (scratch.run("INSERT OR IGNORE INTO expected VALUES (?, ?, ?)",
                       {row.subject, row.key, fate == RowSource::Fate::frozen ? Database::Argument() : hashes}) == 0) {

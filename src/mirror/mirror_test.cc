@@ -30,7 +30,7 @@ Result<Mapping> with_hook(const std::string& erase) {
 TEST(MirrorMapping, AProgramKeepsItsArguments) {
   const Mapping mapping = with_hook(R"({program: [/bin/app, -v, -v, 7, "--user={name}"]})").value();
   ASSERT_EQ(mapping.people().size(), 1);
-  EXPECT_THAT(mapping.people()[0].erase.program, ElementsAre("/bin/app", "-v", "-v", "7", "--user={name}"));
+  EXPECT_THAT(mapping.people()[0].erase.program.words, ElementsAre("/bin/app", "-v", "-v", "7", "--user={name}"));
 }
 
 TEST(MirrorMapping, AnUnsafeHookIsRefusedWithItsLine) {
@@ -54,6 +54,10 @@ TEST(Placeholders, AValueCannotChangeTheCall) {
   for (const char* const name : {"", ".", ".."}) EXPECT_FALSE(fill_url("/users/{name}", {{"name", name}}));
   EXPECT_FALSE(fill_argument("{name}", {{"name", "--all"}}));
   EXPECT_EQ(fill_argument("--user={name}", {{"name", "--all"}}).value(), "--user=--all");
+  EXPECT_TRUE(has_placeholder_in_script({"/bin/sh", "-ec", "app delete {name}"}));
+  EXPECT_TRUE(has_placeholder_in_script({"env", "su", "app", "--command=app delete {name}"}));
+  EXPECT_FALSE(has_placeholder_in_script({"sh", "-c", "app delete \"$1\"", "sh", "{name}"}));
+  EXPECT_FALSE(has_placeholder_in_script({"/usr/bin/app", "-c", "{name}"}));
 }
 
 TEST(NewTables, LinksAndIdentifiersSeemPersonal) {

@@ -49,22 +49,24 @@ std::int64_t hash_of_doubts(State& state, bool is_partial) {
   return out;
 }
 
-Result<void> send_report(const std::string& folder, State& state, VaultClient& vault,
-                         const protocol::MirrorReport& report) {
+Result<void> send_report(const std::string& folder, State& state, VaultClient& vault, Health& health,
+                         protocol::MirrorReport report) {
+  report.answer = std::exchange(health.answer, {});
   HF_CHECK(state.commit());  // A state that has failed reads as empty, which would end every withholding.
   HF_TRY(const protocol::MirrorReply reply, vault.report(report));
+  if (reply.question) health.question = reply.question;
   for (const auto& [pause, count] : reply.confirmed) HF_CHECK(request_confirmation(folder, pause, count));
   return {};
 }
 
-Result<void> send_doubts(const std::string& folder, State& state, VaultClient& vault, protocol::MirrorReport report,
-                         bool is_partial) {
+Result<void> send_doubts(const std::string& folder, State& state, VaultClient& vault, Health& health,
+                         protocol::MirrorReport report, bool is_partial) {
   std::size_t offset = 0;
   std::vector<std::string> ids = doubted_after(state, "");
   do {
     std::vector<std::string> next = ids.empty() ? ids : doubted_after(state, ids.back());
     report.withheld = {ids, offset, !next.empty(), is_partial};
-    HF_CHECK(send_report(folder, state, vault, report));
+    HF_CHECK(send_report(folder, state, vault, health, report));
     offset += std::exchange(ids, std::move(next)).size();
   } while (!ids.empty());
   return {};
@@ -87,10 +89,11 @@ Result<void> report_to_server(const std::string& folder, State& state, VaultClie
   // A restored state lacks some of the vault's people until it has listed them.
   const bool is_partial = !state.setting("repair").is_null && is_copying;
   const std::int64_t doubts = knows_doubts ? hash_of_doubts(state, is_partial) : health.reported.doubts;
+  const bool may_be_asked = !pauses.empty() || report.health.pending_erasures > 0 || health.answer;
   if (doubts != health.reported.doubts) {
-    HF_CHECK(send_doubts(folder, state, vault, report, is_partial));
-  } else if (!pauses.empty() || summary != health.reported.summary || now() - health.reported.at >= kReportInterval) {
-    HF_CHECK(send_report(folder, state, vault, report));
+    HF_CHECK(send_doubts(folder, state, vault, health, report, is_partial));
+  } else if (may_be_asked || summary != health.reported.summary || now() - health.reported.at >= kReportInterval) {
+    HF_CHECK(send_report(folder, state, vault, health, report));
   } else {
     return {};
   }

@@ -61,6 +61,8 @@ Result<void> Session::check_vault() {
   HF_TRY(const auto basis, mirror_.vault.basis(mirror_.mapping.collections.front().name));
   HF_CHECK(state_.use_key(basis.key));
   if (basis.restored_at != state_.setting("restored at").number) return restart("the vault was restored");
+  if (basis.acknowledged > state_.setting("last notice").number)
+    return restart("the vault has an acknowledgement that this state lacks");
   return basis.agreement == plan_->version ? Result<void>() : restart("another version of the agreement is in force");
 }
 
@@ -100,6 +102,8 @@ Result<void> Session::check_everything(bool is_asked) {
   HF_TRY(mirror_.health.attention, find_new_tables(control_, state_, mirror_.mapping, catalogue_));
   if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);
   if (begun >= next_hook_check_) check_hooks();
+  if (begun >= next_account_) HF_CHECK(check_account());
+  check_retention();
   if (!mirror_.health.erase_fault.empty()) mirror_.health.attention.push_back(mirror_.health.erase_fault);
   if (plan_->workload_with_rights() && !mirror_.mapping.has_staff()) {
     mirror_.health.attention.emplace_back(
@@ -115,6 +119,7 @@ Result<void> Session::check_everything(bool is_asked) {
     if (table.source().mapping().is_people) Identities(state_).advance(table.source());
   }
   std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
+  mirror_.inquiries.advance(mirror_.health, plan_);
   HF_CHECK(report_to_server(mirror_.folder, state_, mirror_.vault, mirror_.health));
   HF_CHECK(advance_checks());
   HF_CHECK(confirm_position());
@@ -298,7 +303,7 @@ Result<void> Session::follow_once() {
   constexpr int kRoundsMax = 4;
   HF_TRY(const bool is_asked, take_requests(mirror_.folder, state_));
   if (is_asked) {
-    next_poll_ = next_hook_check_ = {};
+    next_poll_ = next_hook_check_ = next_account_ = {};
     mirror_.checks.hurry();
   }
   if (is_asked || Clock::now() >= next_check_) {

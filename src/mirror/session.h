@@ -5,6 +5,7 @@
 #include "base/service_status.h"
 #include "mirror/erasure/checks.h"
 #include "mirror/erasure/erasures.h"
+#include "mirror/erasure/inquiries.h"
 #include "mirror/source/change_feed.h"
 #include "mirror/status.h"
 #include "mirror/sync/file_copies.h"
@@ -23,6 +24,7 @@ struct Mirror {
   Checks checks{state, vault, mapping};
   FileCopies file_copies{state, mapping, file_transport};
   Health health{};
+  Inquiries inquiries{state, mapping};
   std::set<std::string> logged{};
   std::string last_failure{};  ///< the slug of the error that ended a session, until another session catches up
   UnixMillis publish_due = 0;  ///< a long list of withheld records is rewritten seldom
@@ -92,6 +94,9 @@ class Session {
   Result<Slot> check_source();
   void hurry_feed(bool is_asked);
   void check_hooks();
+  Result<void> check_account();
+  void check_retention();
+  void check_rollback(std::int64_t acknowledged);
   Result<void> check_vault();
   Result<void> advance_checks();
   Result<void> check_everything(bool is_asked);
@@ -140,7 +145,7 @@ class Session {
   bool knows_people_ = false;                ///< the stream has passed the copy of every table of people
   bool needs_copy_ = false;                  ///< the stream has delivered changes that cannot be read
   bool has_caught_up_ = false;
-  Clock::time_point next_check_, next_hook_check_, next_poll_, next_report_, next_round_;
+  Clock::time_point next_check_, next_hook_check_, next_account_, next_poll_, next_report_, next_round_;
 };
 
 }  // namespace holdfast::mirror

@@ -6,7 +6,9 @@
 #include "base/plain.h"
 #include "mirror/erasure/erase_hook.h"
 #include "mirror/mirror.h"
+#include "mirror/residue/account.h"
 #include "mirror/session.h"
+#include "mirror/source/mapped_sql.h"
 #include "mirror/state/checksums.h"
 #include "mirror/state_migration.h"
 #include "mirror/sync/identities.h"
@@ -19,6 +21,18 @@ namespace holdfast::mirror {
 void Session::announce(std::string activity) {
   mirror_.log(activity);
   mirror_.health.activity = std::move(activity);
+}
+
+/// The state has each notice's number on disk before it acknowledges that notice. If it lacks one, the disk has gone
+/// back in time, and the app's database probably has too.
+void Session::check_rollback(std::int64_t acknowledged) {
+  const State::Value last = state_.setting("last notice");
+  if (!last.is_null && last.number >= acknowledged) return;
+  state_.set("last notice", acknowledged);
+  if (last.is_null || state_.setting("position").is_null || Restoration(state_).is_saved_state()) return;
+  mirror_.log("the state is older than an erasure that has been acknowledged, so those erasures run again");
+  Restoration(state_).mark_as_saved();
+  state_.set("rolled back", 1);
 }
 
 Result<void> Session::open_vault() {
@@ -34,8 +48,10 @@ Result<void> Session::open_vault() {
     state_.set("restored at", basis.restored_at);
     state_.set("repair", "asked");
     state_.set("saved at", {});
+    state_.set("last notice", {});
     state_.run("DELETE FROM notices");
   }
+  check_rollback(basis.acknowledged);
   HF_CHECK(state_.commit());
   if (state_.setting("first copy").text != "paused") return {};
   return fail(Code::unavailable, "mirror.pause", "", "the first copy waits for confirmation");
@@ -68,6 +84,20 @@ Result<RowSource> Session::open_source(const CollectionMapping& mapped) {
   return source;
 }
 
+/// The columns that fill a field although the mapping does not say what their bytes mean.
+static std::string ambiguous_texts(const RowSource& source) {
+  std::map<std::string, std::string> expressions(source.mapping().fields.begin(), source.mapping().fields.end());
+  std::vector<std::string> out;
+  for (const Column& column : source.tables().front()->columns) {
+    const auto reads_it = [&](const std::string& field) {
+      const std::string& sql = expressions.emplace(field, field).first->second;
+      return has_word(sql, column.name) && !has_word(sql, "convert");
+    };
+    if (column.has_legacy_charset && std::ranges::any_of(source.fields(), reads_it)) out.push_back(column.name);
+  }
+  return fmt::to_string(fmt::join(out, ", "));
+}
+
 void Session::add_warnings(const RowSource& source) {
   const auto warn = [&](const std::string& text) {
     mirror_.health.warnings.push_back(to_plain(source.mapping().name + ": " + text));
@@ -96,6 +126,12 @@ void Session::add_warnings(const RowSource& source) {
     if (!source.uses(column) && !is_named(column.name) && known.find("\n" + column.name + "\n") == std::string::npos)
       warn(fmt::format("the new column {}.{} is not mirrored until the agreement has a field for it", table.name,
                        column.name));
+  }
+  if (const std::string columns = ambiguous_texts(source); !columns.empty()) {
+    warn(fmt::format(
+        "{} is not Unicode. If the app stores UTF-8 there, the vault gets garbled text. Decide in 'fields', "
+        "with CONVERT(CAST(t.NAME AS BINARY) USING utf8mb4) for UTF-8, or else CONVERT(t.NAME USING utf8mb4)",
+        columns));
   }
   for (const auto& [field, sql] : named) {
     if (!sql.empty() && std::ranges::count(source.fields(), field) == 0)
@@ -133,6 +169,30 @@ void Session::check_hooks() {
   health.erase_fault.clear();
 }
 
+/// Once the mirror has run, an undecided column only lowers the outcomes, because erasures must not stop.
+Result<void> Session::check_account() {
+  next_account_ = Clock::now() + std::chrono::seconds(60);
+  HF_TRY(const Undeclared undeclared, find_undeclared(control_, mirror_.mapping, catalogue_));
+  mirror_.health.undeclared = undeclared.describe();
+  if (undeclared.upload_columns.empty() || !state_.setting("position").is_null) return {};
+  return fail(Code::invalid, "mirror.mapping", "",
+              "nothing is copied yet, because " + mirror_.health.undeclared.front());
+}
+
+/// A record expires although its row stays, and the person then leaves all flows.
+void Session::check_retention() {
+  state_.run("INSERT OR IGNORE INTO settings VALUES ('first start', ?)", {now()});
+  const std::chrono::milliseconds age(now() - state_.setting("first start").number);
+  for (const TableSync& table : tables_) {
+    const agreement::Collection& collection = table.source().collection();
+    if (!table.source().mapping().is_people || age < collection.keep * 9 / 10) continue;
+    mirror_.health.attention.push_back(
+        fmt::format("{}: records expire after 'keep' although their rows stay. For records that last as long as their "
+                    "rows, adopt a version with 'keep: 100y', and run 'holdfast mirror compare --repair'",
+                    collection.name));
+  }
+}
+
 /// Once the mirror has run, a collection that a migration breaks must not stop the others.
 Result<void> Session::open_tables(bool is_strict) {
   Health& health = mirror_.health;
@@ -145,6 +205,7 @@ Result<void> Session::open_tables(bool is_strict) {
     }
   }
   check_hooks();
+  HF_CHECK(check_account());
   if (auto published = feed_->publish(); !published) {
     HF_TRY(const Slot slot, feed_->read_slot());
     const bool is_same = slot.publication == state_.setting("publication").text;
@@ -191,10 +252,12 @@ void Session::forget_unmapped() {
   std::string hooks;
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     tags.insert(agreement::tag_of(mapped.name));
-    hooks += fmt::format("{}{}{}", mapped.erase.url, fmt::join(mapped.erase.program, " "),
+    hooks += fmt::format("{}{}{}", mapped.erase.url, fmt::join(mapped.erase.program.words, " "),
                          fmt::join(mapped.erase.statements, ";"));
     for (const std::string& statement : mapped.erase.before) hooks += statement;
-    hooks += mapped.erase.token_header;
+    hooks += mapped.erase.token_header + mapped.erase.program.container;
+    state_.set(fmt::format("by hand {}", agreement::tag_of(mapped.name)),
+               or_null(mapped.is_people && mapped.erase.is_by_hand() ? "1" : ""));
   }
   for (const auto& row : state_.rows("SELECT collection FROM copies")) {
     if (tags.contains(row[0].number)) continue;

@@ -31,6 +31,7 @@ Result<void> with_migrated_state(State& state, Connection& source, const Mapping
   if (format == State::kFormat) return check_continuity();
   if (format == 1) state.run(kOpenChecks);
   state.run(kNoteFilledFields);
+  if (mapping.engine() == Engine::mysql) state.require_all_copies();  // Its checksums were of MD5.
   if (state.setting("notes leftovers").is_null) state.run(kWakeLeftovers);
   if (state.setting("known tables").is_null) {
     HF_TRY(const std::string tables, engine_of(source).list_tables(source, mapping.name));

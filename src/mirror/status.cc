@@ -29,7 +29,19 @@ struct Pause {
   void (*confirm)(State&);
 };
 
-constexpr std::array<Pause, 12> kPauses{{
+constexpr std::array<Pause, 14> kPauses{{
+    {"by-hand",
+     "the mapping has 'erase: by hand', so somebody must delete these people in the app. 'holdfast mirror status "
+     "--erasures' lists them. Confirming checks them again at once",
+     "SELECT count(*) FROM people p JOIN checks USING (subject) JOIN settings ON name = 'by hand ' || p.collection "
+     "WHERE stage = 'requested' AND hold = 'approved' AND deleted_at IS NULL AND value IS NOT NULL "
+     "AND subject NOT IN (SELECT subject FROM doubts)",
+     [](State& state) { state.run("UPDATE checks SET due = 0"); }},
+    {"rolled-back",
+     "this state was older than an acknowledged erasure, as after a rollback of its disk. The erasures since then run "
+     "again by themselves, but the app has lost its writes of that time. Confirming ends this notice",
+     "SELECT count(*) FROM settings WHERE name = 'rolled back' AND value = 1",
+     [](State& state) { state.set("rolled back", {}); }},
     {"deletions",
      "the app deleted more people than 'erasures-per-hour' allows, or most of a table's people at once. Confirming "
      "erases them in the vault",
@@ -170,7 +182,7 @@ std::string clean_up_note(State& state, const Mapping& mapping, std::string_view
       "WHERE stage IN ('deleted', 'requested') AND hold = ?",
       {hold});
   if (rows.empty() || rows[0][0].number == 0) return "";
-  const bool cleans_up = std::ranges::any_of(mapping.people(), [](const auto& each) { return !each.clean_up.empty(); });
+  const bool cleans_up = std::ranges::any_of(mapping.people(), [](const auto& each) { return each.has_clean_up(); });
   const auto files = static_cast<std::uint64_t>(rows[0][1].number);
   return (cleans_up ? ", and runs 'clean-up' in the app" : "") +
          (files > 0 ? ". Their files at up to " + counted(files, "location", "locations") + " are then removed" : "");
@@ -347,6 +359,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"may_open_app", health.may_open_app},
                  {"restore_waits_for", json::value_from(Restoration(state).obstacles())},
                  {"warnings", json::value_from(health.warnings)},
+                 {"undeclared", json::value_from(health.undeclared)},
+                 {"last_notice", state.setting("last notice").number},
                  {"pauses", pauses},
                  {"rejected", rejected},
                  {"tables_without_person", without_person}});

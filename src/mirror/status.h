@@ -8,6 +8,7 @@
 #include "base/descriptor.h"
 #include "mirror/source/mapping.h"
 #include "mirror/state/state.h"
+#include "protocol/mirror.h"
 
 namespace holdfast::mirror {
 
@@ -21,6 +22,7 @@ struct Health {
   std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
   std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing
   std::vector<std::string> warnings;
+  std::vector<std::string> undeclared;  ///< why no erasure can be "checked" (residue/account.h)
   /// Why the mapping cannot erase in the present schema; empty if it can.
   std::string erase_fault;
   std::int64_t failing_statement = 0;  ///< as check_hook counts; 0 if the fault is in no statement
@@ -30,6 +32,8 @@ struct Health {
     std::int64_t doubts = 0;  ///< a hash of the ids
     UnixMillis at = 0;
   } reported;
+  std::optional<protocol::ErasureQuestion> question;  ///< from the server's last reply (erasure/inquiries.h)
+  std::optional<protocol::ErasureAnswer> answer;      ///< for the next report
 };
 
 /// What rights/rights_keeper.h has last seen. It has a file of its own, because it has a thread of its own.

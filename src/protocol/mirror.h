@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/describe/class.hpp>
+#include <boost/describe/enum.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -27,6 +28,30 @@ struct WithheldPage {
 };
 BOOST_DESCRIBE_STRUCT(WithheldPage, (), (ids, offset, more, partial))
 
+/// What the trustee asks about the erasures that wait.
+struct ErasureQuestion {
+  enum class Action : std::uint8_t { list, preview, retry };
+  BOOST_DESCRIBE_NESTED_ENUM(Action, list, preview, retry)
+  std::uint64_t entry = 0;  ///< in the log
+  Action action = Action::list;
+  std::string subject{};
+};
+BOOST_DESCRIBE_STRUCT(ErasureQuestion, (), (entry, action, subject))
+
+/// It has no value or key of any row.
+struct WaitingErasure {
+  std::string subject, due, detail;
+  std::map<std::string, std::int64_t> remaining{};  ///< rows by table, and files by store
+  std::map<std::string, std::int64_t> effects{};    ///< of a preview: rows by their table, fate and kind of owner
+};
+BOOST_DESCRIBE_STRUCT(WaitingErasure, (), (subject, due, detail, remaining, effects))
+
+struct ErasureAnswer {
+  std::uint64_t entry = 0;  ///< of the question
+  std::vector<WaitingErasure> erasures{};
+};
+BOOST_DESCRIBE_STRUCT(ErasureAnswer, (), (entry, erasures))
+
 struct MirrorReport {
   std::map<std::string, std::int64_t> pauses;  ///< how many wait in each
   bool failing = false;                        ///< An erasure fails in the app.
@@ -35,14 +60,29 @@ struct MirrorReport {
   std::uint64_t failing_statement = 0;
   MirrorHealth health{};
   std::optional<WithheldPage> withheld{};
+  std::optional<ErasureAnswer> answer{};
 };
-BOOST_DESCRIBE_STRUCT(MirrorReport, (), (pauses, failing, copying, can_erase, failing_statement, health, withheld))
+BOOST_DESCRIBE_STRUCT(MirrorReport, (),
+                      (pauses, failing, copying, can_erase, failing_statement, health, withheld, answer))
 
 struct MirrorReply {
   std::uint64_t protocol = 0;
   std::map<std::string, std::int64_t> confirmed;  ///< by pause, what the trustee has confirmed since the last report
+  std::optional<ErasureQuestion> question{};
 };
-BOOST_DESCRIBE_STRUCT(MirrorReply, (), (protocol, confirmed))
+BOOST_DESCRIBE_STRUCT(MirrorReply, (), (protocol, confirmed, question))
+
+/// The gateway listens here in the mirror's container alone. It takes a line with a ContainerCommand, and returns one
+/// with the exit code.
+inline constexpr const char* kCommandSocket = "/run/holdfast/exec.sock";
+struct ContainerCommand {
+  std::string container;
+  std::vector<std::string> words;
+};
+BOOST_DESCRIBE_STRUCT(ContainerCommand, (), (container, words))
+
+/// In the mirror's environment: the saved volumes of files that no store is in, with commas between them.
+inline constexpr const char* kUnmappedVolumesVariable = "HOLDFAST_UNMAPPED_VOLUMES";
 
 struct RightsReport {
   std::vector<std::string> holders;  ///< the ids of the accounts that have rights

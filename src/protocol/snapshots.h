@@ -44,8 +44,9 @@ struct SnapshotList {
   std::vector<SnapshotInfo> snapshots;            ///< newest first
   std::uint64_t logged = 0;                       ///< the last one in the log, which may have expired
   std::map<std::string, std::uint64_t> replaced;  ///< by machine, the last restore that replaced its volumes
+  std::uint64_t acknowledged = 0;                 ///< the highest notice that the mirror has acknowledged
 };
-BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced))
+BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced, acknowledged))
 
 /// The positions in a batch whose bytes the server lacks. The batch is accepted only if there are none.
 struct NeededPieces {

@@ -1,3 +1,7 @@
+#include <fmt/format.h>
+
+#include "workload/databases/databases.h"
+#include "workload/exec/mirror_commands.h"
 #include "workload/runtime.h"
 #include "workload/sandbox/cgroups.h"
 #include "workload/sandbox/container_names.h"
@@ -7,6 +11,21 @@
 
 namespace holdfast::workload {
 namespace {
+
+/// The mirror mounts a volume for writing only if a store is in it. A database is covered by its tables, but among
+/// several, only the mapping says which one the mirror reads.
+sealed::ContainerSpec with_unmapped_volumes(sealed::ContainerSpec mirror, const sealed::WorkloadSpec& spec) {
+  std::set<std::string> names;
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (each.method != sealed::VolumeSpec::Method::none) names.insert(each.name);
+  }
+  if (const auto databases = find_databases(spec); databases.size() == 1) names.erase(databases.front().volume);
+  for (const auto& [path, volume] : mirror.volumes) {
+    if (!mirror.read_only.contains(path)) names.erase(volume);
+  }
+  mirror.environment[protocol::kUnmappedVolumesVariable] = fmt::to_string(fmt::join(names, ","));
+  return mirror;
+}
 
 class RuncRuntime final : public Runtime {
  public:
@@ -28,7 +47,8 @@ class RuncRuntime final : public Runtime {
     const Hash release = spec.hash(setup.name);
     Bundles next;
     for (const sealed::ContainerSpec& each : spec.containers) {
-      HF_TRY(next.emplace_back(), stage_container(each, release, setup));
+      HF_TRY(next.emplace_back(),
+             stage_container(each.is_mirror() ? with_unmapped_volumes(each, spec) : each, release, setup));
     }
     HF_CHECK(stage_names(spec, next));
     staged_ = std::move(next);
@@ -224,6 +244,12 @@ class RuncRuntime final : public Runtime {
                              "), so it cannot change owners or users. Allow user namespaces, and keep the state folder "
                              "on ext4, XFS or Btrfs");
     }
+    if (container.is_mirror()) {
+      const auto execute = [this](const protocol::ContainerCommand& command, const Streams& streams) {
+        return pod_->execute(command.container, command.words, streams);
+      };
+      HF_TRY(mirror_commands_[bundle.slot], MirrorCommands::listen(bundle.folder.path() + "/holdfast", execute));
+    }
     return std::make_shared<const Bundle>(std::move(bundle));
   }
 
@@ -242,6 +268,7 @@ class RuncRuntime final : public Runtime {
   Bundles started_;
   RunLimits limits_;
   std::unique_ptr<Pod> pod_;
+  std::map<int, std::unique_ptr<MirrorCommands>> mirror_commands_;  ///< by the slot of the mirror's bundle
 };
 
 }  // namespace

@@ -21,6 +21,7 @@ INSERT INTO follows VALUES (1, 2), (2, 1);
 """
 USERS = ", ".join(f"('u{n}@example.org', {11 - n})" for n in range(1, 11))
 MAPPING = """
+ignore-tables: [users.avatar]
 erasures-per-hour: 5
 collections:
   users:

@@ -29,7 +29,7 @@ BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "em
         "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
         "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated",
         "snapshot.missed", "snapshot.unrestorable", "erasure.unchecked", "erasure.failing", "erasure.returned", "mirror.paused",
-        "mirror.withholding", "workload.exec", "workload.load"}
+        "mirror.withholding", "erasure.manual", "mirror.rolled-back", "workload.exec", "workload.load"}
 RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
 KINDS = LATE | BUSY | RECOVERED
 
@@ -178,7 +178,7 @@ def stages(folder, prepare=lambda server: None):
         give_orders(old)
         for outcome, erasure in zip(("incomplete", "residue-found", "not-checked"), erasures):
             post(old, "app-us", "/v1/notices/outcomes", outcome=outcome, notices=[erasure])
-        report = mirror_report(pauses={"returned": 1, "missing-people": 1}, failing=True, withheld={"ids": ["lou"]})
+        report = mirror_report(pauses={"returned": 1, "missing-people": 1, "by-hand": 1, "rolled-back": 1}, failing=True, withheld={"ids": ["lou"]})
         must(old.client("app-us").call("POST", "/v1/mirror/reports", report, JSON | PROTOCOL))
         must(old.client("bytedance").call("POST", "/v1/proposals", old.agreement(4), {"Content-Type": "text/plain"}))
         new = start_handover(old)

@@ -24,7 +24,7 @@ def shop_with_stores(postgres, folder):
     (folder / "s3.ini").write_text(S3.credentials)
     with S3() as s3, Shop(postgres, Holdfast(folder)) as shop:
         shop.sql("TRUNCATE users, orders, lines, follows; ALTER TABLE orders ADD video text")
-        shop.edit("erasures-per-hour: 3", f"erasures-per-hour: 10000\nstores:\n  disk: {{folder: {root}}}\n"
+        shop.edit("erasures-per-hour: 3", f"erasures-per-hour: 10000\nignore-tables: [orders.video]\nstores:\n  disk: {{folder: {root}}}\n"
                                           f"  bucket: {{s3: '{s3.url}', credentials-file: {folder}/s3.ini}}")
         yield shop, s3, root
 

@@ -99,15 +99,29 @@ def test_the_earlier_snapshot_restores_with_the_installed_mirror(confined):
         started = [each for each in confined.holdfast("log", "tail", "-n", "999", "--json").stdout.splitlines() if '"workload.started"' in each]
         digest = bytes.fromhex(confined("sha256sum", "/usr/bin/holdfast").stdout[:64])
         assert base64.urlsafe_b64encode(digest).decode().rstrip("=") in started[-1]
+
+    def last_snapshot():
+        listed = json.loads(confined.holdfast("workload", "snapshot", "site", "--list", "--json").stdout)["snapshots"]
+        return max(each["snapshot"] for each in listed)
+
+    def restore(snapshot):
+        settings = confined.path("/etc/holdfast/workloads/site.conf")
+        ordinary = settings.read_text()
+        settings.write_text(ordinary.replace("--dir", f"--restore {snapshot} --dir"))
+        confined.shell(f"systemctl stop {confined.app_unit}; rm -r /var/lib/holdfast-workloads/*; systemctl start {confined.app_unit}")
+        wait_for(lambda: confined.users() is not None, "the site")
+        settings.write_text(ordinary)
+        check_mirror()
+
     check_mirror()
-    snapshot = json.loads(confined.holdfast("workload", "snapshot", "site", "--list", "--json").stdout)["snapshots"][-1]["snapshot"]
-    settings = confined.path("/etc/holdfast/workloads/site.conf")
-    ordinary = settings.read_text()
-    settings.write_text(ordinary.replace("--dir", f"--restore {snapshot} --dir"))
-    confined.shell(f"systemctl stop {confined.app_unit}; rm -r /var/lib/holdfast-workloads/*; systemctl start {confined.app_unit}")
+    earlier = last_snapshot()
+    confined.holdfast("workload", "snapshot", "site")
+    current = last_snapshot()
+    restore(earlier)
+    assert confined.users() == dict(list(confined.people.items())[:1])
+    # The story goes on with the people who joined after the upgrade.
+    restore(current)
     confined.check_serving()
-    check_mirror()
-    settings.write_text(ordinary)
 
 
 def test_the_manual_saves_and_restores_the_packaged_mirror(unconfined):

@@ -161,7 +161,7 @@ def resume_mirror(server, state):
         run("mirror", "confirm", "requests", 1, "--state", state, check=False)  # Erasures wait after a database is replaced.
         return "Stone" in str(read(shop, "customer", "c-1")) and notices(shop) == 0
 
-    with Postgres("wal_level = logical") as postgres:
+    with Postgres("wal_level = logical\nmax_slot_wal_keep_size = 10GB") as postgres:
         postgres.sql("CREATE TABLE customers (id text PRIMARY KEY, name text, email text, avatar text);"
                      "INSERT INTO customers VALUES ('c-1', 'Ida Stone', 'ida@example.org', '1.png'), ('c-2', 'Jo Park', 'jo@example.org', '2.png'),"
                      "('c-4', 'Max Other', 'max@example.org', '4.png')")

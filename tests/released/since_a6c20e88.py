@@ -131,7 +131,7 @@ def notices(shop):
 @contextlib.contextmanager
 def mirror(one, first_name):
     """Mirrors a new database of three customers. Yields the database, and a function that waits while the mirror runs."""
-    with Postgres("wal_level = logical") as postgres, open(one.folder / "mirror.log", "ab") as log:
+    with Postgres("wal_level = logical\nmax_slot_wal_keep_size = 10GB") as postgres, open(one.folder / "mirror.log", "ab") as log:
         postgres.sql("CREATE TABLE customers (id text PRIMARY KEY, name text);"
                      f"INSERT INTO customers VALUES ('c-1', '{first_name}'), ('c-2', 'Jo Park'), ('c-3', 'Kim Vale')")
         (one.folder / "mirror.yaml").write_text(MAPPING.format(postgres.url("postgres")))

@@ -31,6 +31,7 @@ export const erasures = {
     looking: "Checking who has finished …",
     app: (party: string): string => `The app (${party})`,
     waiting: "Not finished yet",
+    byHand: "Somebody must delete your account there by hand. The trustee has been told, and you may be able to sign in until then",
     due: (time: string): string => `It must confirm by ${time}.`,
     overdue: (time: string): string => `It is late: it had to confirm by ${time}.`,
     confirmed: "Says that it has deleted its copy",

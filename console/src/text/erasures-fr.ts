@@ -34,6 +34,7 @@ export const erasures: typeof english = {
     looking: "Vérification de l’avancement …",
     app: (party) => `L’application (${party})`,
     waiting: "Pas encore terminé",
+    byHand: "Quelqu’un doit y supprimer votre compte à la main. Le tiers de confiance en est informé, et la connexion peut rester possible d’ici là",
     due: (time) => `Sa confirmation est attendue pour le ${time}.`,
     overdue: (time) => `En retard : sa confirmation était attendue pour le ${time}.`,
     confirmed: "Déclare avoir supprimé sa copie",

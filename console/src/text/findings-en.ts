@@ -70,7 +70,8 @@ export const findings = {
   conditionSteps: {
     "condition-begun": (party, name) => `${party} reported the condition “${name}”`,
     "condition-ended": (party, name) => `${party} reported the end of the condition “${name}”`,
-    "condition-confirmed": (party, name) => `${party} confirmed the mirror’s pause “${name}”`,
+    "condition-confirmed": (party, name) =>
+      name.startsWith("erasures-") ? `${party} asked the mirror for “${name}”` : `${party} confirmed the mirror’s pause “${name}”`,
   } as Record<string, (party: string, name: string) => string>,
   kinds: {
     "emergency.open": ["Emergency access is open", "{by} opened the flow “{flow}” to {to} until {until}. Releases so far: {releases}."],
@@ -153,6 +154,11 @@ export const findings = {
     "erasure.failing": [
       "An erasure is failing",
       "The mirror of {party} cannot erase somebody in the app. It keeps trying, and its output gives the reason.",
+    ],
+    "erasure.manual": ["An erasure waits for a person", "Somebody must delete an erased person in the app of {party} by hand."],
+    "mirror.rolled-back": [
+      "The app’s disk went back in time",
+      "The disk of the app of {party} went back to before an erasure. Later writes are lost, and the erasures run again.",
     ],
     "erasure.returned": [
       "Erased accounts are back",

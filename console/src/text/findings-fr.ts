@@ -67,7 +67,8 @@ export const findings: typeof english = {
   conditionSteps: {
     "condition-begun": (party, name) => `${party} a signalé la situation « ${name} »`,
     "condition-ended": (party, name) => `${party} a signalé la fin de la situation « ${name} »`,
-    "condition-confirmed": (party, name) => `${party} a confirmé la pause « ${name} » du miroir`,
+    "condition-confirmed": (party, name) =>
+      name.startsWith("erasures-") ? `${party} a demandé « ${name} » au miroir` : `${party} a confirmé la pause « ${name} » du miroir`,
   },
   kinds: {
     "emergency.open": [
@@ -159,6 +160,14 @@ export const findings: typeof english = {
     "erasure.failing": [
       "Un effacement échoue",
       "Le miroir de {party} ne parvient pas à effacer une personne dans l’application. Il réessaie, et son journal en donne la raison.",
+    ],
+    "erasure.manual": [
+      "Un effacement attend une intervention",
+      "Quelqu’un doit supprimer à la main une personne effacée dans l’application de {party}.",
+    ],
+    "mirror.rolled-back": [
+      "Le disque de l’application est revenu en arrière",
+      "Le disque de l’application de {party} est revenu à un état antérieur à un effacement. Les écritures suivantes sont perdues, et les effacements sont refaits.",
     ],
     "erasure.returned": [
       "Des comptes effacés sont revenus",

@@ -2,6 +2,7 @@
 mirror: 1
 source: postgres://mirror@127.0.0.1/postgres
 erasures-per-hour: 2                    # the default is 100; the demo exceeds this to show a pause
+ignore-tables: [auth_group, auth_group_permissions, auth_permission, django_content_type, django_migrations]
 
 collections:
   account:                              # username and email come from the columns of the same name

@@ -17,8 +17,9 @@ struct ServerBasis {
   Key256 key;
   std::uint64_t erasures = 0;
   UnixMillis now = 0, remembered_since = 0;
-  UnixMillis restored_at = 0;   ///< 0: never
-  std::uint32_t agreement = 0;  ///< the version in force
+  UnixMillis restored_at = 0;     ///< 0: never
+  std::uint32_t agreement = 0;    ///< the version in force
+  std::int64_t acknowledged = 0;  ///< the caller's highest notice that no longer waits
 };
 
 struct SyncOptions {

@@ -70,6 +70,16 @@ Finding& add_mirror_condition(Collector& out, const Incident& each) {
                "The server withholds people whose accounts the app of {party} has lost, until the pauses in 'holdfast "
                "mirror status --as {trustee}' are decided.");
   }
+  if (each.name == ledger::conditions::kErasureByHand) {
+    return add("erasure.manual",
+               "Somebody must delete an erased person in the app of {party} by hand, and 'holdfast mirror status "
+               "--erasures --as {trustee}' says whom.");
+  }
+  if (each.name == ledger::conditions::kRolledBack) {
+    return add("mirror.rolled-back",
+               "The disk of the app of {party} has gone back to before an erasure, so later writes are lost and the "
+               "erasures run again; then run 'holdfast mirror confirm rolled-back 1 --as {trustee}'.");
+  }
   if (each.name == "returned") {
     return add("erasure.returned",
                "The app of {party} has erased people's accounts again, so delete them there, or if they are new "

@@ -19,9 +19,10 @@ inline constexpr std::string_view kBegun = "condition-begun", kEnded = "conditio
 inline constexpr std::string_view kUnsettledRecovery = "unsettled-recovery", kFailingErasure = "failing-erasure",
                                   kWithheldPeople = "withheld-people";
 inline constexpr std::string_view kOverdueBackup = "overdue-backup", kUnwatchedRights = "unwatched-rights";
-inline constexpr std::array<std::string_view, 12> kMirrorPauses{
-    "deletions",    "bystanders", "missing-people", "same-people", "other-people", "unfinished",
-    "missing-rows", "requests",   "strangers",      "unchecked",   "returned",     "first-copy"};
+inline constexpr std::string_view kErasureByHand = "by-hand", kRolledBack = "rolled-back";
+inline constexpr std::array<std::string_view, 14> kMirrorPauses{
+    kErasureByHand, kRolledBack,    "deletions", "bystanders", "missing-people", "same-people", "other-people",
+    "unfinished",   "missing-rows", "requests",  "strangers",  "unchecked",      "returned",    "first-copy"};
 
 inline std::vector<std::string_view> of_mirror() {
   std::vector<std::string_view> out{kFailingErasure, kWithheldPeople};

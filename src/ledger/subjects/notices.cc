@@ -81,6 +81,12 @@ void Notices::acknowledge(std::string_view party, std::uint64_t through) {
   Recipient& recipient = found->second;
   recipient.incomplete -= recipient.count_incomplete(recipient.waiting.count_through(through));
   recipient.waiting.pop_through(through);
+  recipient.last_acknowledged = std::max(recipient.last_acknowledged, through);
+}
+
+std::uint64_t Notices::last_acknowledged(std::string_view party) const {
+  const auto found = recipients_.find(party);
+  return found == recipients_.end() ? 0 : found->second.last_acknowledged;
 }
 
 bool Notices::is_news(std::string_view party, std::uint64_t entry, Outcome outcome) const {
@@ -111,6 +117,7 @@ void Notices::report(const std::string& party, const evidence::NoticesReported& 
     recipient.incomplete += said.erasures.size();
   } else {
     recipient.waiting.remove(said.erasures);
+    recipient.last_acknowledged = std::max(recipient.last_acknowledged, std::ranges::max(said.erasures));
   }
 }
 
@@ -175,6 +182,7 @@ void Notices::encode(SnapshotWriter& out) const {
       put_varint(out.bytes(), within);
       subjects.encode(out);
     }
+    put_varint(out.bytes(), recipient.last_acknowledged);
     recipient.waiting.encode(out);
     for (const Numbers& reported : recipient.reported) reported.encode(out);
   }
@@ -191,6 +199,7 @@ void Notices::decode(SnapshotReader& in) {
       if (within > kWithinSecondsMax || (!received.empty() && within <= received.rbegin()->first)) return in.fail();
       received[within].decode(in);
     }
+    recipient.last_acknowledged = in.varint();
     recipient.waiting.decode(in);
     for (Numbers& reported : recipient.reported) reported.decode(in);
   }

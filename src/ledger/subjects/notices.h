@@ -46,6 +46,8 @@ class Notices {
   /// Errors: not_found "notice.unknown"; conflict "notice.count".
   Result<void> may_acknowledge(std::string_view party, const evidence::NoticesAcknowledged& said) const;
   void acknowledge(std::string_view party, std::uint64_t through);
+  /// The highest notice that no longer waits; 0 if there is none.
+  std::uint64_t last_acknowledged(std::string_view party) const;
   /// True if the notice waits, and does not have this outcome yet.
   bool is_news(std::string_view party, std::uint64_t entry, Outcome outcome) const;
   /// Errors: those of check_report; not_found "notice.unknown".
@@ -80,6 +82,7 @@ class Notices {
     NoticeQueue waiting;
     std::array<Numbers, kOutcomeWords.size()> reported;  ///< the subjects by each outcome that they have had
     std::uint64_t notified = 0;                          ///< notices since the log began
+    std::uint64_t last_acknowledged = 0;
     std::uint64_t incomplete = 0;                        ///< of those that wait
 
     bool has_received(const Pseudonym& subject) const;

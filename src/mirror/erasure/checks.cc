@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <sstream>
 
 #include "base/plain.h"
 #include "mirror/sync/former_rows.h"
@@ -129,19 +130,23 @@ InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vecto
       if (file.store != store.name) continue;
       InspectedStore::Sample& sample = out.samples[&file];
       sample.is_proven = !state_.setting(store_setting(store, file.definition)).is_null;
+      std::istringstream witnesses(state_.setting(store_setting(store, "witnesses " + file.definition)).text);
+      sample.witnesses.assign(std::istream_iterator<std::int64_t>(witnesses), {});
       // What the app has since written into a bare mount point must not vouch for it.
-      sample.locations = Traces(state_).sample(
-          file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : Traces(state_).position());
+      sample.files = Traces(state_).sample(
+          file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : Traces(state_).position(),
+          sample.witnesses);
     }
   }
   // Once all people with earlier files are erased, only later files can show that a restored or moved store is right.
-  if (std::ranges::all_of(out.samples, [](const auto& each) { return each.second.locations.empty(); })) {
-    for (auto& [file, sample] : out.samples) sample.locations = Traces(state_).sample(*file, Traces(state_).position());
+  if (std::ranges::all_of(out.samples, [](const auto& each) { return each.second.files.empty(); })) {
+    for (auto& [file, sample] : out.samples) sample.files = Traces(state_).sample(*file, Traces(state_).position(), {});
   }
   for (const InspectedPerson& person : people) {
     for (const KnownFile& file : person.known_files) {
       const auto sample = out.samples.find(file.mapped);
-      if (sample != out.samples.end() && !sample->second.is_proven) sample->second.locations.push_back(file.location);
+      if (sample != out.samples.end() && !sample->second.is_proven)
+        sample->second.files.push_back({file.location, 0, true});
     }
   }
   return out;
@@ -150,13 +155,16 @@ InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vecto
 void Checks::record_store(const StoreAddress& address, const InspectedStore& store, std::int64_t position) {
   bool has_locations = false;
   for (const auto& [file, sample] : store.samples) {
-    has_locations = has_locations || !sample.locations.empty();
+    has_locations = has_locations || !sample.files.empty();
     has_unproven_files_ = has_unproven_files_ || !sample.is_proven || !store.is_recognised;
-    if (sample.is_proven) {
-      state_.set(store_setting(address, file->definition), 1);
-    } else if (store.is_recognised && !sample.locations.empty()) {
+    if (!store.is_recognised || !store.failure.empty()) continue;
+    state_.set(store_setting(address, "witnesses " + file->definition),
+               fmt::to_string(fmt::join(sample.witnesses, " ")));
+    state_.set(store_setting(address, file->definition), or_null(sample.is_proven ? "1" : ""));
+    if (!sample.is_proven && !sample.files.empty()) {
       store_problems_.push_back(to_plain(fmt::format(
-          "the store {}: no file was found yet at {}, so erasures are only partly checked; check that expression",
+          "the store {}: no file was found at {}, so erasures are only partly checked; check that expression, and "
+          "whether the app has moved its files",
           address.name, file->sql)));
     }
   }

@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <boost/asio/local/stream_protocol.hpp>
 #include <csignal>
 
 #include "base/file.h"
@@ -16,6 +17,8 @@
 #include "mirror/erasure/erase_sql.h"
 #include "mirror/source/placeholders.h"
 #include "mirror/source/watchdog.h"
+#include "protocol/message.h"
+#include "protocol/mirror.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -23,7 +26,7 @@ namespace {
 constexpr int kProgramTimeoutMs = 300'000;
 
 std::set<std::string> placeholders_of(const EraseHook& hook) {
-  return placeholders_in(fmt::format("{} {}", hook.url, fmt::join(hook.program, " ")));
+  return placeholders_in(fmt::format("{} {}", hook.url, fmt::join(hook.program.words, " ")));
 }
 
 /// The columns that a call needs, in the order of their names. It is empty if the id suffices.
@@ -90,20 +93,43 @@ Result<void> call_endpoint(const EraseHook& hook, const PlaceholderValues& value
                        : fmt::format("the app's endpoint cannot be reached ({})", response.error().slug));
 }
 
-Result<void> check_program(const std::string& path) {
-  if (::access(path.c_str(), X_OK) == 0) return {};
+Result<void> check_program(const Program& program) {
+  const std::string& path = program.words.front();
+  if (::access(program.container.empty() ? path.c_str() : protocol::kCommandSocket,
+               program.container.empty() ? X_OK : W_OK) == 0)
+    return {};
+  if (!program.container.empty())
+    return fail(Code::invalid, "mirror.erase", "", "'container' needs the mirror that a workload file's 'mirror' adds");
   return fail(Code::invalid, "mirror.erase", "",
               fmt::format("cannot run {}: {}; give the program's full path", to_plain(path),
                           std::generic_category().message(errno)));
 }
 
-Result<void> call_program(const EraseHook& hook, const PlaceholderValues& values) {
-  HF_CHECK(check_program(hook.program.front()));
+/// The gateway runs it, and bounds its time.
+Result<void> call_in_container(const protocol::ContainerCommand& command) {
+  namespace local = boost::asio::local;
+  local::stream_protocol::iostream gateway{local::stream_protocol::endpoint(protocol::kCommandSocket)};
+  std::string code;
+  gateway << protocol::encode(command) << '\n' << std::flush;
+  std::getline(gateway, code);
+  if (code == "0") return {};
+  return fail(Code::unavailable, "mirror.erase", "",
+              code.empty()
+                  ? fmt::format("the container {} does not run, or its program did not end within 5 minutes",
+                                to_plain(command.container))
+                  : fmt::format("the app's program exited with {}; run it with 'holdfast workload exec' to see "
+                                "its output",
+                                to_plain(code)));
+}
+
+Result<void> call_program(const Program& program, const PlaceholderValues& values) {
+  HF_CHECK(check_program(program));
   workload::Command command;
   command.inherits_environment = true;
-  for (const std::string& word : hook.program) {
+  for (const std::string& word : program.words) {
     HF_TRY(command.words.emplace_back(), fill_argument(word, values));
   }
+  if (!program.container.empty()) return call_in_container({program.container, command.words});
   // The output could quote the person's data.
   const Descriptor nowhere(::open("/dev/null", O_RDWR | O_CLOEXEC));
   HF_TRY(const pid_t child, workload::spawn(command, nowhere.get(), nowhere.get()));
@@ -129,10 +155,12 @@ Result<void> erase_one(Connection& database, const Mapping& mapping, const Catal
   }
   HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
   if (values.empty()) return {};
-  return people.erase.url.empty() ? call_program(people.erase, values) : call_endpoint(people.erase, values);
+  return people.erase.url.empty() ? call_program(people.erase.program, values) : call_endpoint(people.erase, values);
 }
 
 }  // namespace
+
+Result<void> run_program(const Program& program, const std::string& id) { return call_program(program, {{"id", id}}); }
 
 std::vector<std::string> numbered_statements(const CollectionMapping& people) {
   std::vector<std::string> out = people.erase.before;
@@ -144,13 +172,14 @@ std::vector<std::string> numbered_statements(const CollectionMapping& people) {
 Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people,
                         std::int64_t* statement) {
   const EraseHook& hook = people.erase;
-  if (!hook.program.empty()) HF_CHECK(check_program(hook.program.front()));
+  if (!hook.program.empty()) HF_CHECK(check_program(hook.program));
+  for (const Program& program : people.clean_up_programs) HF_CHECK(check_program(program));
   if (const std::string columns = columns_sql(hook); !columns.empty()) {
     HF_TRY(const std::string from, from_sql(catalogue, people));
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
   const std::vector<std::string> statements = numbered_statements(people);
-  if (!statements.empty()) HF_CHECK(engine_of(source).check_rollback(source));
+  if (!statements.empty()) HF_CHECK(engine_of(source).find_irreversible(source, statements));
   std::int64_t number = 0;
   for (const std::string& sql : statements) {
     ++number;
@@ -166,7 +195,7 @@ std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMappi
                                    const std::vector<std::string>& ids) {
   std::vector<Result<void>> out;
   const auto erase_all = [&]() -> Result<void> {
-    if (people.erase.statements.empty() && !people.erase.calls_app()) return {};
+    if (people.erase.is_by_hand()) return {};
     HF_TRY(Connection database, connect_to_source(mapping));
     HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
     HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));

@@ -15,6 +15,8 @@ Result<void> check_hook(Connection& source, const Catalogue& catalogue, const Co
 std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,
                                    const std::vector<std::string>& ids);
 
+/// For the programs of 'clean-up'. Errors: "mirror.erase".
+Result<void> run_program(const Program& program, const std::string& id);
 /// The SQL of an erasure, in the order in which messages number it from 1.
 std::vector<std::string> numbered_statements(const CollectionMapping& people);
 

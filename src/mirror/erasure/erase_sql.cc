@@ -28,10 +28,16 @@ Result<void> run_guarded(const SqlErasure& erasure) {
   return erasure.check_others(others);
 }
 
+Result<void> commit_guarded(const SqlErasure& erasure) {
+  Result<void> done = run_guarded(erasure);
+  HF_CHECK(erasure.database.query(done ? "COMMIT" : "ROLLBACK"));
+  return done;
+}
+
 }  // namespace
 
 Result<void> SqlErasure::begin(Snapshot snapshot) const {
-  HF_CHECK(engine_of(database).check_rollback(database));
+  HF_CHECK(require_rollback(database, statements));
   return engine_of(database).begin_writes(database, snapshot, std::chrono::minutes(5));
 }
 
@@ -63,20 +69,55 @@ Result<void> SqlErasure::check_others(const Census& before) const {
   for (const auto& [table, groups] : before) {
     std::int64_t lost = 0;
     for (const auto& [group, count] : groups) lost += std::max<std::int64_t>(0, count - after[table][group]);
-    if (lost == 0) continue;
-    return fail(
-        Code::conflict, "mirror.erase.guard", "",
-        fmt::format("the SQL would also remove {} from {}, so it is rolled back; 'holdfast mirror preview' shows "
-                    "the rows. Correct the SQL, or detach those people first",
-                    counted(static_cast<std::uint64_t>(lost), "other person", "other people"), to_plain(table->table)));
+    if (lost > 0) return harm_to_others(lost, *table);
   }
   return {};
 }
 
+Result<std::vector<std::string>> SqlErasure::reversible_part(std::vector<std::string>* others) const {
+  HF_TRY(const auto irreversible, engine_of(database).find_irreversible(database, statements));
+  std::vector<std::string> out;
+  for (std::size_t at = 0; at < statements.size(); ++at) {
+    if (!irreversible[at]) out.push_back(statements[at]);
+    if (irreversible[at] && others) others->push_back(statements[at]);
+  }
+  return out;
+}
+
+/// Each step commits before the next begins, because a later one may delete the rows by which it finds its own.
 Result<void> SqlErasure::commit() const {
-  Result<void> done = run_guarded(*this);
-  HF_CHECK(database.query(done ? "COMMIT" : "ROLLBACK"));
-  return done;
+  const SourceEngine& engine = engine_of(database);
+  HF_TRY(const auto irreversible, engine.find_irreversible(database, statements));
+  std::map<std::size_t, std::string> confined;
+  for (std::size_t at = 0; at < statements.size(); ++at) {
+    if (!irreversible[at]) continue;
+    HF_TRY(confined[at], engine.confine_to_person(*this, statements[at]));
+  }
+  std::vector<std::string> step;
+  for (std::size_t at = 0; at < statements.size(); ++at) {
+    step.push_back(irreversible[at] ? confined[at] : statements[at]);
+    if (!irreversible[at] && at + 1 < statements.size() && !irreversible[at + 1]) continue;
+    HF_CHECK(irreversible[at] ? with(step).run_statements() : commit_guarded(with(step)));
+    step.clear();
+  }
+  return {};
+}
+
+tl::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people) {
+  return fail(
+      Code::conflict, "mirror.erase.guard", "",
+      fmt::format("the SQL would also remove {} from {}, so it is rolled back; 'holdfast mirror preview' shows "
+                  "the rows. Correct the SQL, or detach those people first",
+                  counted(static_cast<std::uint64_t>(count), "other person", "other people"), to_plain(people.table)));
+}
+
+Result<void> require_rollback(Connection& source, std::span<const std::string> statements) {
+  HF_TRY(const auto irreversible, engine_of(source).find_irreversible(source, statements));
+  if (std::ranges::count(irreversible, true) == 0) return {};
+  return fail(
+      Code::invalid, "mirror.prerequisites", source.display(),
+      "the SQL writes a table that ignores ROLLBACK, so the mirror could not undo a mistake. Convert that table "
+      "with ALTER TABLE … ENGINE = InnoDB");
 }
 
 Result<void> check_statement(Connection& source, const std::string& statement) {

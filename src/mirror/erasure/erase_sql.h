@@ -16,11 +16,19 @@ struct SqlErasure {
   /// Runs in the transaction, before and after the statements.
   std::function<Result<void>()> precondition = [] { return Result<void>(); };
 
+  /// If a statement cannot be rolled back, each step is committed by itself, so a failure leaves the earlier ones done.
   /// Errors: those of Connection; conflict "mirror.erase.guard".
   Result<void> commit() const;
 
   // ---- The steps, which a preview uses too. The caller ends the transaction.
   using Snapshot = SourceEngine::Snapshot;
+  /// The statements that a rollback undoes. `others` gets the rest.
+  Result<std::vector<std::string>> reversible_part(std::vector<std::string>* others = nullptr) const;
+  /// It borrows them.
+  SqlErasure with(const std::vector<std::string>& other_statements) const {
+    return {database, mapping, catalogue, people, other_statements, id, precondition};
+  }
+  /// Errors: those of require_rollback.
   Result<void> begin(Snapshot snapshot) const;
   Result<void> run_statements() const;
   /// How many other people each table has, in groups by a hash of the id. The groups keep a row that the statements
@@ -31,6 +39,10 @@ struct SqlErasure {
   Result<void> check_others(const Census& before) const;
 };
 
+/// conflict "mirror.erase.guard".
+tl::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people);
+/// Errors: invalid "mirror.prerequisites" if a rollback would not undo the statements.
+Result<void> require_rollback(Connection& source, std::span<const std::string> statements);
 /// Has the database plan the statement, which checks its names and privileges without running it.
 Result<void> check_statement(Connection& source, const std::string& statement);
 

@@ -16,21 +16,23 @@ json::value parse_or(const State::Value& text, const json::value& otherwise) {
   return wrong ? otherwise : parsed;
 }
 
-json::array pending_erasures(State& state, const Mapping& mapping) {
+json::array pending_erasures(State& state, const Mapping& mapping, const std::string& only = "") {
   constexpr const char* kPending = R"(
     SELECT subject, coalesce(c.deadline, c.since), remains, residue, stage IS 'requested', CASE
       WHEN outcome IS NOT NULL THEN 'the check is done; waiting until the mirror is current'
       WHEN subject IN contested_people THEN 'the account with this id may be another person''s; see the pauses'
       WHEN coalesce(problem, failure, doubt) IS NOT NULL THEN coalesce(iif(deleted_at IS NULL, problem, NULL), failure, doubt, problem)
       WHEN stage = 'requested' AND (hold IS NOT 'approved' OR retry_at IS NOT NULL) THEN 'not started'
+      WHEN deleted_at IS NULL AND stage = 'requested' AND (SELECT value FROM settings WHERE name = 'by hand ' || c.collection)
+        THEN 'somebody must delete this person in the app by hand'
       WHEN is_incomplete AND remains ->> 'rows' = '{}' THEN 'incomplete: files stay, as with ''report-only''; --paths lists them'
       WHEN is_incomplete THEN 'incomplete: the account is gone, but these stay; delete them, or cover them by ''clean-up'' or ''anonymised-when'''
       WHEN due = 0x7fffffffffffffff THEN 'waiting for the next search for residue; --wait starts it'
       WHEN remains IS NULL OR deleted_at IS NOT NULL THEN 'checking what remains'
       ELSE 'waiting for the app; if it anonymises rows, set ''anonymised-when''' END
-    FROM checks c LEFT JOIN people USING (subject) ORDER BY 2 LIMIT 20)";
+    FROM checks c LEFT JOIN people USING (subject) WHERE ?1 IN ('', subject) ORDER BY 2 LIMIT 20)";
   json::array out;
-  for (const auto& row : state.rows(kPending)) {
+  for (const auto& row : state.rows(kPending, {only})) {
     const json::value remains = parse_or(row[2], {});
     json::array tables;
     for (const auto& table : json_object(remains, "rows")) tables.emplace_back(table.key());
@@ -72,6 +74,18 @@ Result<void> decrypt_paths(json::object& status, VaultClient& vault) {
   }
   status["erasures"] = std::move(erasures);
   return {};
+}
+
+std::vector<protocol::WaitingErasure> waiting_erasures(State& state, const Mapping& mapping, const std::string& only) {
+  std::vector<protocol::WaitingErasure> out;
+  for (const json::value& each : pending_erasures(state, mapping, only)) {
+    auto& erasure = out.emplace_back(
+        protocol::WaitingErasure{json_string(each, "subject"), json_string(each, "due"), json_string(each, "detail")});
+    for (const auto& table : json_object(each, "rows")) erasure.remaining[table.key()] = table.value().as_int64();
+    for (const auto& store : json_object(each, "files"))
+      erasure.remaining["files in " + std::string(store.key())] = store.value().as_int64();
+  }
+  return out;
 }
 
 json::object erasure_counts(State& state) {

@@ -195,6 +195,7 @@ Result<void> Erasures::receive_notices(const std::function<Result<void>()>& chec
       const bool is_unknown = known.empty() && !notice.pseudonym.empty();
       state_.run("INSERT INTO notices VALUES (?, ?, ?)",
                  {notice.number, or_null(notice.pseudonym), or_null(is_unknown ? "strangers" : "")});
+      if (notice.number > state_.setting("last notice").number) state_.set("last notice", notice.number);
       if (!known.empty() && !known.front().empty()) note_request(known.front(), notice.erased, notice.due);
     }
     HF_CHECK(state_.commit());

@@ -4,27 +4,42 @@
 
 #include <algorithm>
 
+#include "mirror/erasure/erase_hook.h"
 #include "mirror/erasure/erase_sql.h"
+#include "mirror/residue/account.h"
 #include "mirror/residue/links.h"
 #include "mirror/source/watchdog.h"
 
 namespace holdfast::mirror {
 namespace {
 
+/// Returns true if it has found a file. An upgrade can move all files without changing a row, so the proof ends once
+/// the files that gave it are gone although their people are not.
+Result<bool> look_for_sample(FileStore& store, InspectedStore::Sample& sample) {
+  constexpr std::size_t kWitnesses = 3;
+  const std::vector<std::int64_t> earlier = std::exchange(sample.witnesses, {});
+  bool has_found = false, has_lost = false;
+  for (const SampledFile& file : sample.files) {
+    if (sample.witnesses.size() == kWitnesses) break;
+    bool exists = false;
+    const Result<void> listed = store.list(file.location, [&](const StoredObject&) { return exists = true, false; });
+    if (!listed && listed.error().code != Code::invalid) return tl::unexpected<Error>(listed.error());
+    has_found = has_found || exists;
+    if (file.is_leaving || std::ranges::count(sample.witnesses, file.position) > 0) continue;
+    if (exists) sample.witnesses.push_back(file.position);
+    has_lost = has_lost || (!exists && std::ranges::count(earlier, file.position) > 0);
+  }
+  sample.is_proven = has_found || (sample.is_proven && !has_lost);
+  return has_found;
+}
+
 Result<void> recognise(const StoreAddress& address, InspectedStore& out) {
   const auto store = FileStore::open(address);
   HF_TRY(const StoreInfo info, store->inspect());
   out.is_recognised = info.identity == out.identity;
   for (auto& entry : out.samples) {
-    InspectedStore::Sample& sample = entry.second;
-    for (const FileLocation& location : sample.locations) {
-      if ((out.is_recognised && sample.is_proven) || info.is_empty) break;
-      Result<void> listed = store->list(location, [&](const StoredObject&) {
-        out.is_recognised = sample.is_proven = true;
-        return false;
-      });
-      if (!listed && listed.error().code != Code::invalid) return listed;
-    }
+    HF_TRY(const bool has_found, look_for_sample(*store, entry.second));
+    out.is_recognised = out.is_recognised || has_found;
   }
   if (out.is_recognised) out.identity = info.identity;
   return {};
@@ -42,8 +57,7 @@ void note_unmapped_user_names(const LiveRows& live, InspectedPerson& person) {
   const std::string distinctive =
       fmt::format("{}", fmt::join(person.people->distinctive.value_or(std::vector<std::string>()), " "));
   for (const Column& column : table.columns) {
-    const bool is_text = column.type.find("text") != std::string::npos || column.type.find("char") != std::string::npos;
-    if (is_text && names_user_name(column.name) && !has_word(distinctive, column.name) &&
+    if (column.is_text() && names_user_name(column.name) && !has_word(distinctive, column.name) &&
         !live.mapping.ignores(table.name, column.name))
       person.gaps.insert(fmt::format("{}.{} is not mapped as a user name", table.name, column.name));
   }
@@ -71,7 +85,7 @@ void note_gaps(const LiveRows& live, const Inspection& inspection, InspectedPers
     if (!file.mapped) continue;
     searched.insert(file.location.path);
     if (!inspection.stores.at(file.store).samples.at(file.mapped).is_proven)
-      person.gaps.insert(fmt::format("an expression for files in the store {} has never led to a file", file.store));
+      person.gaps.insert(fmt::format("an expression for files in the store {} leads to no file", file.store));
   }
   for (const KnownFile& file : person.known_files) {
     if (!inspection.stores.contains(file.store) && !searched.contains(file.location.path))
@@ -162,7 +176,7 @@ Result<void> clean_up(const LiveRows& live, const Inspection& inspection, Inspec
   if (!person.new_files.empty()) return {};
   const CollectionMapping* const people = person.people;
   if (!person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix)) return {};
-  if (person.known_files.empty() && people->clean_up.empty()) return {};
+  if (person.known_files.empty() && !people->has_clean_up()) return {};
   HF_TRY(const auto rows, live.rows_of({person.subject}, true));
   if (!rows.front().is_deleted()) return {};
   if (!person.is_requested && rows.front().account == RowsOfPerson::Account::none &&
@@ -171,12 +185,14 @@ Result<void> clean_up(const LiveRows& live, const Inspection& inspection, Inspec
     return {};
   }
   sweep_stores(live, inspection, person, Sweep::remove);
-  if (people->clean_up.empty()) return {};
   const std::string id = person.subject.substr(people->id_prefix.size());
   Result<void> cleaned = SqlErasure{
       live.database, live.mapping, live.catalogue, *people, people->clean_up, id, [&] {
         return require_deleted(live, person.subject);
       }}.commit();
+  for (const Program& program : people->clean_up_programs) {
+    if (cleaned) cleaned = run_program(program, id);
+  }
   if (!cleaned) cleaned.error().what.insert(0, "'clean-up' failed: ");
   return cleaned;
 }
@@ -192,7 +208,7 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
   for (std::size_t i = 0; i < rows.size(); ++i) {
     InspectedPerson& person = inspection.people[i];
     person.rows = std::move(rows[i]);
-    for (const RowIds& joined : person.joined_rows) HF_CHECK(live.add_orphans(joined, person.rows));
+    for (const RowIds& joined : in_parts(person.joined_rows)) HF_CHECK(live.add_orphans(joined, person.rows));
     person.was_read = true;
     person.residue = person.rows.references;
     HF_TRY(person.moved, read_moved_rows(live, person.subject, person.former_rows));
@@ -215,6 +231,7 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
 struct SearchPlan {
   Catalogue catalogue;
   SearchScope scope;
+  std::vector<std::string> undeclared;
 };
 
 /// The first search for a stuck erasure helps the administrator. Further ones would only load the database.
@@ -249,6 +266,7 @@ Result<void> search(const Mapping& mapping, const SearchPlan& plan, Inspection& 
     for (const ResidueMatch& match : found.orphans)
       person.gaps.insert(
           fmt::format("{}.{} names deleted rows, which may have been theirs", match.table, match.column));
+    person.gaps.insert(plan.undeclared.begin(), plan.undeclared.end());
     person.search = found.unsearched.empty() ? InspectedPerson::Search::complete : InspectedPerson::Search::partial;
     if (!found.unsearched.empty()) person.gaps.insert("the role cannot read some tables or columns");
   }
@@ -263,7 +281,9 @@ Result<SearchPlan> connect_and_look(const Mapping& mapping, const agreement::Pla
   const LiveRows live{database, mapping, catalogue, &plan};
   if (const Result<void> looked = look(live, inspection); !looked)
     return tl::unexpected(watchdog->explain(looked.error()));
-  return SearchPlan{catalogue, live.search_scope()};
+  HF_TRY(const Undeclared undeclared,
+         inspection.may_search ? find_undeclared(database, mapping, catalogue) : Undeclared());
+  return SearchPlan{catalogue, live.search_scope(), undeclared.describe()};
 }
 
 }  // namespace
@@ -283,7 +303,7 @@ std::string_view InspectedPerson::outcome() const {
   };
   if (!rows.counts.empty() || std::ranges::any_of(files, surely_remain)) return "";
   if (!doubt.empty()) return is_waived ? "not-checked" : "";
-  if (is_requested && !may_clean_up && people && !people->clean_up.empty()) return "";
+  if (is_requested && !may_clean_up && people && people->has_clean_up()) return "";
   return !residue.empty()                             ? "residue-found"
          : !rows.kept.empty()                         ? "kept"
          : search == Search::complete && gaps.empty() ? "checked"

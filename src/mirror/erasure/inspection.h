@@ -12,8 +12,10 @@ namespace holdfast::mirror {
 struct InspectedStore {
   std::optional<std::string> identity;  ///< when a mapped file was last seen there
   struct Sample {
-    std::vector<FileLocation> locations;
-    bool is_proven = false;  ///< the expression has led to a file, so it has no typing error
+    std::vector<SampledFile> files;  ///< the witnesses come first
+    /// The expression has led to a file, so it has no typing error, and the app has not moved its files since.
+    bool is_proven = false;
+    std::vector<std::int64_t> witnesses;  ///< the positions of living people's files that were found
   };
   std::map<const FileMapping*, Sample> samples{};
   // The result:

@@ -274,6 +274,21 @@ Result<std::vector<RowIds>> LiveRows::row_ids_of(const std::string& subject) con
   return out;
 }
 
+std::vector<RowIds> in_parts(std::span<const RowIds> all) {
+  std::vector<RowIds> out;
+  for (const RowIds& rows : all) {
+    std::size_t bytes = kListBytesMax;
+    for (const std::string& id : rows.ids) {
+      if (bytes >= kListBytesMax) {
+        out.push_back({rows.mapped, rows.is_polled, {}});
+        bytes = 0;
+      }
+      bytes += out.back().ids.emplace_back(id).size() + 8;
+    }
+  }
+  return out;
+}
+
 Result<void> LiveRows::add_orphans(const RowIds& rows, RowsOfPerson& out) const {
   const CollectionMapping& mapped = *rows.mapped;
   if (mapped.after_erasure == AfterErasure::kept) return {};

@@ -32,6 +32,8 @@ struct RowIds {
   bool is_polled = false;
   std::vector<std::string> ids;
 };
+/// Splits them at kListBytesMax. No part is empty.
+std::vector<RowIds> in_parts(std::span<const RowIds> all);
 
 /// Why a file must stay. The later reason is the stronger.
 enum class Claim : std::uint8_t {

@@ -15,8 +15,7 @@ agreement::Collection collection_or_texts(const LiveRows& live, const Collection
   agreement::Collection out;
   for (const Column& column : live.catalogue.at(mapped.table).columns) {
     if (has_word(mapped.subject + " " + mapped.key, column.name)) continue;
-    const bool is_text = column.type.find("text") != std::string::npos ||
-                         column.type.find("char") != std::string::npos || column.type.starts_with("json");
+    const bool is_text = column.is_text() || column.type.starts_with("json");
     out.fields.push_back({column.name, is_text ? agreement::FieldType::text : agreement::FieldType::integer, "user"});
   }
   return out;
@@ -74,7 +73,7 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
   Result<void> outcome = read(true);
   // A field need not work outside `where`. Such rows cannot be shown to be blank.
   if (is_bad_value(outcome) && !live.database.is_in_transaction()) outcome = read(false);
-  if (count > 0) out.counts[&mapped] = count;
+  if (count > 0) out.counts[&mapped] += count;
   return outcome;
 }
 
@@ -93,8 +92,8 @@ const CollectionMapping* MovedRows::holder_of(const std::string& store, const st
 
 Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subject, std::span<const RowIds> former) {
   MovedRows out;
-  for (const RowIds& rows : former) {
-    if (!rows.ids.empty() && !is_under_hold(live.plan, *rows.mapped))
+  for (const RowIds& rows : in_parts(former)) {
+    if (!is_under_hold(live.plan, *rows.mapped))
       HF_CHECK(add_moved_rows(live, subject, *rows.mapped, select_former(live, rows), out));
   }
   return out;
@@ -103,12 +102,13 @@ Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subje
 Result<std::vector<const CollectionMapping*>> find_moved_parts(const LiveRows& live, const std::string& subject,
                                                                std::span<const RowIds> former) {
   MovedRows parts;
+  const std::vector<RowIds> parted = in_parts(former);
   for (const CollectionMapping& mapped : live.mapping.collections) {
     if (mapped.after_erasure != AfterErasure::removed || is_under_hold(live.plan, mapped)) continue;
     for (const Join& join : mapped.joins) {
       const Table& parent = live.catalogue.at(join.table);
-      for (const RowIds& rows : former) {
-        if (!rows.ids.empty() && !rows.is_polled && live.catalogue.at(rows.mapped->table).oid == parent.oid)
+      for (const RowIds& rows : parted) {
+        if (!rows.is_polled && live.catalogue.at(rows.mapped->table).oid == parent.oid)
           HF_CHECK(add_moved_rows(live, subject, mapped, select_by_key(parent, join.alias, rows.ids), parts));
       }
     }

@@ -12,8 +12,9 @@ namespace {
 Result<void> keep_moved_files(const LiveRows& live, const SqlErasure& erasure, std::span<const RowIds> rows,
                               const MovedRows& at_end, Preview& out) {
   if (at_end.files.empty()) return {};
-  HF_CHECK(erasure.begin(SqlErasure::Snapshot::one));
-  HF_CHECK(erasure.run_statements());
+  HF_TRY(const auto statements, erasure.reversible_part());
+  HF_CHECK(erasure.with(statements).begin(SqlErasure::Snapshot::one));
+  HF_CHECK(erasure.with(statements).run_statements());
   HF_TRY(const MovedRows at_first, read_moved_rows(live, erasure.people.id_prefix + erasure.id, rows));
   HF_CHECK(live.database.query("ROLLBACK"));
   for (auto& store : out.files) {
@@ -57,8 +58,10 @@ Result<Preview> make_preview(Connection& database, const Mapping& mapping, const
   if (!statements.empty())
     HF_CHECK(engine_of(database).rehearse({database, mapping, catalogue, *people, statements, id}, out));
   HF_TRY(auto after, live.rows_of({subject}));
-  for (const RowIds& joined : joined_rows) HF_CHECK(live.add_orphans(joined, after.front()));
+  for (const RowIds& joined : in_parts(joined_rows)) HF_CHECK(live.add_orphans(joined, after.front()));
   out.remaining = after.front().counts;
+  for (auto& [table, count] : out.remaining) count -= out.not_applied[catalogue.at(table).name];
+  std::erase_if(out.remaining, [](const auto& each) { return each.second <= 0; });
   out.kept = after.front().kept;
   HF_TRY(const MovedRows moved, read_moved_rows(live, subject, own_rows));
   for (const auto& [mapped, count] : moved.counts)

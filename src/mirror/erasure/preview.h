@@ -24,8 +24,9 @@ struct Preview {
   std::map<std::string, std::int64_t> remaining;
   /// By table: rows that would keep their content under another owner, and those that would stay by design.
   std::map<std::string, std::int64_t> moved, kept;
-  std::string obstacle;                     ///< why the erasure would fail or be rolled back
-  std::map<std::string, SweptFiles> files;  ///< that their rows name now, by store
+  std::map<std::string, std::int64_t> not_applied;  ///< the person's rows whose deletion was not tried, by table
+  std::string obstacle;                             ///< why the erasure would fail or be rolled back
+  std::map<std::string, SweptFiles> files;          ///< that their rows name now, by store
   std::set<std::string> mapped_tables;
   // These are for a search for residue.
   SearchedPerson person;

@@ -18,7 +18,8 @@ constexpr const char* kTableQuery = R"(
 
 constexpr const char* kColumnsQuery = R"(
   SELECT CAST(column_name AS CHAR), CAST(column_type AS CHAR), is_nullable = 'NO',
-         CAST(column_default AS CHAR) LIKE '%0000-00-00%'
+         CAST(column_default AS CHAR) LIKE '%0000-00-00%',
+         NOT CAST(character_set_name AS CHAR) REGEXP '^(utf|ucs|ascii|binary)'
   FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name = $1 ORDER BY ordinal_position)";
 
 constexpr const char* kUniqueKeysQuery = R"(
@@ -142,6 +143,7 @@ Result<Table> read_table_with(Connection& source, const std::string& wanted, std
   for (const Row& row : columns) {
     const auto number = static_cast<std::uint32_t>(out.columns.size() + 1);
     Column& column = out.columns.emplace_back(Column{row[0].value_or(""), row[1].value_or(""), number});
+    column.has_legacy_charset = column.is_text() && is_true(row[4]);
     column.expects_zero_date = is_date(column) && (is_true(row[2]) || is_true(row[3]));
   }
   if (!out.is_view) HF_CHECK(find_key(source, name, out));
@@ -211,6 +213,7 @@ Result<std::vector<std::pair<Column, SearchedColumn>>> read_columns(Connection& 
     searched.has_bytes = has_type(column, {"binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob"});
     searched.is_integer = is_integer_type(column);
     searched.is_uuid = column.type == "uuid";
+    searched.is_inexact = column.is_text();
     searched.is_primary_key = table.key.size() == 1 && column.key_position > 0;
     for (const Row& key : foreign_keys) {
       if (key[0] == column.name) searched.target = qualified(source.database(), key[1].value_or(""));
@@ -218,6 +221,12 @@ Result<std::vector<std::pair<Column, SearchedColumn>>> read_columns(Connection& 
     out.emplace_back(column, std::move(searched));
   }
   return out;
+}
+
+Result<std::vector<std::string>> MysqlEngine::table_names(Connection& source) const {
+  HF_TRY(auto names, list_base_tables(source));
+  for (std::string& name : names) name = qualified(source.database(), name);
+  return names;
 }
 
 Result<std::string> MysqlEngine::list_tables(Connection& source, const std::string& /*publication*/) const {

@@ -10,6 +10,7 @@ class MysqlEngine final : public SourceEngine {
   Result<Connection> connect(const Mapping& mapping) const override;
   Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) const override;
   std::unique_ptr<ChangeFeed> create_feed(const FeedSetup& setup) const override;
+  Result<std::vector<std::string>> table_names(Connection& source) const override;
   Result<std::string> list_tables(Connection& source, const std::string& publication) const override;
   Result<std::vector<Row>> read_new_columns(Connection& source, const std::string& known,
                                             const Catalogue& catalogue) const override;
@@ -35,7 +36,9 @@ class MysqlEngine final : public SourceEngine {
   std::string hash_sql(std::span<const std::string> values) const override;
   std::string printed_sql(const importer::postgres::SourceColumn& column) const override;
   Result<void> check_statement(Connection& source, const std::string& statement) const override;
-  Result<void> check_rollback(Connection& source) const override;
+  Result<std::vector<bool>> find_irreversible(Connection& source,
+                                              std::span<const std::string> statements) const override;
+  Result<std::string> confine_to_person(const SqlErasure& erasure, const std::string& statement) const override;
   Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const override;
   Result<void> run_statements(Connection& source, std::span<const std::string> statements,
                               const std::string& id) const override;
@@ -59,6 +62,9 @@ Result<std::vector<std::pair<Column, SearchedColumn>>> read_columns(Connection& 
 Result<std::int64_t> read_counter(Connection& source, const Table& table);
 std::string bare_name(const Connection& source, const Table& table);
 bool is_integer_type(const Column& column);
+
+/// Those of MyISAM, Aria, MEMORY and the like.
+Result<std::set<std::string>> list_tables_without_rollback(Connection& source);
 
 // ---- Checksums and ranges of the rows `t`
 /// One of 4,096 groups. Neighbours in an integer key share one.

@@ -10,6 +10,7 @@
 #include "mirror/erasure/erase_sql.h"
 #include "mirror/erasure/preview.h"
 #include "mirror/mysql/engine.h"
+#include "mirror/mysql/simple_write.h"
 
 namespace holdfast::mirror::mysql {
 namespace {
@@ -69,6 +70,22 @@ class ComparedTable {
     return {};
   }
 
+  /// For a statement that cannot be tried. It selects the rows, as they are before the erasure's other statements.
+  Result<void> note_selected(const SimpleWrite& write, Preview& out) {
+    HF_TRY(const std::string selected,
+           importer::mysql::with_exact_id(write.select_rows(), erasure_->id, database().mysql().collation()));
+    HF_TRY(const auto rows, database().query(fmt::format("SELECT DISTINCT {}, {} FROM ({}) t LIMIT {}", name_,
+                                                         owner_sql(), selected, kComparedRowsMax),
+                                             {erasure_->id}));
+    const bool deletes = write.assignments.empty();
+    for (const Row& row : rows) {
+      note(deletes ? "deleted" : "changed", row[1], "", row[0].value_or(""));
+      if (deletes && row[1] == erasure_->people.id_prefix + erasure_->id) ++out.not_applied[table_.name];
+    }
+    std::ranges::move(fates_, std::back_inserter(out.rows));
+    return {};
+  }
+
  private:
   Connection& database() const { return erasure_->database; }
 
@@ -92,8 +109,8 @@ class ComparedTable {
     if (buckets.empty()) return out;
     HF_TRY(const auto rows,
            database().mysql().query_leniently(fmt::format(
-               "SELECT {}, {}, MD5({}) FROM {} t WHERE {} IN ({}) LIMIT {}", name_, owner_sql(),
-               fmt::join(values_, "), MD5("), table_.name, bucket_, fmt::join(buckets, ", "), kComparedRowsMax)));
+               "SELECT {}, {}, SHA2({}, 256) FROM {} t WHERE {} IN ({}) LIMIT {}", name_, owner_sql(),
+               fmt::join(values_, ", 256), SHA2("), table_.name, bucket_, fmt::join(buckets, ", "), kComparedRowsMax)));
     if (rows.size() == kComparedRowsMax) {
       return fail(Code::conflict, "mirror.erase.guard", "",
                   fmt::format("the SQL would write too many rows of {} to list them", to_plain(table_.name)));
@@ -123,13 +140,25 @@ class ComparedTable {
 
 }  // namespace
 
-Result<void> MysqlEngine::rehearse(const SqlErasure& erasure, Preview& out) const {
-  Connection& database = erasure.database;
+Result<void> MysqlEngine::rehearse(const SqlErasure& whole, Preview& out) const {
+  Connection& database = whole.database;
+  std::vector<std::string> irreversible;
+  HF_TRY(const auto statements, whole.reversible_part(&irreversible));
+  for (const std::string& sql : irreversible) {
+    if (const auto confined = confine_to_person(whole, sql); !confined)
+      HF_CHECK(note_obstacle(tl::unexpected<Error>(confined.error()), out));
+    const auto write = parse_simple_write(sql);
+    if (!write) continue;
+    HF_TRY(Table table, read_table(database, write->table));
+    HF_CHECK(ComparedTable(whole, std::move(table)).note_selected(*write, out));
+  }
+  const SqlErasure erasure = whole.with(statements);
+  HF_TRY(const auto unchanged, list_tables_without_rollback(database));
   HF_TRY(const auto names, list_base_tables(database));
   std::vector<ComparedTable> tables;
   for (const std::string& name : names) {
     HF_TRY(Table table, read_table(database, name));
-    if (table.oid != 0) tables.emplace_back(erasure, std::move(table));
+    if (table.oid != 0 && !unchanged.contains(name)) tables.emplace_back(erasure, std::move(table));
   }
   HF_CHECK(erasure.begin(Snapshot::one));
   for (ComparedTable& table : tables) HF_CHECK(table.toggle_sums());

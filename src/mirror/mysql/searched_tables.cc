@@ -9,10 +9,6 @@ namespace {
 /// It stands for the tables that the user cannot even list. No table has an empty name.
 constexpr const char* kHiddenTables = "";
 
-bool has_text(const Column& column) {
-  return column.type.find("char") != std::string::npos || column.type.find("text") != std::string::npos;
-}
-
 /// MariaDB keeps every earlier version of such a table's rows, also after a deletion.
 Result<bool> keeps_history(Connection& source, const std::string& table) {
   HF_TRY(const auto rows, source.query("SELECT 1 FROM information_schema.tables WHERE table_schema = DATABASE() "
@@ -48,13 +44,13 @@ Result<std::vector<std::string>> MysqlEngine::searched_tables(Connection& source
 Result<std::vector<SearchedColumn>> MysqlEngine::text_columns(Connection& source, const std::string& table) const {
   if (table == kHiddenTables) return std::vector<SearchedColumn>{{"", "tables that this user cannot list", "", false}};
   return columns_where(source, table, [](const Column& column, const SearchedColumn& searched) {
-    return searched.has_bytes || has_text(column) || column.type == "json";
+    return searched.has_bytes || column.is_text() || column.type == "json";
   });
 }
 
 Result<std::vector<SearchedColumn>> MysqlEngine::id_columns(Connection& source, const std::string& table) const {
   return columns_where(source, table, [](const Column& column, const SearchedColumn& searched) {
-    return searched.is_integer || searched.is_uuid || has_text(column) || column.type.starts_with("decimal");
+    return searched.is_integer || searched.is_uuid || column.is_text() || column.type.starts_with("decimal");
   });
 }
 

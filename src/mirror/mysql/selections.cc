@@ -137,13 +137,14 @@ Result<std::vector<Row>> MysqlEngine::group_by_id(Connection& source, const std:
   return out;
 }
 
-/// It has 60 bits. QUOTE keeps NULL, and the border between two values, from looking like anything else.
+/// It has 60 bits. MySQL 9.6 has no MD5. QUOTE keeps NULL, and the border between two values, from looking like
+/// anything else.
 std::string MysqlEngine::hash_sql(std::span<const std::string> values) const {
   std::string list;
   // MySQL's QUOTE refuses bytes that are not UTF-8, whereas every byte is a character of latin1.
   for (const std::string& value : values)
     list += fmt::format(", QUOTE(CONVERT(CAST({} AS BINARY) USING latin1))", value);
-  return fmt::format("CAST(CONV(LEFT(MD5(CONCAT_WS(','{})), 15), 16, 10) AS SIGNED)", list);
+  return fmt::format("CAST(CONV(LEFT(SHA2(CONCAT_WS(','{}), 256), 15), 16, 10) AS SIGNED)", list);
 }
 
 /// A zero date stands for none. A TIMESTAMP is an instant, which the session prints in UTC.
@@ -165,7 +166,7 @@ std::string column_for_hash(const Column& column, std::string_view alias) {
   const std::string sql = fmt::format("{}.{}", alias, quote_identifier(column.name));
   // A text that exceeds max_allowed_packet would become NULL.
   const bool is_large = column.type.starts_with("long") || column.type.starts_with("medium") || column.type == "json";
-  return is_large && !is_integer_type(column) ? "MD5(" + sql + ")" : sql;
+  return is_large && !is_integer_type(column) ? "SHA2(" + sql + ", 256)" : sql;
 }
 
 Result<KeyRange> next_range(Connection& source, const Table& table, Row lower, std::size_t rows) {

@@ -14,22 +14,6 @@ Result<void> MysqlEngine::check_statement(Connection& source, const std::string&
   return {};
 }
 
-/// A trigger can write any table, so every one counts.
-Result<void> MysqlEngine::check_rollback(Connection& source) const {
-  constexpr const char* kTablesQuery = R"(
-    SELECT table_name, t.engine FROM information_schema.tables t JOIN information_schema.engines e ON e.engine = t.engine
-    WHERE table_schema = DATABASE() AND e.transactions <> 'YES' AND table_type <> 'SEQUENCE' ORDER BY 1)";
-  HF_TRY(const auto tables, source.mysql().query_leniently(kTablesQuery));
-  if (tables.empty()) return {};
-  std::string steps;
-  for (const Row& table : tables) steps += fmt::format("ALTER TABLE `{}` ENGINE = InnoDB;\n", table[0].value_or(""));
-  return fail(Code::invalid, "mirror.prerequisites", source.display(),
-              to_plain(fmt::format("{} ignores ROLLBACK, so the mirror could undo neither a preview nor SQL that harms "
-                                   "somebody else, and runs none. Erase by 'url' or 'program' alone, or apply:\n{}",
-                                   tables[0][1].value_or(""), steps),
-                       "\n"));
-}
-
 /// Under statement-based logging, InnoDB refuses writes at a lower level of isolation. MySQL cannot time writes out.
 Result<void> MysqlEngine::begin_writes(Connection& source, Snapshot, std::chrono::seconds) const {
   HF_CHECK(source.query("START TRANSACTION READ WRITE"));

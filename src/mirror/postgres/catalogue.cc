@@ -136,6 +136,17 @@ Result<Catalogue> PostgresEngine::read_catalogue(Connection& source, const Mappi
   return out;
 }
 
+Result<std::vector<std::string>> PostgresEngine::table_names(Connection& source) const {
+  HF_TRY(const auto rows, source.query(R"(
+    SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class
+    WHERE relkind IN ('r', 'p', 'm', 'f') AND relpersistence <> 't' AND oid >= 16384
+      AND oid NOT IN (SELECT inhrelid FROM pg_inherits) ORDER BY 1)"));
+  std::vector<std::string> out;
+  out.reserve(rows.size());
+  for (const Row& row : rows) out.push_back(row[0].value_or(""));
+  return out;
+}
+
 Result<std::string> PostgresEngine::list_tables(Connection& source, const std::string& publication) const {
   // OIDs ascend.
   HF_TRY(const auto rows, source.query(fmt::format("SELECT ARRAY(SELECT name FROM ({}) t WHERE oid < ALL "

@@ -9,6 +9,7 @@ class PostgresEngine final : public SourceEngine {
   Result<Connection> connect(const Mapping& mapping) const override;
   Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) const override;
   std::unique_ptr<ChangeFeed> create_feed(const FeedSetup& setup) const override;
+  Result<std::vector<std::string>> table_names(Connection& source) const override;
   Result<std::string> list_tables(Connection& source, const std::string& publication) const override;
   Result<std::vector<Row>> read_new_columns(Connection& source, const std::string& known,
                                             const Catalogue& catalogue) const override;
@@ -34,7 +35,6 @@ class PostgresEngine final : public SourceEngine {
   std::string hash_sql(std::span<const std::string> values) const override;
   std::string printed_sql(const importer::postgres::SourceColumn& column) const override;
   Result<void> check_statement(Connection& source, const std::string& statement) const override;
-  Result<void> check_rollback(Connection& source) const override;
   Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const override;
   Result<void> run_statements(Connection& source, std::span<const std::string> statements,
                               const std::string& id) const override;

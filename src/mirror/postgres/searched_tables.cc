@@ -23,10 +23,10 @@ constexpr const char* kResidueTables = R"(
 /// For each column with text or bytes: what to select from, the table to report, the column, whether the role can read
 /// it, and whether it has bytes.
 constexpr const char* kResidueColumns = R"(
-  WITH RECURSIVE types(attnum, attname, type) AS (
-    SELECT attnum, attname, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
+  WITH RECURSIVE types(attnum, attname, type, is_array) AS (
+    SELECT attnum, attname, atttypid, atttypid = 'uuid[]'::regtype FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
     UNION
-    SELECT attnum, attname, (SELECT greatest(typbasetype, typelem) FROM pg_type WHERE oid = type) FROM types
+    SELECT attnum, attname, (SELECT greatest(typbasetype, typelem) FROM pg_type WHERE oid = type), false FROM types
     WHERE type <> 0)
   SELECT DISTINCT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
          coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
@@ -35,10 +35,10 @@ constexpr const char* kResidueColumns = R"(
          t.typname = 'bytea'
   FROM types JOIN pg_type t ON t.oid = type, pg_class c
   WHERE c.oid = $1 AND c.relispopulated
-    AND (t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
+    AND (is_array OR t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
 
 /// The same for each column that can hold an id, but with whether it is a number, the table that it references,
-/// whether it is the primary key, and whether it is a UUID.
+/// whether it is the primary key, whether it is a UUID, and whether it ignores case.
 constexpr const char* kIdColumns = R"(
   SELECT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
          coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
@@ -48,7 +48,7 @@ constexpr const char* kIdColumns = R"(
          (SELECT min(coalesce(pg_partition_root(confrelid), confrelid::regclass)::text) FROM pg_constraint
           WHERE contype = 'f' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
          EXISTS (SELECT FROM pg_constraint WHERE contype = 'p' AND conrelid = c.oid AND conkey = ARRAY[attnum]),
-         t.typname = 'uuid'
+         t.typname = 'uuid', t.typname = 'citext'
   FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
        JOIN pg_type d ON d.oid = atttypid JOIN pg_type t ON t.oid = coalesce(nullif(d.typbasetype, 0), d.oid)
   WHERE c.oid = $1 AND c.relispopulated
@@ -97,6 +97,7 @@ Result<std::vector<SearchedColumn>> PostgresEngine::id_columns(Connection& sourc
     column.target = row[5].value_or("");
     column.is_primary_key = is_true(row[6]);
     column.is_uuid = is_true(row[7]);
+    column.is_inexact = is_true(row[8]);
   }
   return out;
 }

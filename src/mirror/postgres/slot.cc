@@ -16,6 +16,8 @@ constexpr std::string_view kSettingsQuery = R"(
   SELECT setting, text FROM (VALUES
     (pg_is_in_recovery(), NULL, '-- This server is a standby. Name the primary in the mapping.'),
     (current_setting('wal_level') <> 'logical', 'wal_level', 'logical'),
+    (current_setting('max_slot_wal_keep_size') = '-1' AND $4 AND $1 NOT IN (SELECT slot_name FROM pg_replication_slots),
+     'max_slot_wal_keep_size', '''10GB'''),
     (current_setting('max_wal_senders') = '0', 'max_wal_senders', '10'),
     (current_setting('max_replication_slots')::int <= (SELECT count(*) FROM pg_replication_slots WHERE slot_name <> $1),
      'max_replication_slots', (current_setting('max_replication_slots')::int + 1)::text),
@@ -174,7 +176,9 @@ Result<Connection> check_prerequisites(Connection& source, const Mapping& mappin
   HF_TRY(const auto settings,
          source.query(fmt::format(kSettingsQuery, kMatchesStandbyNames),
                       {mapping.name, replication ? "f" : "t",
-                       hosting == Hosting::rds ? "GRANT rds_replication TO %I;" : "ALTER ROLE %I REPLICATION;"}));
+                       hosting == Hosting::rds ? "GRANT rds_replication TO %I;" : "ALTER ROLE %I REPLICATION;",
+                       // A restored app stays closed until its mirror runs, so that one only warns.
+                       is_first_run ? "t" : "f"}));
   const std::string_view administrator = hosting == Hosting::self  ? "a superuser"
                                          : hosting == Hosting::rds ? "the master user of RDS"
                                                                    : "a member of cloudsqlsuperuser";

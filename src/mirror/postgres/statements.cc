@@ -36,8 +36,6 @@ Result<void> PostgresEngine::check_statement(Connection& source, const std::stri
   return {};
 }
 
-Result<void> PostgresEngine::check_rollback(Connection&) const { return {}; }
-
 Result<void> PostgresEngine::begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const {
   HF_CHECK(source.postgres().run_script(
       fmt::format("BEGIN READ WRITE ISOLATION LEVEL {}; SET LOCAL statement_timeout = '{}s'",

@@ -1,10 +1,12 @@
 #include "mirror/residue/residue.h"
 
 #include <fmt/format.h>
+#include <unicode/unistr.h>
 
 #include <algorithm>
 #include <array>
 
+#include "base/ascii.h"
 #include "base/plain.h"
 #include "mirror/residue/links.h"
 #include "mirror/source/watchdog.h"
@@ -20,6 +22,28 @@ bool is_small_integer(std::string_view id) {
 
 bool is_uuid(std::string_view id) { return id.size() == 36 && std::ranges::count(id, '-') == 4; }
 
+/// The spellings of an id that is no coincidence wherever it stands, as in JSON, an array or an oddly named column.
+std::vector<std::string> distinctive_forms(std::string id) {
+  constexpr std::size_t kIdBytesMin = 12, kHexDigits = 32;
+  if (id.size() < kIdBytesMin) return {};
+  if (is_uuid(id)) std::erase(id, '-');
+  std::vector<std::string> out{id};
+  if (id.size() != kHexDigits) return out;
+  for (const std::size_t at : {8U, 13U, 18U, 23U}) id.insert(at, "-");
+  out.push_back(id);
+  return out;
+}
+
+/// An old app stores UTF-8 in a column of latin1, from which MySQL returns it garbled.
+void add_garbled(std::vector<std::string>& texts) {
+  for (const std::string& text : std::vector(texts)) {
+    std::string garbled;
+    icu::UnicodeString(text.data(), static_cast<std::int32_t>(text.size()), "windows-1252").toUTF8String(garbled);
+    if (garbled != text) texts.push_back(std::move(garbled));
+  }
+}
+
+/// The matcher knows each person's values at their index, and then their ids in the same order.
 class ResiduePass {
  public:
   ResiduePass(const Mapping& mapping, const SearchScope& scope, const std::vector<SearchedPerson>& people,
@@ -64,7 +88,20 @@ class ResiduePass {
   static constexpr std::chrono::milliseconds kRetryStep{250}, kWorkTime{80}, kRestTime{20};
   static constexpr std::size_t kBytesPerClockRead = 64u << 10;
 
+  /// The search in columns of ids has the last word where it has found the person.
+  void add_embedded_ids() {
+    for (const auto& [place, counts] : embedded_) {
+      if (scope_.followed_links.contains(place) || mapping_.ignores(place.first + "." + place.second)) continue;
+      for (const auto& [person, rows] : counts) {
+        Counts own;
+        own[people_[person].account == SearchedPerson::Account::anonymised ? Kind::possible : Kind::value] = rows;
+        found_[place].try_emplace(person, own);
+      }
+    }
+  }
+
   Residue result() {
+    add_embedded_ids();
     // A name in a table of people has gone to another account, unless the person still has theirs.
     std::set<std::uint32_t> renamed;
     for (auto& [place, counts] : found_) {
@@ -78,7 +115,7 @@ class ResiduePass {
     Residue out{std::vector<Residue::OfPerson>(people_.size()), {unsearched_.begin(), unsearched_.end()}, orphans_};
     for (auto& [place, counts] : found_) {
       const auto& [table, column] = place;
-      const bool is_unrelated = mapping_.ignores(table, column);
+      const bool is_unrelated = mapping_.ignores(table, column) && !links_.contains(place);
       for (auto& [person, rows] : counts) {
         rows[renamed.contains(person) ? Kind::possible : Kind::value] += rows[Kind::name];
         if (rows[Kind::value] > 0) {
@@ -149,7 +186,9 @@ class ResiduePass {
       LinkColumn column{each.table, each.name, each.target, each.is_primary_key};
       name = to_plain(column.table);
       if (each.is_readable == true) note_id_column(column, each.from, each.is_integer, each.is_uuid);
-      if (scope_.followed_links.contains({column.table, column.name}) || mapping_.ignores(column.table, column.name))
+      // A table that is declared unrelated must still not link to the person.
+      if (scope_.followed_links.contains({column.table, column.name}) ||
+          mapping_.ignores(column.table + "." + column.name))
         continue;
       for (const auto& [table, ids] : ids_) {
         const bool is_of_people = scope_.people_tables.contains(table);
@@ -168,7 +207,10 @@ class ResiduePass {
         }
       }
     }
-    for (const auto& [column, rows_by_person] : counts) keep(name, column, rows_by_person);
+    for (const auto& [column, rows_by_person] : counts) {
+      keep(name, column, rows_by_person);
+      links_.emplace(name, column);
+    }
     return {};
   }
 
@@ -215,9 +257,17 @@ class ResiduePass {
   static Result<std::map<std::uint32_t, std::int64_t>> count_ids(Connection& source, const SearchedColumn& column,
                                                                  const std::map<std::string, std::uint32_t>& ids) {
     const std::string name = quote_identifier(column.name), text = as_text(source.engine(), name);
-    ValueList list{column.is_integer ? name : text, {}, column.is_integer};
+    // The app's own queries find "ANN " by "ann" there. Not every character set can compare other ids than ASCII.
+    const bool is_loose = column.is_inexact && std::ranges::all_of(ids, [](const auto& each) {
+                            return std::ranges::all_of(each.first, [](unsigned char c) { return c < 0x80; });
+                          });
+    const std::string loose = source.engine() == Engine::mysql ? name : "lower(" + text + ")";
+    ValueList list{column.is_integer ? name : is_loose ? loose : text, {}, column.is_integer};
+    std::map<std::string, std::uint32_t> by_lower_case;
     for (const auto& [id, person] : ids) {
-      if (!column.is_integer || is_small_integer(id)) list.values.push_back(id);
+      if (is_loose) by_lower_case.emplace(ascii_lower(id), person);
+      if (!column.is_integer || is_small_integer(id))
+        list.values.push_back(is_loose && source.engine() != Engine::mysql ? ascii_lower(id) : id);
     }
     const Selection rows = select_among(source.engine(), {list});
     HF_TRY(const auto groups,
@@ -225,14 +275,20 @@ class ResiduePass {
                         rows.parameters));
     std::map<std::uint32_t, std::int64_t> out;
     for (const auto& group : groups) {
-      if (const auto person = ids.find(group[0].value_or("")); person != ids.end())
-        out[person->second] += to_number(group[1]);
+      const std::string id = group[0].value_or("");
+      const auto alike = by_lower_case.find(ascii_lower(id.substr(0, id.find_last_not_of(' ') + 1)));
+      if (ids.contains(id) || alike != by_lower_case.end())
+        out[ids.contains(id) ? ids.at(id) : alike->second] += to_number(group[1]);
     }
     return out;
   }
 
   void keep(const std::string& table, const std::string& column, const RowsByPerson& counts) {
     for (const auto& [person, rows] : counts) {
+      if (const auto count = static_cast<std::uint32_t>(people_.size()); person >= count) {
+        embedded_[{table, column}][person - count] += rows.by_kind.front();
+        continue;
+      }
       Counts& kept = found_[{table, column}][person];
       std::ranges::transform(kept.by_kind, rows.by_kind, kept.by_kind.begin(), std::plus());
     }
@@ -255,6 +311,9 @@ class ResiduePass {
         bytes += cells[i].text.size() + 1;
         for (const auto& [person, kind] : matcher_.find(as_searched(cells[i].text, columns[i].has_bytes)))
           ++counts[i][person][kind];
+        // Sixteen bytes are the usual form of a UUID in MySQL.
+        if (!columns[i].has_bytes || cells[i].text.size() != 34) continue;
+        for (const auto& [person, kind] : matcher_.find(cells[i].text.substr(2))) ++counts[i][person][kind];
       }
       ++rows_;
       throttle(bytes);
@@ -284,7 +343,9 @@ class ResiduePass {
   std::unique_ptr<Watchdog> watchdog_;
   std::map<std::pair<std::string, std::string>, RowsByPerson> found_;  ///< by table and column
   std::map<std::string, std::map<std::string, std::uint32_t>> ids_;    ///< the people's indexes, by table and id
-  std::set<IdColumn> primary_keys_, loose_links_;  ///< the latter are in unmapped tables, and have no foreign key
+  std::map<std::pair<std::string, std::string>, std::map<std::uint32_t, std::int64_t>> embedded_;  ///< ids in texts
+  std::set<std::pair<std::string, std::string>> links_;  ///< the columns in which an id was found
+  std::set<IdColumn> primary_keys_, loose_links_;        ///< the latter are in unmapped tables, and have no foreign key
   std::map<std::string, std::vector<SearchedColumn>> texts_;  ///< by what to select from
   std::vector<ResidueMatch> orphans_;
   std::set<std::string> unsearched_;
@@ -300,6 +361,11 @@ Result<Residue> search_residue(const Mapping& mapping, const SearchScope& scope,
                                const std::function<void(std::uint64_t rows)>& progress) {
   std::vector<Identifiers> identifiers;
   std::ranges::transform(people, std::back_inserter(identifiers), &SearchedPerson::identifiers);
+  for (Identifiers& each : identifiers) {
+    if (mapping.engine() != Engine::mysql) break;
+    for (auto* const texts : {&each.values, &each.user_names, &each.names}) add_garbled(*texts);
+  }
+  for (const SearchedPerson& each : people) identifiers.push_back({distinctive_forms(each.id)});
   ResidueMatcher matcher(identifiers);
   return ResiduePass(mapping, scope, people, matcher, progress).run();
 }

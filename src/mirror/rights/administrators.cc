@@ -32,9 +32,9 @@ Result<Administrators::List> Administrators::read() {
 Result<std::string> Administrators::version() { return engine().read_write_version(database_); }
 
 Result<void> Administrators::check(bool of_grant) {
-  if (of_grant) HF_CHECK(engine().check_rollback(database_));
   for (const CollectionMapping& people : mapping_->people()) {
     if (!people.staff) continue;
+    if (of_grant) HF_CHECK(require_rollback(database_, people.staff->grant));
     for (const std::string& each : of_grant ? people.staff->grant : people.staff->revoke)
       HF_CHECK(check_statement(database_, each));
   }
@@ -64,7 +64,7 @@ Result<void> Administrators::grant(const std::string& subject) {
     const std::string id = subject.substr(people.id_prefix.size());
     HF_TRY(const bool exists, has_account(people, id));
     if (!exists) continue;
-    HF_CHECK(engine().check_rollback(database_));
+    HF_CHECK(require_rollback(database_, people.staff->grant));
     return transact(SourceEngine::Snapshot::one, [&]() -> Result<void> {
       HF_TRY(List expected, read());
       expected.holders.emplace(subject, &people);

@@ -20,8 +20,10 @@ struct Column {
   std::string name, type;
   std::uint32_t number = 0, type_oid = 0;
   bool is_generated = false;
-  std::uint32_t key_position = 0;  ///< in the key's index, from 1
-  bool expects_zero_date = false;  ///< it is a date in MySQL that is required or has a zero as its default
+  std::uint32_t key_position = 0;   ///< in the key's index, from 1
+  bool expects_zero_date = false;   ///< it is a date in MySQL that is required or has a zero as its default
+  bool has_legacy_charset = false;  ///< in MySQL, such as latin1. Apps have often stored UTF-8 there.
+  bool is_text() const { return type.find("text") != std::string::npos || type.find("char") != std::string::npos; }
   bool operator==(const Column&) const = default;
 };
 

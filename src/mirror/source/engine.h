@@ -19,7 +19,8 @@ struct SearchedColumn {
   std::string name;
   std::optional<bool> is_readable;  ///< nothing if its table is being dropped
   bool has_bytes = false, is_integer = false, is_uuid = false, is_primary_key = false;
-  std::string target{};  ///< of its foreign key
+  std::string target{};     ///< of its foreign key
+  bool is_inexact = false;  ///< The database may take two spellings of a text for the same.
 };
 
 /// An expression and the values that it may have.
@@ -39,6 +40,8 @@ class SourceEngine {
   virtual Result<Connection> connect(const Mapping& mapping) const = 0;
   virtual Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) const = 0;
   virtual std::unique_ptr<ChangeFeed> create_feed(const FeedSetup& setup) const = 0;
+  /// All that store rows of the app, named as in Table.
+  virtual Result<std::vector<std::string>> table_names(Connection& source) const = 0;
   /// The tables that the mapping's author could know, as a text for read_new_columns. With `publication`, they are
   /// those that PostgreSQL created before it.
   virtual Result<std::string> list_tables(Connection& source, const std::string& publication) const = 0;
@@ -94,8 +97,17 @@ class SourceEngine {
   // ---- A mapping's statements, in which $1 is a person's id
   /// Checks the names and privileges without running it.
   virtual Result<void> check_statement(Connection& source, const std::string& statement) const = 0;
-  /// Errors: invalid "mirror.prerequisites" if a rollback would leave changes behind.
-  virtual Result<void> check_rollback(Connection& source) const = 0;
+  /// For each statement, whether a rollback would leave its changes behind. Errors: invalid "mirror.prerequisites" if
+  /// that cannot be told.
+  virtual Result<std::vector<bool>> find_irreversible(Connection& /*source*/,
+                                                      std::span<const std::string> statements) const {
+    return std::vector<bool>(statements.size());
+  }
+  /// Returns such a statement in a form that cannot remove another person. Errors: conflict "mirror.erase.guard" if it
+  /// would do so as it is written.
+  virtual Result<std::string> confine_to_person(const SqlErasure& /*erasure*/, const std::string& statement) const {
+    return statement;
+  }
   enum class Snapshot : std::uint8_t { per_statement, one };
   virtual Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const = 0;
   /// Keeps the app from restoring the account unnoticed until the transaction ends. It precedes every read.

@@ -31,6 +31,9 @@ using Parameters = std::vector<std::string>;
 /// Returns the value's name in SQL.
 std::string add_parameter(Parameters& parameters, std::string_view value);
 
+/// For the ids in one statement. MySQL's max_allowed_packet was 1 MiB by default, and encoding lengthens an id.
+inline constexpr std::size_t kListBytesMax = 128U << 10;
+
 /// A condition on the rows, with its parameters.
 struct Selection {
   std::string where = "true";

@@ -32,19 +32,45 @@ bool is_sql_name(std::string_view name) {
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
 }
 
-std::vector<std::string> read_program(const Node& node, Findings& findings) {
-  std::vector<std::string> out;
+Program read_program(const Node& node, const Node* container, Findings& findings) {
+  Program out;
+  read_text(container, out.container, findings);
   for (const Node& item : node.items) {
     if (const std::string* const text = text_of(item, "an argument, in quotes if it has braces", findings))
-      out.push_back(*text);
+      out.words.push_back(*text);
   }
-  if (out.empty() || !placeholders_in(out.front()).empty() ||
-      placeholders_in(fmt::to_string(fmt::join(out, " "))).empty()) {
+  if (out.empty() || !placeholders_in(out.words.front()).empty()) {
     findings.add(kMappingError, node.at,
-                 "expected a list of a program's path and its arguments, of which one names the person, as in "
-                 "[/usr/bin/app, delete-user, \"{id}\"]");
+                 "expected a list of a program's path and its arguments, as in [/usr/bin/app, delete-user, \"{id}\"]");
+  }
+  if (has_placeholder_in_script(out.words)) {
+    findings.add(kMappingError, node.at,
+                 "a shell would run the person's values; pass them after the script, as in "
+                 "[sh, -c, 'app delete \"$1\"', sh, \"{id}\"]");
   }
   return out;
+}
+
+std::set<std::string> placeholders_of(const Program& program) {
+  return placeholders_in(fmt::to_string(fmt::join(program.words, " ")));
+}
+
+void read_clean_up(const Node& node, CollectionMapping& out, Findings& findings) {
+  const std::span<const Node> steps = node.kind == Node::Kind::list ? std::span(node.items) : std::span(&node, 1);
+  for (const Node& step : steps) {
+    if (step.members.empty()) {
+      std::ranges::move(read_statements(step, findings), std::back_inserter(out.clean_up));
+      continue;
+    }
+    const Terms terms(step, "a step of 'clean-up'", {"program", "container"}, findings);
+    const Node* const words = terms.required("program", "a program's path and its arguments");
+    if (!words) continue;
+    auto names = placeholders_of(
+        out.clean_up_programs.emplace_back(read_program(*words, terms.optional("container"), findings)));
+    names.erase("id");
+    if (!names.empty())
+      findings.add(kMappingError, words->at, "the person's row is gone by then, so only {id} is known");
+  }
 }
 
 /// A name, which a colon and a scheme may follow.
@@ -58,8 +84,8 @@ bool is_token_header(std::string_view text) {
 EraseHook read_hook(const Node& node, Findings& findings) {
   EraseHook out;
   if (node.text == "by hand") return out;
-  const Terms terms(node, "erase", {"sql", "url", "method", "token-file", "token-header", "program", "before"},
-                    findings);
+  const Terms terms(node, "erase",
+                    {"sql", "url", "method", "token-file", "token-header", "program", "container", "before"}, findings);
   if (const Node* const sql = terms.optional("before")) out.before = read_statements(*sql, findings);
   if (const Node* const sql = terms.optional("sql")) out.statements = read_statements(*sql, findings);
   read_text(terms.optional("url"), out.url, findings);
@@ -74,7 +100,11 @@ EraseHook read_hook(const Node& node, Findings& findings) {
   }
   const bool has_url = out.url.starts_with("http://") || out.url.starts_with("https://");
   const Node* const program = terms.optional("program");
-  if (program) out.program = read_program(*program, findings);
+  if (program) out.program = read_program(*program, terms.optional("container"), findings);
+  if (program && placeholders_of(out.program).empty())
+    findings.add(kMappingError, program->at, "one argument must name the person, as in \"{id}\"");
+  if (!program && terms.optional("container"))
+    findings.add(kMappingError, node.at, "'container' needs a 'program'; a 'url' has the container as its host");
   if (has_url == out.url.empty() || int{has_url} + int{!out.statements.empty()} + int{program != nullptr} != 1)
     findings.add(kMappingError, node.at,
                  "expected one of 'sql', an http(s) 'url' and 'program', or the words 'by hand'");
@@ -113,7 +143,7 @@ void read_people(const Node& node, CollectionMapping& out, Findings& findings) {
   if (const Node* const erase =
           terms.required("erase", "how the app erases a person: {url: …}, {program: …}, {sql: …} or 'by hand'"))
     out.erase = read_hook(*erase, findings);
-  if (const Node* const sql = terms.optional("clean-up")) out.clean_up = read_statements(*sql, findings);
+  if (const Node* const steps = terms.optional("clean-up")) read_clean_up(*steps, out, findings);
   if (const Node* const staff = terms.optional("staff")) out.staff = read_staff(*staff, findings);
   if (!out.key.empty())
     findings.add(kMappingError, node.at, "a table of people has one row for each, so it has no key");
@@ -156,10 +186,11 @@ CollectionMapping read_collection(const Node::Member& member, const Mapping& map
     each_text(*values, "SQL expressions", true, findings, [&](const Node& item) { list.push_back(item.text); });
   }
   if (const Node* const people = terms.optional("people")) read_people(*people, out, findings);
-  if (const Node* const fate = terms.optional("after-erasure")) {
+  if (const Node* const fate = terms.optional("after-erasure"); fate && fate->text != "removed") {
     out.after_erasure = fate->text == "kept" ? AfterErasure::kept : AfterErasure::handed_over;
     if (fate->text != "kept" && fate->text != "handed-over")
-      findings.add(kMappingError, fate->at, "expected 'kept' or 'handed-over'");
+      findings.add(kMappingError, fate->at,
+                   "decide what an erasure does with these rows: 'removed', 'kept' or 'handed-over'");
     if (out.is_people) findings.add(kMappingError, fate->at, "a person's own row cannot stay; see 'anonymised-when'");
   }
   return out;
@@ -178,7 +209,7 @@ void collect_fillers(Mapping& mapping) {
 Mapping read_root(const Node& root, Findings& findings) {
   const Terms terms(root, "a mapping file",
                     {"mirror", "source", "name", "timezone", "erasures-per-hour", "poll-seconds", "ignore-tables",
-                     "stores", "collections"},
+                     "ignore-volumes", "stores", "collections"},
                     findings);
   const auto number = [&](std::string_view term, std::int64_t usual) {
     const Node* const node = terms.optional(term);
@@ -201,6 +232,8 @@ Mapping read_root(const Node& root, Findings& findings) {
   out.poll = std::chrono::seconds(std::max<std::int64_t>(1, number("poll-seconds", out.poll.count())));
   if (const Node* const ignored = terms.optional("ignore-tables"))
     each_text(*ignored, "tables", true, findings, [&](const Node& item) { out.ignored_tables.push_back(item.text); });
+  if (const Node* const ignored = terms.optional("ignore-volumes"))
+    each_text(*ignored, "volumes", true, findings, [&](const Node& item) { out.ignored_volumes.push_back(item.text); });
   if (const Node* const stores = terms.optional("stores")) out.stores = read_stores(*stores, findings);
   const Node* const collections = terms.required("collections", "the table of each collection");
   if (!collections) return out;
@@ -229,14 +262,13 @@ bool Mapping::has_staff() const {
   return std::ranges::any_of(people(), [](const CollectionMapping& each) { return each.staff.has_value(); });
 }
 
-bool Mapping::ignores(std::string table, const std::string& column) const {
-  std::erase(table, '"');
-  const std::string schema = engine() == Engine::mysql ? table.substr(0, table.find('.') + 1) : "public.";
+bool Mapping::ignores(std::string name) const {
+  std::erase(name, '"');
+  const std::string schema = engine() == Engine::mysql ? name.substr(0, name.find('.') + 1) : "public.";
   return std::ranges::any_of(ignored_tables, [&](std::string ignored) {
     std::erase(ignored, '"');
     std::erase(ignored, '`');
-    return std::ranges::any_of(std::array{ignored, schema + ignored},
-                               [&](const std::string& each) { return each == table || each == table + "." + column; });
+    return ignored == name || schema + ignored == name;
   });
 }
 

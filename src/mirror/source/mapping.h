@@ -20,14 +20,22 @@ struct Join {
   std::string alias, table, on;
 };
 
+/// A program that gets a person's values as its arguments.
+struct Program {
+  std::vector<std::string> words;  ///< its path, then its arguments
+  std::string container{};         ///< of the app, in which it runs; empty: beside the mirror
+  bool empty() const { return words.empty(); }
+};
+
 /// How the app erases a person. Without statements, a URL or a program, somebody does it by hand.
 struct EraseHook {
   std::vector<std::string> statements;
   std::string url, method = "POST", token_file;
-  std::string token_header;          ///< empty for a bearer token
-  std::vector<std::string> before;   ///< statements that commit before the call
-  std::vector<std::string> program;  ///< its path, then its arguments
+  std::string token_header;         ///< empty for a bearer token
+  std::vector<std::string> before;  ///< statements that commit before the call
+  Program program;
 
+  bool is_by_hand() const { return statements.empty() && !calls_app(); }
   /// True if the mirror can neither predict nor undo what the hook does.
   bool calls_app() const { return !url.empty() || !program.empty(); }
 };
@@ -65,7 +73,8 @@ struct CollectionMapping {
   bool is_people = false;  ///< each row is a person, and deleting it erases them
   std::string id_prefix;
   EraseHook erase;
-  std::vector<std::string> clean_up;  ///< statements that run after the app's own deletion
+  std::vector<std::string> clean_up;       ///< statements that run after the app's own deletion
+  std::vector<Program> clean_up_programs;  ///< They run after those statements.
   std::optional<StaffMapping> staff;
   AfterErasure after_erasure = AfterErasure::removed;
   std::vector<std::string> fillers;  ///< the texts that the mapping's SQL assigns, such as "(erased)"
@@ -73,6 +82,7 @@ struct CollectionMapping {
   /// The values for the search for residue. Without it, the fields' categories decide.
   std::optional<std::vector<std::string>> distinctive;
 
+  bool has_clean_up() const { return !clean_up.empty() || !clean_up_programs.empty(); }
   /// Its own table, then the joined ones.
   std::vector<std::string> tables() const;
 };
@@ -86,13 +96,20 @@ struct Mapping {
   std::chrono::seconds poll{60};
   std::vector<CollectionMapping> collections;  ///< those of people come first
   std::vector<std::string> ignored_tables;     ///< "table" or "table.column", with or without the schema "public"
+  std::vector<std::string> ignored_volumes;
   std::vector<StoreAddress> stores;
+  /// Not from the file: the workload's saved volumes of files that no store is in, as its gateway lists them.
+  std::vector<std::string> unmapped_volumes;
 
   Engine engine() const { return importer::sql::engine_of_url(source).value_or(Engine::postgres); }
   std::span<const CollectionMapping> people() const;
   bool has_staff() const;
   /// True if the mapping declares the column or its table unrelated to people. `table` has its schema.
-  bool ignores(std::string table, const std::string& column) const;
+  bool ignores(const std::string& table, const std::string& column) const {
+    return ignores(table) || ignores(table + "." + column);
+  }
+  /// The same for exactly this table, or "table.column".
+  bool ignores(std::string name) const;
 };
 
 /// Call it before there are threads, because it loads a time zone. Errors: of read_file; invalid "mirror.mapping".

@@ -1,5 +1,7 @@
 #include "mirror/source/placeholders.h"
 
+#include <algorithm>
+#include <array>
 #include <functional>
 
 #include "base/bytes.h"
@@ -42,6 +44,19 @@ std::set<std::string> placeholders_in(std::string_view text) {
   std::set<std::string> out;
   replace_placeholders(text, [&](const std::string& name) { return *out.insert(name).first; });
   return out;
+}
+
+bool has_placeholder_in_script(const std::vector<std::string>& words) {
+  constexpr std::array<std::string_view, 7> kShells{"sh", "bash", "dash", "ash", "zsh", "su", "runuser"};
+  bool is_in_shell = false, is_script = false;
+  for (const std::string& word : words) {
+    const bool is_option = word.starts_with('-');
+    if (!placeholders_in(word).empty() && (is_script || (is_in_shell && word.starts_with("--command")))) return true;
+    is_script = is_in_shell && is_option &&
+                (is_script || word == "--command" || (!word.starts_with("--") && word.find('c') != std::string::npos));
+    is_in_shell = is_in_shell || std::ranges::count(kShells, word.substr(word.rfind('/') + 1)) > 0;
+  }
+  return false;
 }
 
 Result<std::string> fill_url(std::string_view url, const PlaceholderValues& values) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 
@@ -13,6 +14,9 @@ using PlaceholderValues = std::map<std::string, std::string>;
 
 /// Braces around anything other than a name, as in JSON, are ordinary text.
 std::set<std::string> placeholders_in(std::string_view text);
+
+/// True if a shell would get a value as part of its script.
+bool has_placeholder_in_script(const std::vector<std::string>& words);
 
 /// People choose their own names, so both refuse a value that would change the meaning of the call.
 /// Errors: invalid "mirror.erase", without the value.

@@ -9,6 +9,7 @@
 
 #include "base/plain.h"
 #include "importer/draft/nouns.h"
+#include "importer/ingest/rows.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -230,6 +231,12 @@ Selection RowSource::by_rows(std::size_t table, std::span<const std::string> ids
   return select_by_key(*tables_[table], alias_of(*mapped_, table), ids);
 }
 
+bool RowSource::are_too_many(std::span<const std::string> ids) const {
+  std::size_t bytes = 0;
+  for (const std::string& id : ids) bytes += id.size() + 8;
+  return mapped_->engine == Engine::mysql && ids.size() > 1 && bytes > kListBytesMax;
+}
+
 Selection RowSource::by_subjects(std::span<const std::string> ids) const {
   std::vector<std::string> own;
   for (const std::string& id : ids) {
@@ -377,6 +384,30 @@ RowSource::Fate RowSource::resolve_references(SourceRow& row,
     if (on_erasure == agreement::OnErasure::remove) out = Fate::removed;
   }
   return out;
+}
+
+Result<std::vector<Error>> RowSource::convert_leniently(SourceRow& row, std::string& line, bool checks_values) {
+  std::vector<Error> omitted;
+  while (true) {
+    Result<void> converted = convert(row, line);
+    if (converted && checks_values) {
+      const auto parser = ingest::RowReader::csv(
+          *collection_, [](ingest::IncomingRow&&) {},
+          [&](std::uint64_t, const Error& error) { converted = tl::unexpected<Error>(error); },
+          ingest::NoValue::left_out, ingest::QuotedEmpty::value);
+      HF_CHECK(parser->feed(header() + "-" + line));
+      HF_CHECK(parser->finish());
+    }
+    if (converted) return omitted;
+    // The cell of a reference must stay, because an erasure finds the record by it.
+    const std::vector<std::string> names = converter_.fields();
+    const auto field = std::ranges::find(collection_->fields, converted.error().where, &agreement::Field::name);
+    const auto cell = static_cast<std::size_t>(std::ranges::find(names, converted.error().where) - names.begin());
+    if (field == collection_->fields.end() || field->is_reference() || cell == names.size() || row.cells[cell].is_null)
+      return tl::unexpected<Error>(converted.error());
+    row.cells[cell] = {{}, true};
+    omitted.push_back(converted.error());
+  }
 }
 
 Result<void> RowSource::convert(SourceRow& row, std::string& line) {

@@ -85,6 +85,8 @@ class RowSource {
 
   Result<void> read(Connection& source, const Selection& selection,
                     const std::function<Result<void>(SourceRow&)>& take) const;
+  /// True if the server may refuse a statement with all these ids.
+  bool are_too_many(std::span<const std::string> ids) const;
   /// Evaluates no field, so it also works where read() fails on a value. Not for a polled source.
   Result<void> read_ids(Connection& source, const Selection& selection,
                         const std::function<void(const std::string&)>& take) const;
@@ -107,6 +109,9 @@ class RowSource {
   Fate resolve_references(SourceRow& row, const std::function<bool(const std::string&)>& has_records) const;
   /// The row as CSV, from the comma after the subject. The error names no value.
   Result<void> convert(SourceRow& row, std::string& line);
+  /// The same, but it leaves out the values that do not fit their fields, and returns why. With `checks_values`, those
+  /// include what only the server would find. Errors: those of convert() that no field explains.
+  Result<std::vector<Error>> convert_leniently(SourceRow& row, std::string& line, bool checks_values);
 
  private:
   Result<void> find_tables(const Catalogue& catalogue);

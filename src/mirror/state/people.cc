@@ -111,6 +111,11 @@ void People::note_hook_result(const std::string& id, const Result<void>& result)
 
 void People::retry_hooks() { state_.run("UPDATE people SET retry_at = 0 WHERE stage = 'requested'"); }
 
+void People::retry_hook(const std::string& id) {
+  state_.run("UPDATE people SET retry_at = 0 WHERE stage = 'requested' AND subject = ?", {id});
+  state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {id});
+}
+
 void People::forget_hook_failures() { state_.run("UPDATE people SET problem = NULL WHERE stage = 'requested'"); }
 
 void People::pause_requests() { state_.run("UPDATE people SET hold = 'requests' WHERE stage = 'requested'"); }

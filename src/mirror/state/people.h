@@ -59,6 +59,8 @@ class People {
   /// A hook that has succeeded is not repeated, because the id could belong to a new account by then.
   void note_hook_result(const std::string& id, const Result<void>& result);
   void retry_hooks();
+  /// Also has their erasure checked again. It ends no pause.
+  void retry_hook(const std::string& id);
   void forget_hook_failures();
   void pause_requests();
 

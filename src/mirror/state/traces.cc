@@ -162,19 +162,28 @@ void Traces::forget(const std::string& subject, const Mapping& mapping, const ag
 
 std::int64_t Traces::position() { return state_.value("SELECT max(position) FROM traces").number; }
 
-std::vector<FileLocation> Traces::sample(const FileMapping& file, std::int64_t position) {
+std::vector<SampledFile> Traces::sample(const FileMapping& file, std::int64_t position,
+                                        std::span<const std::int64_t> wanted) {
   const std::int64_t origin = state_.hash(file.definition);
-  std::vector<FileLocation> out;
+  const auto up_to = [&](std::int64_t last) -> std::optional<SampledFile> {
+    const auto rows = state_.rows(
+        "SELECT position, sealed, subject IN (SELECT subject FROM checks) OR subject IN (SELECT subject FROM people "
+        "WHERE stage IS NOT NULL) FROM traces WHERE origin = ? AND store IS NOT NULL AND position <= ? ORDER BY "
+        "position DESC LIMIT 1",
+        {origin, last});
+    if (rows.empty()) return std::nullopt;
+    return SampledFile{decode_location(state_.decrypt(rows[0][1].text)), rows[0][0].number, rows[0][2].number != 0};
+  };
+  std::vector<SampledFile> out;
+  for (const std::int64_t each : wanted) {
+    if (auto found = up_to(each); found && found->position == each) out.push_back(*std::move(found));
+  }
   const std::int64_t first =
       state_.value("SELECT min(position) FROM traces WHERE origin = ? AND store IS NOT NULL", {origin}).number;
   for (std::int64_t left = kSampleSize; left > 0; --left) {
-    const auto rows = state_.rows(
-        "SELECT position, sealed FROM traces WHERE origin = ? AND store IS NOT NULL AND position <= ? ORDER BY "
-        "position DESC LIMIT 1",
-        {origin, position});
-    if (rows.empty()) break;
-    out.push_back(decode_location(state_.decrypt(rows[0][1].text)));
-    position = rows[0][0].number - 1 - (rows[0][0].number - first) / left;
+    const auto found = up_to(position);
+    if (!found) break;
+    position = out.emplace_back(*found).position - 1 - (found->position - first) / left;
   }
   return out;
 }

@@ -41,6 +41,12 @@ KnownFile known_file(const agreement::Plan* plan, const CollectionMapping& mappe
 /// "a/b/c" is in "a" and "a/b".
 std::vector<std::string> folders_of(const std::string& path);
 
+struct SampledFile {
+  FileLocation location;
+  std::int64_t position = 0;
+  bool is_leaving = false;  ///< Its person is being erased, so it may have been deleted.
+};
+
 class Traces {
  public:
   explicit Traces(State& state) : state_(state) {}
@@ -63,8 +69,8 @@ class Traces {
 
   /// Grows with each trace.
   std::int64_t position();
-  /// Locations that were known at that position.
-  std::vector<FileLocation> sample(const FileMapping& file, std::int64_t position);
+  /// Locations that were known at that position, after those at the positions in `wanted` that are still known.
+  std::vector<SampledFile> sample(const FileMapping& file, std::int64_t position, std::span<const std::int64_t> wanted);
 
  private:
   void add(const std::string& subject, std::string_view store, std::int64_t origin, const std::string& text);

@@ -36,6 +36,12 @@ void reject_row(State& state, std::int64_t collection, std::string_view id, std:
              why.field.empty() ? why.detail : why.field + ": " + why.detail});
 }
 
+void note_omission(State& state, std::int64_t collection, std::string_view id, const Rejection& why) {
+  state.run("REPLACE INTO retries VALUES (?, ?, ?, 1, ?, ?)",
+            {collection, id, std::int64_t{INT64_MAX}, why.code,
+             why.field + ": " + why.detail + ". The row is stored without this value"});
+}
+
 void recover_sent_rows(State& state) {
   const std::int64_t collection = state.setting("sent collection").number;
   const std::string ids = state.setting("sent rows").text;

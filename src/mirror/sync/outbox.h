@@ -54,6 +54,8 @@ class Outbox {
 /// Lists a row as rejected, and has it read again: at once the first time, and then up to five minutes apart.
 void reject_row(State& state, std::int64_t collection, std::string_view id, std::int64_t attempts,
                 const Rejection& why);
+/// Lists the row among the rejected ones until it changes, although it is stored.
+void note_omission(State& state, std::int64_t collection, std::string_view id, const Rejection& why);
 /// Has the rows sent again whose response a crash or an error has lost.
 void recover_sent_rows(State& state);
 /// Gets the pseudonyms of those who have none. The server withholds one while a notice may concern that person.

@@ -13,6 +13,7 @@ class Restoration {
 
   /// Writes a copy of the state, which begins a restoration when a mirror starts with it. `path` must not exist.
   Result<void> save_state(const std::string& path);
+  void mark_as_saved() { state_.set("restoration", "saved"); }
   bool is_saved_state() { return state_.setting("restoration").text == "saved"; }
 
   void begin();

@@ -278,8 +278,10 @@ Result<void> TableSync::take(SourceRow& row) {
   const auto fate = after.has_record ? source_.resolve_references(row, has_records) : RowSource::Fate::removed;
   after.has_record = fate != RowSource::Fate::removed;
   if (fate == RowSource::Fate::stored) {
-    if (const Result<void> converted = source_.convert(row, out.line); !converted)
-      rejection = as_rejection(converted.error());
+    // One odd value must not keep a person from their export and their erasure.
+    const auto omitted = source_.convert_leniently(row, out.line, out.attempts > 0);
+    if (!omitted) rejection = as_rejection(omitted.error());
+    if (omitted && !omitted->empty()) note_omission(state_, source_.tag(), row.id, as_rejection(omitted->front()));
     after.hash = hash_of(out.line);
   }
   if (fate == RowSource::Fate::frozen) {
@@ -324,6 +326,10 @@ Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen, 
 
 /// A missing row counts as deleted only if the stream says so. Otherwise a later event explains it, perhaps a TRUNCATE.
 Result<void> TableSync::read_rows(std::span<const std::string> ids, const ChangedRows* changed) {
+  if (source_.are_too_many(ids)) {
+    HF_CHECK(read_rows(ids.first(ids.size() / 2), changed));
+    return read_rows(ids.subspan(ids.size() / 2), changed);
+  }
   if (is_copy_due_ && cause_ < Cause::copy) HF_CHECK(TableCopy(*this).run_ahead(ids));
   std::unordered_set<std::string> seen;
   const OnSeen on_seen = [&](const std::string& id) { return seen.insert(id).second; };
@@ -357,8 +363,11 @@ Result<void> TableSync::read_rows(std::span<const std::string> ids, const Change
 }
 
 /// Finds the rows that joined these before, and those that join them now.
-Result<void> TableSync::read_joined(std::size_t table, const ChangedRows& changed) {
-  const std::vector<std::string> ids = ids_of(changed);
+Result<void> TableSync::read_joined(std::size_t table, std::span<const std::string> ids) {
+  if (source_.are_too_many(ids)) {
+    HF_CHECK(read_joined(table, ids.first(ids.size() / 2)));
+    return read_joined(table, ids.subspan(ids.size() / 2));
+  }
   for (const std::string& id : ids) state_.wake(source_.link_to(table, id));
   const auto note = [this](const std::string& id) { read_later(id); };
   const Result<void> outcome = source_.read_ids(reader_, source_.by_rows(table, ids), note);
@@ -371,7 +380,8 @@ Result<void> TableSync::apply(const Changes& changes) {
     if (found == changes.rows.end()) continue;
     begin(Cause::change);
     if (table == 0) former_.note_changes(changes);
-    HF_CHECK(table == 0 ? read_rows(ids_of(found->second), &found->second) : read_joined(table, found->second));
+    const std::vector<std::string> ids = ids_of(found->second);
+    HF_CHECK(table == 0 ? read_rows(ids, &found->second) : read_joined(table, ids));
     former_.end_changes();
   }
   return {};

@@ -79,7 +79,7 @@ class TableSync {
   std::string layout() const;
   std::int64_t rules() const;
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
-  Result<void> read_joined(std::size_t table, const ChangedRows& changed);
+  Result<void> read_joined(std::size_t table, std::span<const std::string> ids);
   Result<void> take(SourceRow& row);
   void note_checksum(const SourceRow& row, bool keeps_id);
   bool reject_if_too_long(const SourceRow& row, std::int64_t attempts);

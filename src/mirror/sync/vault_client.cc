@@ -74,7 +74,8 @@ Result<importer::postgres::ServerBasis> VaultClient::basis(const std::string& co
            time("time"),
            time("remembered_since"),
            parsed.at("restored_at").is_null() ? 0 : time("restored_at"),
-           parsed.contains("agreement") ? parsed.at("agreement").to_number<std::uint32_t>() : 0};
+           parsed.at("agreement").to_number<std::uint32_t>(),
+           parsed.at("acknowledged").to_number<std::int64_t>()};
   }));
   return out;
 }

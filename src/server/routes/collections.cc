@@ -140,9 +140,9 @@ Task<void> get_sync_basis(Service& service, Exchange& exchange) {
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson,
                   fmt::format(R"({{"key":"{}","erasures":{},"time":"{}","remembered_since":"{}","restored_at":{},)"
-                              "\"agreement\":{}}}\n",
+                              "\"agreement\":{},\"acknowledged\":{}}}\n",
                               to_base64(basis.key.view()), basis.erasures, to_rfc3339(basis.now),
-                              to_rfc3339(basis.remembered_since), restored, basis.agreement));
+                              to_rfc3339(basis.remembered_since), restored, basis.agreement, basis.acknowledged));
   co_return Result<void>{};
 }
 

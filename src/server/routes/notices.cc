@@ -1,5 +1,6 @@
 // Notices, by which recipients learn of erasures, and a mirror's reports.
 #include <algorithm>
+#include <boost/describe/enum_from_string.hpp>
 #include <boost/json.hpp>
 
 #include "base/json.h"
@@ -80,11 +81,18 @@ Task<void> confirm_mirror_pause(Service& service, Exchange& exchange) {
   boost::system::error_code error;
   const boost::json::value parsed = boost::json::parse(body, error);
   std::string pause = holdfast::json_string(parsed, "pause");
-  if (pause.empty() || !json_member(parsed, "count").is_int64())
-    co_return fail(Code::invalid, "mirror.pause", "", R"(expected JSON such as {"pause": "deletions", "count": 250})");
-  const std::uint64_t count = json_count(parsed, "count");
-  HF_CO_TRY(const std::uint64_t receipt,
-            co_await service.trustee.upkeep().confirm_mirror_pause(exchange.caller(), std::move(pause), count));
+  protocol::ErasureQuestion question{.subject = holdfast::json_string(parsed, "subject")};
+  const bool is_question =
+      boost::describe::enum_from_string(holdfast::json_string(parsed, "erasures").c_str(), question.action) &&
+      question.subject.empty() == (question.action == protocol::ErasureQuestion::Action::list);
+  if (!is_question && (pause.empty() || !json_member(parsed, "count").is_int64())) {
+    co_return fail(Code::invalid, "mirror.pause", "",
+                   R"(expected JSON such as {"pause": "deletions", "count": 250} or {"erasures": "retry", "subject": "7"})");
+  }
+  trustee::Upkeep& upkeep = service.trustee.upkeep();
+  Task<std::uint64_t> logged = is_question ? upkeep.ask_mirror(exchange.caller(), std::move(question))
+                                           : upkeep.confirm_mirror_pause(exchange.caller(), std::move(pause), json_count(parsed, "count"));
+  HF_CO_TRY(const std::uint64_t receipt, co_await std::move(logged));
   exchange.answer(200, kJson, R"({"receipt":)" + std::to_string(receipt) + "}");
   co_return Result<void>{};
 }

@@ -9,6 +9,8 @@
 #include <set>
 
 #include "agreement/checks/decisions.h"
+#include "ledger/governance/conditions.h"
+#include "ledger/governance/incidents.h"
 #include "trustee/impl.h"
 #include "trustee/rights/rights.h"
 #include "vault/keys/cipher.h"
@@ -101,11 +103,13 @@ int work_left(const ledger::NoticeProgress& progress) {
 /// An exact time would identify the erasure's entry, and so the pseudonym in a public log.
 std::string receipt_day(UnixMillis at) { return to_rfc3339(at).substr(0, 10); }
 
-json::object recipient_progress_json(const ledger::NoticeProgress& progress, std::string_view mirror, UnixMillis now) {
+json::object recipient_progress_json(const ledger::NoticeProgress& progress, std::string_view mirror, UnixMillis now,
+                                     bool is_by_hand) {
   json::object out{{"party", progress.party}, {"app", progress.party == mirror}, {"finished", !progress.due}};
   if (progress.due) {
     out["due"] = receipt_day(*progress.due);
     out["overdue"] = *progress.due <= now;
+    if (is_by_hand && progress.party == mirror) out["by_hand"] = true;
   }
   if (progress.outcome) {
     out["outcome"] = ledger::kOutcomeWords[ledger::index_of(*progress.outcome)];
@@ -153,9 +157,14 @@ Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::
       if (work_left(each) > work_left(shown)) shown = each;
     }
   }
+  const bool is_by_hand = self.state->ledger([](const ledger::Ledger& ledger) {
+    const auto* const last =
+        ledger.incidents().newest(ledger::Incident::Kind::condition, ledger::conditions::kErasureByHand);
+    return last && last->is_open;
+  });
   json::array recipients;
   for (const auto& [party, each] : by_party)
-    recipients.push_back(recipient_progress_json(each, tokens.front().mirror, self.clock.now()));
+    recipients.push_back(recipient_progress_json(each, tokens.front().mirror, self.clock.now(), is_by_hand));
   const auto has_hold = [](const TokenContent& token) { return (token.flags & kHasHold) != 0; };
   json::object out{{"erased", receipt_day(erased)},
                    {"legal_hold", std::ranges::any_of(tokens, has_hold)},

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/describe/enum_to_string.hpp>
 #include <boost/json.hpp>
 
 #include "base/protocol.h"
@@ -75,6 +76,16 @@ Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& 
     if (pauses.contains(pause) && std::chrono::steady_clock::now() < given.expires)
       reply.confirmed[pause] = static_cast<std::int64_t>(given.count);
   }
+  const auto now = std::chrono::steady_clock::now();
+  reply.question = std::exchange(reports.question, {});
+  if (now > reports.asked_at + kConfirmationKept) reply.question.reset();
+  // An answer has erased people's ids, so it is kept only until the trustee's command has had time to fetch it.
+  if (now > reports.answered_at + kConfirmationKept) reports.answer.reset();
+  if (report.answer && report.answer->entry == reports.asked_entry) {
+    reports.answer = std::move(report.answer);
+    reports.answered_at = now;
+    reports.asked_entry = 0;
+  }
   reports.pauses = std::move(pauses);
   reports.is_failing = report.failing;
   reports.can_erase = report.can_erase;
@@ -128,6 +139,8 @@ void add_mirror_json(json::object& status, const Trustee::Impl& self) {
               {"pauses", json::value_from(reports.pauses)},
               {"health", json::value_from(reports.health)},
               {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}});
+  if (reports.answer && std::chrono::steady_clock::now() < reports.answered_at + kConfirmationKept)
+    out["answer"] = json::value_from(*reports.answer);
   self.role.leader().staff.add_json(out);
   status["mirror"] = std::move(out);
 }
@@ -167,6 +180,21 @@ Task<std::string> Upkeep::take_rights_report(Caller caller, std::string text) {
     HF_TRY(const auto report, protocol::decode<protocol::RightsReport>(text));
     HF_TRY(const protocol::RightsDemand demand, impl_->role.leader().staff.take_report(caller.name, report));
     return protocol::encode(demand);
+  });
+}
+
+Task<std::uint64_t> Upkeep::ask_mirror(Caller caller, protocol::ErasureQuestion question) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
+    HF_CHECK(impl_->require_trustee(caller, "confirm"));
+    const std::string action = boost::describe::enum_to_string(question.action, "");
+    HF_TRY(const auto appended,
+           impl_->append_now(caller.name, conditions::event(conditions::kConfirmed, "erasures-" + action)));
+    MirrorReports& reports = impl_->role.leader().mirror;
+    const std::lock_guard lock(reports.mutex);
+    reports.asked_entry = question.entry = appended.index;
+    reports.question = std::move(question);
+    reports.asked_at = std::chrono::steady_clock::now();
+    return appended.index;
   });
 }
 

@@ -30,6 +30,10 @@ struct MirrorReports {
   bool is_failing = false, can_erase = true;
   std::uint64_t failing_statement = 0;
   std::map<std::string, Confirmation> confirmations;  ///< by pause; the mirror has not fetched them
+  std::optional<protocol::ErasureQuestion> question;  ///< likewise
+  std::optional<protocol::ErasureAnswer> answer;      ///< to the last question
+  std::uint64_t asked_entry = 0;                      ///< of a question that has no answer yet
+  std::chrono::steady_clock::time_point asked_at, answered_at;
 };
 
 /// True while the mirror doubts whether this person's id is still theirs. Nothing of them may leave then.

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/mirror.h"
 #include "trustee/loops/task.h"
 #include "trustee/trustee.h"
 
@@ -36,6 +37,8 @@ class Upkeep {
   Task<std::string> take_mirror_report(Caller caller, std::string text);
   /// Likewise (reportRights).
   Task<std::string> take_rights_report(Caller caller, std::string text);
+  /// Trustee only: the mirror gets it with its next report, and the status then has the answer. Returns its entry.
+  Task<std::uint64_t> ask_mirror(Caller caller, protocol::ErasureQuestion question);
   /// Trustee only: the mirror gets this with its next report. Returns the index of its entry. conflict "mirror.pause".
   Task<std::uint64_t> confirm_mirror_pause(Caller caller, std::string pause, std::uint64_t count);
 

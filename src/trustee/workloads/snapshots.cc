@@ -476,6 +476,8 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
       const agreement::Workload* declared = ledger.plan()->find_workload(workload);
       return declared && declared->snapshots ? ledger.custody().snapshots.at(workload).saved.entry : 0;
     });
+    list.acknowledged = impl_->state->ledger(
+        [&](const ledger::Ledger& ledger) { return ledger.notices().last_acknowledged(caller.name); });
     HF_TRY(const Bytes stored, shelf_.lineage(workload));
     const MachineLineage lineage = MachineLineage::decode(stored);
     for (const auto& [name, machine] : lineage.machines) list.replaced[name] = machine.replaced_at;

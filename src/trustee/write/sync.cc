@@ -180,7 +180,9 @@ Result<SyncBasis> Writes::sync_basis(const Caller& caller, const std::string& co
                    now,
                    now - std::chrono::milliseconds(vault::kIdempotencyKept).count(),
                    vault.lifecycle().restored_at(),
-                   active->plan->version};
+                   active->plan->version,
+                   impl_->state->ledger(
+                       [&](const ledger::Ledger& ledger) { return ledger.notices().last_acknowledged(caller.name); })};
 }
 
 Task<std::string> Writes::register_subjects(Caller caller, std::string collection, std::string request) {

@@ -129,7 +129,8 @@ struct SyncBasis {
   UnixMillis now = 0;
   UnixMillis remembered_since = 0;  ///< Sync::skip_erased covers all erasures after this time
   std::optional<UnixMillis> restored_at;
-  std::uint32_t agreement = 0;  ///< the version in force
+  std::uint32_t agreement = 0;     ///< the version in force
+  std::uint64_t acknowledged = 0;  ///< as Notices::last_acknowledged
 };
 
 /// How rows are taken that come out of a file of somebody's.

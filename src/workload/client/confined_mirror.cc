@@ -275,8 +275,17 @@ class MirrorBuilder {
 
   void add_hook(const mirror::CollectionMapping& people) {
     const std::string where = people.name + ", erase";
-    if (!people.erase.program.empty())
-      refuse(where, "the mirror's container has none of the app's programs; use 'url' or 'sql'");
+    std::vector<mirror::Program> programs = people.clean_up_programs;
+    if (!people.erase.program.empty()) programs.push_back(people.erase.program);
+    for (const mirror::Program& each : programs) {
+      const auto app = std::ranges::find(spec_.containers, each.container, &Container::name);
+      if (app == spec_.containers.end() || app->is_task()) {
+        refuse(where,
+               "the mirror's container has none of the app's programs; name one that keeps running, as 'container'");
+      } else {
+        app_ = &*app;
+      }
+    }
     if (people.erase.url.empty()) return;
     if (const Container* app = container_at(where, host_of_mapped_url(people.erase.url), {})) app_ = app;
     add_private_file(where, people.erase.token_file);

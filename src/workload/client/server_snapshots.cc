@@ -210,6 +210,11 @@ Result<std::uint64_t> ServerSnapshots::replaced_at(const std::string& machine) {
   return listed.replaced[machine];
 }
 
+Result<std::uint64_t> ServerSnapshots::last_acknowledged() {
+  HF_TRY(const auto listed, decode_response<protocol::SnapshotList>(call("GET", "/snapshots")));
+  return listed.acknowledged;
+}
+
 Result<protocol::Deletion> ServerSnapshots::relay_deletion(std::uint64_t snapshot, const char* step) {
   return decode_response<protocol::Deletion>(call("POST", fmt::format("/snapshots/{}/deletion", snapshot),
                                                   fmt::format(R"({{"step":"{}"}})", step), "application/json"));

@@ -21,6 +21,7 @@ class ServerSnapshots final : public SnapshotStore {
   Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) override;
   Result<void> log_tested(const SnapshotTest& test) override;
   Result<std::uint64_t> replaced_at(const std::string& machine) override;
+  Result<std::uint64_t> last_acknowledged() override;
   Result<bool> is_deletion_asked(std::uint64_t snapshot) override;
   Result<void> report_deleted(std::uint64_t snapshot) override;
 

@@ -64,8 +64,8 @@ save() {
   sql -c "SELECT format('BEGIN; CREATE TEMP TABLE holdfast_settings AS SELECT lo_from_bytea(0, decode(%L, ''hex'')) id;
     SELECT lo_export(id, %L) FROM holdfast_settings; ROLLBACK;',
     encode(level::bytea || pg_read_binary_file(file), 'hex'), file)
-  FROM concat('postgresql.auto.conf') file, concat((SELECT format(E'wal_level = %s\n', setting) FROM pg_settings
-    WHERE name = 'wal_level' AND sourcefile NOT LIKE '%.auto.conf')) level"
+  FROM concat('postgresql.auto.conf') file, concat((SELECT string_agg(format(E'%s = %s\n', name, setting), '') FROM pg_settings
+    WHERE name IN ('wal_level', 'max_slot_wal_keep_size') AND sourcefile NOT LIKE '%.auto.conf')) level"
   [ "$(names)" = "$before" ] || fail 'a role or database was created, renamed or dropped during the dump'
   echo "SET holdfast.dump = 'complete';"
 }

@@ -67,6 +67,8 @@ class SnapshotStore {
   virtual Result<void> log_tested(const SnapshotTest& test) = 0;
   /// The entry of the last restore that replaced this machine's volumes, or 0.
   virtual Result<std::uint64_t> replaced_at(const std::string& machine) = 0;
+  /// The highest notice that the workload's party has acknowledged.
+  virtual Result<std::uint64_t> last_acknowledged() { return 0U; }
   /// After a handover: true if the successor has restored this final snapshot, and asks for its volumes' deletion.
   virtual Result<bool> is_deletion_asked(std::uint64_t snapshot) = 0;
   virtual Result<void> report_deleted(std::uint64_t snapshot) = 0;

@@ -96,6 +96,7 @@ void SnapshotAgent::retry_now() {
 
 std::string_view SnapshotAgent::closed_reason() const {
   const std::lock_guard lock(mutex_);
+  if (state_.is_rolled_back) return kClosedForRestore;
   if (state_.is_restoring() && awaits_health_) return kPortsClosedForHealth;
   if (state_.is_restoring() && !state_.loaded.empty()) return "existing data is being loaded";
   return state_.is_restoring() ? kClosedForRestore : state_.is_handing_over() ? kClosedForHandover : "";
@@ -280,8 +281,10 @@ Result<void> SnapshotAgent::load(const Work& work) {
 Result<void> SnapshotAgent::await_volumes(const Work& work) {
   std::vector<sealed::VolumeSpec> volumes = work.spec.volumes;
   std::erase_if(volumes, [this](const auto& each) {
-    return each.ready.empty() || !(state_.loaded.empty() || state_.loaded.contains(each.name));
+    return state_.is_rolled_back || each.ready.empty() || !(state_.loaded.empty() || state_.loaded.contains(each.name));
   });
+  if (state_.is_rolled_back)
+    volumes = {{.name = "mirror", .container = "mirror", .ready = {"holdfast", "mirror", "ready"}}};
   std::set<std::string> needed;
   if (!launch_.cluster) {
     for (const sealed::VolumeSpec& each : volumes) needed.merge(with_dependencies(work.spec, each.container));
@@ -335,6 +338,12 @@ Result<void> SnapshotAgent::await_health(const Work& work) {
 
 Result<void> SnapshotAgent::finish_restore(const Work& work) {
   HF_CHECK(await_volumes(work));
+  if (state_.is_rolled_back) {
+    VolumeState next = state_;
+    next.is_rolled_back = false;
+    next.phase = Phase::serving;
+    return store(std::move(next));
+  }
   // Destinations open for the health checks, so the restore is logged first.
   if (state_.loaded.empty() && state_.confirmed == 0) {
     const Result<std::uint64_t> logged = setup_.store.log_restored(state_.restored);

@@ -39,6 +39,26 @@ bool has_volumes(const Snapshots& all) {
   return std::ranges::any_of(all, [](const SnapshotInfo& each) { return !volumes_in(each).empty(); });
 }
 
+/// The mirror decides for itself, but only once it runs, and the app would serve erased people until then. Its status
+/// can lag behind its state after a crash, which costs only that wait.
+Result<VolumeState> check_for_rollback(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
+                                       VolumeState state) {
+  if (state.phase != VolumeState::Phase::serving || !spec.has_mirror()) return state;
+  const Descriptor file = setup.data.open_file("mirror", "status.json", O_RDONLY);
+  if (!file) return state;
+  boost::system::error_code torn;
+  const auto status = boost::json::parse(read_file(fmt::format("/proc/self/fd/{}", file.get())).value_or(""), torn);
+  HF_TRY(const std::uint64_t acknowledged, setup.store.last_acknowledged());
+  // The status of 0.7.0 has no number.
+  const bool has_number = torn || !json_member(status, "last_notice").is_null();
+  if (!has_number || json_number(status, "last_notice") >= acknowledged) return state;
+  setup.notify("the volumes may be older than an erasure, so the ports stay closed until the mirror has checked them");
+  state.phase = VolumeState::Phase::checking;
+  state.is_rolled_back = true;
+  HF_CHECK(setup.data.write_state(state));
+  return state;
+}
+
 /// Volumes that are incomplete, or of unknown origin, would be served and then saved as the newest snapshot.
 Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& state, const Snapshots& all,
                                 const VolumeNames& missing, std::uint64_t wanted, std::uint64_t replaced_at) {
@@ -231,6 +251,7 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
     setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
     if (state.phase == Phase::loading) state.loaded.clear();
     state.phase = Phase::starting;
+    state.is_rolled_back = false;
     HF_CHECK(setup.data.write_state(state));
     return state;
   }
@@ -258,7 +279,7 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
     for (const std::string& name : existing) wanted.erase(name);
     HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot, has_data ? replaced_at : 0));
     if (state.phase == Phase::unknown && request.is_declined) state.phase = Phase::starting;
-    return state;
+    return request.is_declined ? state : check_for_rollback(setup, spec, state);
   }
   HF_CHECK(listed);
   if (all.empty() && request.snapshot == 0)

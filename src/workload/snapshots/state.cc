@@ -79,6 +79,7 @@ std::string VolumeState::encode() const {
                           {"applied", encode_release(applied)},
                           {"replaced", encode_release(replaced)},
                           {"saved_before", saved_before},
+                          {"rolled_back", is_rolled_back},
                           {"loaded", boost::json::value_from(loaded)},
                           {"volumes", boost::json::value_from(volumes)},
                           {"finished_jobs", boost::json::value_from(finished_jobs)}});
@@ -99,6 +100,7 @@ Result<VolumeState> VolumeState::parse(const std::string& text) {
   out.confirmed = json_number(stored, "confirmed");
   out.applied = decode_release(json_member(stored, "applied"));
   out.replaced = decode_release(json_member(stored, "replaced"));
+  out.is_rolled_back = json_member(stored, "rolled_back") == true;
   out.saved_before = json_string(stored, "saved_before");
   for (const auto& each : json_object(stored, "loaded")) out.loaded[each.key()] = json_string(each.value());
   for (const auto& each : json_items(stored, "volumes")) out.volumes.insert(json_string(each));

@@ -30,6 +30,7 @@ struct VolumeState {
   std::string saved_before{};                      ///< the next release's hash, once its snapshot has been attempted
   /// The options of `--load` by their volumes, if the data stems from them and not from a snapshot.
   std::map<std::string, std::string> loaded{};
+  bool is_rolled_back = false;  ///< `checking` has begun because the disk is older than an erasure, without a restore.
   bool operator==(const VolumeState&) const = default;
 
   /// Those of `applied`, and the others of `replaced`.

@@ -157,10 +157,12 @@ def test_residue_and_moved_rows_lower_the_outcome(shop):
     shop.sql("""UPDATE users SET friend = NULL; DELETE FROM follows; DELETE FROM "lines";
                 CREATE TABLE mails (id int PRIMARY KEY, body text); CREATE TABLE visits (user_id int, author_id int);
                 INSERT INTO mails VALUES (1, 'To: U1@Example.org'); INSERT INTO visits VALUES (2, 3)""")
+    shop.edit("ignore-tables: [", "ignore-tables: [mails, ")
     shop.start().wait()
-    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in range(1, 5)] == [
-        "residue-found", "residue-found", "partly-checked", "checked"]
-    assert set(shop.wait()["gaps"]) == {f"{shop.schema}.visits.author_id may have their name or id"}
+    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in range(1, 4)] == [
+        "residue-found", "residue-found", "partly-checked"]
+    assert f"{shop.schema}.visits.author_id may have their name or id" in shop.wait()["gaps"]
+    assert outcome_after(shop, "DROP TABLE visits; DELETE FROM users WHERE id = 4") == "checked"
     shop.sql("BEGIN; UPDATE orders SET buyer = 10 WHERE buyer = 5; DELETE FROM users WHERE id = 5; COMMIT; CREATE TABLE notes (user_id int)")
     status = shop.wait(lambda status: "orders" in str(status["erasures"]))
     assert len(shop.read(10)["orders"]) == 1 and f"the new table {shop.schema}.notes seems personal" in str(status["attention"])

@@ -190,7 +190,7 @@ def test_a_history_row_that_the_deletion_writes_keeps_the_erasure_pending(shop):
     shop.edit(ERASE, "by hand")
     shop.start().wait()
     shop.erase(1)
-    shop.wait(lambda status: "waiting for the app" in details(status))
+    shop.wait(lambda status: "by hand" in details(status))
     shop.sql("DELETE FROM users WHERE id = 1")
     # Without --wait, the mirror does not poll.
     shop.server.wait_for(lambda: json.loads((shop.state / "status.json").read_text())["incomplete_erasures"])

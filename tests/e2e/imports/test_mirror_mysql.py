@@ -10,7 +10,7 @@ import pytest
 from engine_shops import MysqlShop
 from holdfast import BINARY, HANG_SECONDS, Holdfast, run
 from mariadb import BINARY_LOG, MISSING, MYSQL, MariaDB
-from mirroring import app_endpoint, with_shop
+from mirroring import with_shop
 from postgres import PASSWORD
 from test_mirror_outcomes import outcome_after
 from test_mirror_restore import await_acknowledgements
@@ -38,6 +38,12 @@ def refusal(shop):
 
 def session_of(shop, condition):
     return shop.sql(f"SELECT id FROM information_schema.processlist WHERE user = '{shop.user}' AND {condition} ORDER BY 1 DESC LIMIT 1")
+
+
+def without_rollback(shop, storage):
+    shop.sql(f"""CREATE TABLE copy ENGINE = {storage} SELECT * FROM orders; DROP TABLE orders; ALTER TABLE copy ADD PRIMARY KEY (id), RENAME orders;
+                 ALTER TABLE users ENGINE = {storage}; ALTER TABLE follows ENGINE = {storage}; GRANT TRIGGER ON {shop.database}.* TO {shop.user}""")
+    shop.edit("          - DELETE FROM users", "          - DELETE FROM orders WHERE buyer = $1\n          - DELETE FROM users")
 
 
 def map_staff(shop, *statements):
@@ -78,30 +84,42 @@ def test_a_collation_merges_no_two_people(shop, condition):
 
 
 @pytest.mark.parametrize("storage", ["MyISAM"] if MYSQL else ["MyISAM", "Aria"])
-def test_no_sql_runs_beside_a_table_that_ignores_a_rollback(shop, storage):
-    def erase(request):
-        shop.sql(f"DELETE FROM follows; DELETE FROM \"lines\" WHERE order_id = 1; DELETE FROM users WHERE id = {request.body['id']}")
-        return 204
-
-    shop.sql(f"ALTER TABLE follows ENGINE = {storage}")
-    previewed = run("mirror", "preview", 1, shop.mapping, check=False)
-    for message in (refusal(shop), previewed.stderr):
-        assert f"{storage} ignores ROLLBACK" in message and "ALTER TABLE `follows` ENGINE = InnoDB;" in message
-    assert shop.sql("SELECT count(*) FROM follows") == "2"
-    with app_endpoint(erase) as url:
-        shop.mapping.write_text(re.sub(r"erase:\n.*?\n  orders", f"erase: {{url: '{url}/{{id}}'}}\n  orders", shop.mapping.read_text(), flags=re.S))
-        shop.start().wait()
-        shop.erase(1)
-        await_acknowledgements(shop)
-    assert shop.users()[0] == 2 and shop.read(2)["follows"] == []
-
-
-def test_a_table_that_becomes_myisam_stops_the_next_erasure(shop):
+def test_sql_erases_in_tables_that_ignore_a_rollback_and_a_preview_changes_nothing(shop, storage):
+    without_rollback(shop, storage)
+    previewed = run("mirror", "preview", 1, shop.mapping).stdout
+    assert "deleted  1 row of this person; key 1" in previewed and shop.users()[0] == 1 and shop.sql("SELECT count(*) FROM follows") == "2"
     shop.start().wait()
-    shop.sql("CREATE TABLE cache (id int) ENGINE = MyISAM")
     shop.erase(1)
+    await_acknowledgements(shop)
+    assert shop.users() == list(range(2, 11)) and shop.sql('SELECT min(buyer), (SELECT min(order_id) FROM "lines") FROM orders') == "2|2"
+
+
+def test_sql_that_would_remove_somebody_else_without_a_rollback_does_not_begin(shop):
+    without_rollback(shop, "MyISAM")
+    shop.edit("DELETE FROM users WHERE id = $1", "DELETE FROM users WHERE id = $1 OR friend = $1")
+    shop.start().wait()
+    shop.erase(1)
+    shop.wait(lambda status: "would also remove 1 other person" in str(status["erasures"]))
+    assert shop.users() == list(range(1, 11)) and shop.sql("SELECT count(*) FROM follows") == "2"
+
+
+def test_only_a_trigger_that_writes_such_a_table_stops_an_erasure(shop):
+    shop.sql(f"CREATE TABLE cache (id int) ENGINE = MEMORY; GRANT TRIGGER ON {shop.database}.* TO {shop.user}")
+    shop.start().wait()
+    shop.erase(1)
+    await_acknowledgements(shop)
+    shop.sql("CREATE TRIGGER forget AFTER DELETE ON users FOR EACH ROW DELETE FROM cache")
+    shop.erase(2)
     shop.wait(lambda status: "ignores ROLLBACK" in str(status["erasures"]) and "ignores ROLLBACK" in str(status["attention"]))
-    assert shop.users()[0] == 1
+    assert shop.users()[0] == 2
+
+
+def test_text_that_is_not_unicode_is_read_as_the_mapping_says(shop):
+    shop.sql("ALTER TABLE users MODIFY about text CHARACTER SET latin1; UPDATE users SET about = CAST('Zoë' AS BINARY)")
+    assert "about is not Unicode" in str(shop.start().wait()["warnings"])
+    shop.kill()
+    shop.edit("    people:", "    fields: {about: CONVERT(CAST(t.about AS BINARY) USING utf8mb4)}\n    people:")
+    assert "not Unicode" not in str(shop.start().settle()["warnings"]) and shop.read(1)["users"]["about"] == "Zoë"
 
 
 def test_an_account_that_is_being_restored_keeps_its_rows(shop):

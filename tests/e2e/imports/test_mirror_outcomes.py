@@ -38,6 +38,11 @@ def outcome_after(shop, script):
     return next(word for word, count in after.items() if count > before.get(word, 0))
 
 
+def searched_gaps(shop):
+    """How many erasures each gap has lowered, apart from undeclared tables, which lower all."""
+    return {gap: count for gap, count in shop.wait()["gaps"].items() if "ignore-tables" not in gap}
+
+
 def test_names_and_unmapped_ids_are_searched_for(shop):
     shop.sql("""CREATE TABLE pages (title text, cached bytea); CREATE TABLE visits (vi_user int, vi_author int, quota_user int);
                 INSERT INTO pages VALUES ('User:Member_1', 'seen by member.2'), ('A rose garden', ''); INSERT INTO visits VALUES (6, 7, 8);
@@ -46,9 +51,9 @@ def test_names_and_unmapped_ids_are_searched_for(shop):
     shop.start().wait()
     shop.sql("UPDATE users SET about = 'Renamed 1' WHERE id = 1")
     assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in range(1, 9)] == [
-        "residue-found", "residue-found", "partly-checked", "partly-checked", "checked", "residue-found", "partly-checked", "checked"]
-    assert set(shop.wait()["gaps"]) == {"public.pages.title may have their name or id", "public.visits.vi_author may have their name or id",
-                                        "a user name was too short or too common to search for"}
+        "residue-found", "residue-found", *["partly-checked"] * 3, "residue-found", "partly-checked", "partly-checked"]
+    assert searched_gaps(shop) == {"public.pages.title may have their name or id": 1, "public.visits.vi_author may have their name or id": 1,
+                                   "a user name was too short or too common to search for": 1}
     assert shop.sql("SELECT (SELECT count(*) FROM pages), (SELECT count(*) FROM visits)") == "2|1"
     shop.kill()
     assert b"Member" not in b"".join(path.read_bytes() for path in [*shop.state.iterdir(), shop.log])
@@ -70,8 +75,8 @@ def test_the_id_of_a_persons_persona_is_searched_for(shop):
                 CREATE TABLE entries (en_author int); INSERT INTO entries VALUES (101)""")
     shop.edit("table: orders", "table: personas"), shop.edit("USING orders", "USING personas")
     shop.start().wait()
-    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["partly-checked", "checked"]
-    assert set(shop.wait()["gaps"]) == {"public.entries.en_author may have their name or id"}
+    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["partly-checked"] * 2
+    assert searched_gaps(shop) == {"public.entries.en_author may have their name or id": 1}
 
 
 def test_unmapped_text_under_a_deleted_row_lowers_the_outcome(shop):
@@ -79,10 +84,10 @@ def test_unmapped_text_under_a_deleted_row_lowers_the_outcome(shop):
                 CREATE TABLE sales_orders (id int PRIMARY KEY); INSERT INTO sales_orders VALUES (50);
                 INSERT INTO order_notes VALUES (50, 'Ten crates')""")
     shop.start().wait()
-    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["checked", "partly-checked"]
-    assert set(shop.wait()["gaps"]) == {"public.order_notes.on_order names deleted rows, which may have been theirs"}
+    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["partly-checked"] * 2
+    assert searched_gaps(shop) == {"public.order_notes.on_order names deleted rows, which may have been theirs": 1}
     shop.kill()
-    shop.edit("collections:", "ignore-tables: [order_notes]\ncollections:")
+    shop.edit("collections:", "ignore-tables: [order_notes, sales_orders]\ncollections:")
     assert outcome_after(shop.start(), "DELETE FROM users WHERE id = 3") == "checked"
 
 
@@ -91,6 +96,7 @@ def test_a_uuid_is_found_as_a_primary_key_and_as_text(shop):
                 CREATE TABLE audit (entity_id varchar(36)); INSERT INTO settings VALUES (md5('1')::uuid, 'dark');
                 INSERT INTO audit VALUES (md5('2')::uuid)""")
     shop.edit("subject: t.id", "subject: t.uid\n    fields: {friend: NULL::text}")
+    shop.edit("collections:", "ignore-tables: [settings, audit]\ncollections:")
     shop.sql("DELETE FROM orders")
     shop.start().wait()
     assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2, 3)] == ["partly-checked", "residue-found", "checked"]

@@ -20,8 +20,11 @@ def engine(request):
         yield one
 
 
-def drafted_mirror(engine, database, folder, owners=()):
+def drafted_mirror(engine, database, folder, owners=(), unrelated=()):
     draft_with_owners(engine.url(database), folder, owners, "--app", "app-us")
+    if unrelated:
+        with open(folder / "mirror.yaml", "a") as mapping:
+            mapping.write(f"ignore-tables: [{', '.join(unrelated)}]\n")
     return engines.running_mirror(engine, database, folder)
 
 
@@ -209,8 +212,9 @@ def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(engin
     schema = SchemaWithoutKeys(seed)
     (tmp_path / "schema.sql").write_text(schema.sql(is_mysql(engine)))
     database, present = engine.create(schema.sql(is_mysql(engine))), set(schema.rows)
-    with drafted_mirror(engine, database, tmp_path, schema.owner_options(0.4, with_targets=True)) as mirror:
-        mirror.wait()
+    unrelated = [table.name for table in schema.tables if not any(row.people() for row in table.rows)]
+    with drafted_mirror(engine, database, tmp_path, schema.owner_options(0.4, with_targets=True), unrelated) as mirror:
+        undeclared = mirror.wait()["undeclared"]
         exports = read_exports(mirror.server.client("app-us"), schema)
         for person in schema.random.sample(schema.people.rows, 3):
             own = [row for row in schema.rows if row in present and person in row.people() and row is not person]
@@ -222,9 +226,10 @@ def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(engin
             outcomes = outcomes_of_deletion(engine, database, mirror, schema.delete_sql(gone - left))
             markers = {row for row in left if row in exports[person] or schema.shows_owner(row, exports[person])}
             print(f"seed {seed}: {person} gets {outcomes or 'no outcome'}; {len(left)} rows stay, {len(markers)} of them with a marker")
-            assert not (markers and "checked" in outcomes), f"see {tmp_path}"
+            assert not ((markers or undeclared) and "checked" in outcomes), f"see {tmp_path}"
             # A wrong mapping can give the person other people's rows, which keep the erasure pending.
             gone |= exports[person]
             engine.sql(schema.delete_sql(gone), database)
             present -= gone
-        assert outcomes_of_deletion(engine, database, mirror, schema.delete_sql(present)) == {"checked"}, f"see {tmp_path}"
+        last = outcomes_of_deletion(engine, database, mirror, schema.delete_sql(present))
+        assert last == {"partly-checked" if undeclared else "checked"}, f"see {tmp_path}"

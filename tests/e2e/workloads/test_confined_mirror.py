@@ -3,6 +3,8 @@ import contextlib
 import json
 import re
 import shlex
+import shutil
+import subprocess
 import sys
 
 import pytest
@@ -48,13 +50,13 @@ def edit(path, old, new):
     path.write_text(path.read_text().replace(old, new))
 
 
-def draft(trustee):
+def draft(trustee, options=("--erase", "users.avatar=unrelated")):
     agreement = trustee.folder / "agreement.yaml"
     agreement.write_text(trustee.agreement(2))
     put(trustee.folder, {"workload.yaml": json.dumps({"workload": "site", "version": 1, "mirror": "mirror.yaml", **APP})})
     with Postgres() as postgres:
         postgres.sql(TABLES)
-        run("agreement", "new", postgres.url("postgres"), "--into", agreement, "--timezone", "Europe/Berlin")
+        run("agreement", "new", postgres.url("postgres"), "--into", agreement, "--timezone", "Europe/Berlin", *options)
     trustee.adopt(2, edit=lambda _: agreement.read_text())
     return trustee.folder / "mirror.yaml"
 
@@ -99,7 +101,7 @@ def test_only_the_mapping_is_signed(trustee):
 
 @pytest.mark.full
 def test_a_drafted_mirror_needs_no_sql_and_survives_a_restore_and_its_removal(trustee):
-    mapping = draft(trustee)
+    mapping = draft(trustee, ())
     edit(mapping, "# stores:\n#   uploads: {folder: /path/to/uploads}", "stores:\n  uploads: {folder: /www}")
     edit(mapping, "# files:\n    #", "files:\n    ")
     with mounted(trustee.folder / "state-one", "btrfs", "2G"), contextlib.ExitStack() as cleanup:
@@ -128,6 +130,44 @@ def test_a_drafted_mirror_needs_no_sql_and_survives_a_restore_and_its_removal(tr
     trustee.release(**APP)
     wait_until(lambda: two.logged().count("ready to accept connections") > starts, two.logged)
     assert sql(two, "SHOW max_slot_wal_keep_size") == ["10GB"]
+    Site.assert_good(trustee)
+
+
+@pytest.mark.full
+def test_clean_up_runs_in_a_container_of_the_app_and_an_unmapped_volume_lowers_the_outcome(trustee):
+    step = json.dumps({"program": ["sh", "-c", 'id -un >"/www/gone-$1"', "sh", "{id}"], "container": "web"})
+    edit(draft(trustee), "      erase:\n", f"      clean-up: [{step}]\n      erase:\n")
+    with contextlib.ExitStack() as cleanup:
+        one = start(trustee)
+        cleanup.callback(one.stop)
+        one.says("[mirror.mapping]")
+        sql(one, TABLES)
+        one.says("following postgres://")
+        assert "ignore-volumes: [uploads]" in execute(one, "mirror", "holdfast", "mirror", "status", "--wait")
+        trustee.client("oracle").call("DELETE", "/v1/subjects/2")
+        wait_until(lambda: "partly-checked" in execute(one, "mirror", "holdfast", "mirror", "status", "--json", check=False), one.logged)
+        assert (one.volumes / "uploads/gone-2").read_text() == "app\n"
+
+
+@pytest.mark.full
+def test_a_rolled_back_disk_keeps_the_ports_closed_until_the_erasure_has_run_again(trustee):
+    def restarted():
+        return Machine(trustee, "one", ("--secrets", trustee.folder / "secrets")).says("starting site")
+
+    draft(trustee)
+    one, earlier = start(trustee).says("[mirror.mapping]"), trustee.folder / "earlier"
+    sql(one, TABLES)
+    execute(one.says("following postgres://"), "mirror", "holdfast", "mirror", "status", "--wait")
+    assert one.stop() == 0
+    subprocess.run(["cp", "-a", one.volumes, earlier], check=True)
+    one = restarted()
+    trustee.client("oracle").call("DELETE", "/v1/subjects/2")
+    wait_until(lambda: not trustee.client("oracle").call("GET", "/v1/status").json().get("notices"), one.logged)
+    assert "may be older" not in one.printed() and one.stop() == 0
+    shutil.rmtree(one.volumes)
+    earlier.rename(one.volumes)
+    one = restarted().says("the volumes may be older than an erasure").says("port 'web' is open again")
+    assert sql(one, "SELECT id FROM users ORDER BY 1") == ["1", "3", "4"] and "port 'web' is closed" in one.printed()
     Site.assert_good(trustee)
 
 

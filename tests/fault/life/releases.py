@@ -128,7 +128,8 @@ def migration(code):
 def mapping(setup):
     stores = {"disk": {"folder": "/uploads"}, "inbox": {"folder": "/inbox"}}
     source, as_text = ("mysql://db/app", "CAST(t.id AS CHAR)") if mariadb_cluster.IS_CHOSEN else ("postgres://db/postgres", "t.id::text")
-    return {"mirror": 1, "source": source, "stores": stores, "collections": {
+    unrelated = {"ignore-tables": ["counter", "migrations"], "ignore-volumes": ["database", "numbers"]}
+    return {"mirror": 1, "source": source, "stores": stores, **unrelated, "collections": {
         "users": {"table": "users", "subject": "t.id", "people": {"erase": HOOKS[setup.hook], "staff": STAFF},
                   "files": {"folder": {"store": "disk", "prefix": as_text}}},
         "posts": {"table": "posts", "subject": "t.author", "key": "t.id"},

@@ -7,4 +7,4 @@ if [ ! -d $PGDATA ]; then
   psql --host /var/lib/site -c 'CREATE DATABASE shop' -c '\connect shop' -c 'CREATE TABLE users (id serial PRIMARY KEY, name text)'
   pg_ctl stop
 fi
-exec postgres -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c jit=off -c wal_level=logical
+exec postgres -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c jit=off -c wal_level=logical -c max_slot_wal_keep_size=1GB

@@ -13,6 +13,7 @@ interface Recipient {
   finished: boolean;
   due?: string;
   overdue?: boolean;
+  by_hand?: boolean;
   outcome?: Outcome;
 }
 /** The response of `GET /v1/erasures/{token}`. */
@@ -24,10 +25,11 @@ interface Progress {
   id_refused_until?: string;
 }
 
-function RecipientRow({ party, app, finished, due, overdue, outcome }: Recipient): VNode {
+function RecipientRow({ party, app, finished, due, overdue, by_hand, outcome }: Recipient): VNode {
   const { t: all, day } = useWords();
   const t = all.erasures.receipt;
-  const state = finished ? t.confirmed : t.waiting;
+  const waiting = by_hand ? t.byHand : t.waiting;
+  const state = finished ? t.confirmed : waiting;
   return (
     <li>
       <b>{app ? t.app(plain(party)) : plain(party)}</b>

@@ -1,4 +1,4 @@
-// holdfast mirror run|status|confirm|preview|compare|save|ready|remove
+// holdfast mirror run|status|confirm|preview|retry|compare|save|ready|remove
 #include "mirror/mirror.h"
 
 #include <fmt/format.h>
@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 #include <csignal>
 #include <filesystem>
+#include <sstream>
 
 #include "base/plain.h"
 #include "cli/commands/custody/moved.h"
@@ -31,7 +32,7 @@ constexpr std::size_t kDifferencesKept = 1000;
 struct MirrorOptions {
   std::string mapping = "mirror.yaml", state, pause, subject;
   std::int64_t count = 0, save_seconds = 300, ready_seconds = 5;
-  bool waits = false, repairs = false, searches = false, lists_paths = false;
+  bool waits = false, repairs = false, searches = false, lists_paths = false, lists_erasures = false;
   mirror::RunOptions run;
   ClientOptions client;
 
@@ -67,7 +68,11 @@ Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
   if (options.mapping.find("://") != std::string::npos)
     return fail(Code::invalid, "mirror.mapping", "",
                 "expected a mapping file; 'holdfast agreement new postgres://…' writes one");
-  return mirror::read_mapping(options.mapping);
+  HF_TRY(mirror::Mapping mapping, mirror::read_mapping(options.mapping));
+  const char* const volumes = std::getenv(protocol::kUnmappedVolumesVariable);
+  std::istringstream names(volumes ? volumes : "");
+  for (std::string name; std::getline(names, name, ',');) mapping.unmapped_volumes.push_back(name);
+  return mapping;
 }
 
 Result<int> run_mirror(const MirrorOptions& options) {
@@ -104,6 +109,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
 }
 
 Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
+  if (options.lists_erasures) return ask_about_erasures(options.client, "list", "", as_json);
   if (options.names_only_server() && !options.waits && !options.lists_paths && !mirror::read_status(options.folder()))
     return show_reported_pauses(options.client, as_json);
   HF_TRY(auto status, options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
@@ -149,6 +155,9 @@ Result<int> check_mirror_ready(const MirrorOptions& options, bool as_json) {
 }
 
 Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
+  if (options.names_only_server() && !options.searches && options.mapping == MirrorOptions().mapping &&
+      !require_input(options.mapping))
+    return ask_about_erasures(options.client, "preview", options.subject, as_json);
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
   agreement::PlanPtr plan;
   if (options.searches || !(options.client.as + options.client.cert).empty()) {
@@ -261,9 +270,11 @@ void add_mirror(CLI::App& program, Session& session) {
         add_command(*group, session, name, what,
                     fmt::format("  holdfast mirror {0} {1}\n  holdfast mirror {0} {2}", name, first, second),
                     [&session, options, action] { return action(*options, session.json); });
-    if (name == "preview") command->add_option("ID", options->subject, "The person's subject id")->required();
-    if (name != "confirm") command->add_option("MAPPING", options->mapping, "Mapping file")->capture_default_str();
-    if (name != "remove" && name != "preview")
+    const bool names_person = name == "preview" || name == "retry";
+    if (names_person) command->add_option("ID", options->subject, "The person's subject id")->required();
+    if (name != "confirm" && name != "retry")
+      command->add_option("MAPPING", options->mapping, "Mapping file")->capture_default_str();
+    if (name != "remove" && !names_person)
       command->add_option("--state", options->state,
                           "Folder of the mirror's state (default: mirror.state for mirror.yaml)");
     return command;
@@ -277,7 +288,15 @@ void add_mirror(CLI::App& program, Session& session) {
   status->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");
   status->add_flag("--paths", options->lists_paths,
                    "List erased people's remaining files; needs the mirror's certificate");
+  status->add_flag("--erasures", options->lists_erasures,
+                   "As the trustee, list the waiting erasures through the server");
   add_client_options(*status, options->client);
+  add_client_options(
+      *add("retry", "As the trustee, have a waiting erasure tried again now", "42 --as trustee", "42 --json",
+           [](const MirrorOptions& given, bool as_json) {
+             return ask_about_erasures(given.client, "retry", given.subject, as_json);
+           }),
+      options->client);
   CLI::App* confirm = add("confirm", "Let a paused erasure or removal go ahead", "deletions 250 --as trustee",
                           "missing-rows 12 --state /var/lib/holdfast-mirror", confirm_mirror);
   confirm->add_option("PAUSE", options->pause, "Name of the pause, as 'status' prints it")->required();

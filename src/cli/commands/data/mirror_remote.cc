@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "cli/commands/data/mirror_status.h"
 #include "mirror/status.h"
+#include "protocol/message.h"
 
 namespace holdfast::cli {
 namespace {
@@ -18,6 +19,26 @@ Result<boost::json::object> fetch_mirror_report(Client& client) {
   boost::system::error_code wrong;
   const boost::json::value status = boost::json::parse(response.body, wrong);
   return json_object(status, "mirror");
+}
+
+/// A mirror reports seldom while no erasure waits, so it is not asked then.
+Result<protocol::ErasureAnswer> fetch_answer(Client& client, const std::string& action, const std::string& subject) {
+  using namespace std::chrono_literals;
+  const std::string body = boost::json::serialize(boost::json::object{{"erasures", action}, {"subject", subject}});
+  HF_TRY(const auto response,
+         client.call("POST", "/v1/mirror/confirmations", body, {{"Content-Type", "application/json"}}));
+  HF_TRY(const auto logged, protocol::decode<protocol::Logged>(response.body));
+  const auto deadline = std::chrono::steady_clock::now() + (action == "preview" ? 330s : 45s);
+  for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(100ms)) {
+    HF_TRY(const boost::json::object report, fetch_mirror_report(client));
+    const boost::json::object& answer = json_object(report, "answer");
+    if (json_count(answer, "entry") == logged.receipt)
+      return protocol::decode<protocol::ErasureAnswer>(boost::json::serialize(answer));
+    if (!report.empty() && json_count(json_object(report, "health"), "pending_erasures") == 0)
+      return protocol::ErasureAnswer{logged.receipt};
+  }
+  return fail(Code::unavailable, "mirror.stopped", "",
+              "the mirror has not answered, so it is stopped or busy; check 'holdfast mirror status'");
 }
 
 /// A sentence for each fault. The operator's report has only the first two kinds.
@@ -86,7 +107,7 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
     print_line("At the mirror's last report, its mapping fitted the schema. The trustee sees more.");
   }
   if (const std::uint64_t pending = json_count(json_object(report, "health"), "pending_erasures"))
-    print_line(counted(pending, "erasure has", "erasures have") + " yet to finish in the app.");
+    print_line(counted(pending, "erasure has", "erasures have") + " yet to finish in the app. --erasures lists them.");
   print_administrators(json_object(report, "staff"));
   for (const std::string& fault : faults) print_line("ATTENTION: " + fault);
   for (const auto& pause : pauses) {
@@ -96,6 +117,25 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
   }
   if (!pauses.empty()) print_line("\nAn erasure also runs the mapping's 'clean-up', and removes the person's files.");
   return code;
+}
+
+Result<int> ask_about_erasures(const ClientOptions& options, const std::string& action, const std::string& subject,
+                               bool as_json) {
+  HF_TRY(Client client, Client::create(options));
+  HF_TRY(const protocol::ErasureAnswer answer, fetch_answer(client, action, subject));
+  if (answer.erasures.empty() && !subject.empty())
+    return fail(Code::not_found, "mirror.preview.unknown", "",
+                "no erasure waits for this id; 'holdfast mirror status --erasures' lists them");
+  if (as_json) return print_json(boost::json::value_from(answer)), exit_ok;
+  if (answer.erasures.empty()) print_line("No erasure waits in the app.");
+  for (const protocol::WaitingErasure& each : answer.erasures) {
+    print_line(to_plain(fmt::format("{}, due {:.10}: {}", each.subject, each.due, each.detail)));
+    for (const auto& [what, count] : each.effects) print_line(to_plain(fmt::format("  {}: {}", what, count)));
+    for (const auto& [where, count] : each.remaining)
+      print_line(to_plain(fmt::format("  {}: {} {}", where, count, action == "preview" ? "would stay" : "left")));
+  }
+  if (action == "retry") print_line("The mirror tries again now. A pause still needs its confirmation.");
+  return exit_ok;
 }
 
 Result<void> confirm_through_server(const ClientOptions& options, const std::string& pause, std::int64_t count) {

@@ -14,4 +14,10 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json);
 /// Returns once the mirror has applied the confirmation. Errors: the server's; unavailable "mirror.stopped".
 Result<void> confirm_through_server(const ClientOptions& options, const std::string& pause, std::int64_t count);
 
+/// Has the mirror list its waiting erasures, or preview or retry that of `subject`. `action` is a word of
+/// protocol::ErasureQuestion. The server logs it. Errors: not_found "mirror.preview.unknown"; unavailable
+/// "mirror.stopped".
+Result<int> ask_about_erasures(const ClientOptions& options, const std::string& action, const std::string& subject,
+                               bool as_json);
+
 }  // namespace holdfast::cli

@@ -127,6 +127,8 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
   }
   for (const auto& problem : json_items(status, "problems")) print_line("\nERROR: " + plain_item(problem));
   for (const auto& text : json_items(status, "attention")) print_line("\nATTENTION: " + plain_item(text));
+  for (const auto& text : json_items(status, "undeclared"))
+    print_line("\nErasures are only partly checked, because " + plain_item(text));
   for (const auto& warning : json_items(status, "warnings")) print_line("\nwarning: " + plain_item(warning));
 }
 
