@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "agreement/taxonomy.h"
+#include "base/ascii.h"
 #include "base/near.h"
 #include "importer/table/column_names.h"
 
@@ -88,6 +90,48 @@ Result<void> mark_owner(Source& source, const std::string& given) {
   return {};
 }
 
+Result<void> set_fate(Source& source, const std::string& given) {
+  constexpr std::array<std::string_view, 5> kWords{"", "delete", "detach", "keep", "unrelated"};
+  const std::size_t equals = given.rfind('=');
+  const auto* const word = std::ranges::find(kWords.begin() + 1, kWords.end(), given.substr(equals + 1));
+  if (equals == std::string::npos || word == kWords.end())
+    return fail(Code::invalid, "cli.draft.answer", "--erase " + given,
+                "expected TABLE=delete, detach, keep or unrelated");
+  const auto fate = static_cast<Fate>(word - kWords.begin());
+  HF_TRY(const Named named, find_named(source, given.substr(0, equals),
+                                       fate == Fate::unrelated ? Wanted::either : Wanted::table, "--erase"));
+  if (named.column) {
+    named.table->columns[*named.column].is_unrelated = true;
+    return {};
+  }
+  named.table->fate = fate;
+  if (fate == Fate::unrelated) named.table->unusable = "it is declared unrelated";
+  return {};
+}
+
+std::string ambiguous_charset(const SourceColumn& column) {
+  const std::string name = column.collation.substr(0, column.collation.find('_'));
+  const bool is_plain = name.starts_with("utf") || is_listed(name, "ucs2 ascii binary");
+  return is_plain || column.sql_type != "text" || column.bytes != SourceColumn::Bytes::plain ? "" : name;
+}
+
+Result<void> set_encoding(Source& source, const std::string& given) {
+  const bool is_utf8 = is_listed(ascii_lower(given), "utf-8 utf8 utf8mb4");
+  for (SourceTable& table : source.tables) {
+    for (SourceColumn& column : table.columns) {
+      const std::string own = ambiguous_charset(column);
+      if (own.empty()) continue;
+      if (!is_utf8 && ascii_lower(given) != "declared" && ascii_lower(given) != own) {
+        return fail(Code::invalid, "cli.draft.answer", "--encoding " + given,
+                    fmt::format("expected utf-8, or {} as {}.{} declares, or 'declared' for each column's own", own,
+                                table.label, column.name));
+      }
+      column.bytes = is_utf8 ? SourceColumn::Bytes::as_utf8 : SourceColumn::Bytes::as_declared;
+    }
+  }
+  return {};
+}
+
 Result<void> set_category(Source& source, const std::string& given) {
   const std::size_t equals = given.rfind('=');
   const std::string category = equals == std::string::npos ? "" : given.substr(equals + 1);
@@ -104,7 +148,19 @@ Result<void> set_category(Source& source, const std::string& given) {
 
 }  // namespace
 
+std::vector<std::string> ambiguous_texts(const Source& source) {
+  std::vector<std::string> out;
+  for (const SourceTable& table : source.tables) {
+    for (std::size_t at = 0; at < table.columns.size() && table.unusable.empty(); ++at) {
+      if (!ambiguous_charset(table.columns[at]).empty()) out.push_back(table.label_of(at));
+    }
+  }
+  return out;
+}
+
 Result<void> apply_corrections(Source& source, const Corrections& corrections) {
+  for (const std::string& given : corrections.fates) HF_CHECK(set_fate(source, given));
+  if (!corrections.encoding.empty()) HF_CHECK(set_encoding(source, corrections.encoding));
   for (const std::string& given : corrections.people) HF_CHECK(mark_people(source, given));
   for (const std::string& given : corrections.categories) HF_CHECK(set_category(source, given));
   for (const std::string& given : corrections.owners) HF_CHECK(mark_owner(source, given));

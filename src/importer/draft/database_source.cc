@@ -18,6 +18,7 @@
 #include "importer/draft/key_values.h"
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/people.h"
 #include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
@@ -307,7 +308,8 @@ Result<void> sample_tables(sql::Connection& connection, Source& source,
     HF_CHECK(sample_keys(connection, table));
     HF_CHECK(find_revisions(connection, table));
     HF_CHECK(read_lowest_ids(connection, table, std::min(kSortedIdsMax, kNumbersMax / source.tables.size())));
-    if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none) continue;
+    if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none && !describes_persons(table))
+      continue;
     HF_CHECK(read_person_ids(connection, table));
     HF_CHECK(mark_lookup_columns(connection, table));
     HF_CHECK(read_role_values(connection, table));

@@ -292,7 +292,8 @@ std::string write_collections(const Source& source, const Proposal& proposal, co
     for (const Remark& doubt : proposal.doubts) {
       if (doubt.where == table.label) out += fmt::format("  {}\n", comment("CHECK: " + doubt.what));
     }
-    out += fmt::format("  {}:\n    from: [{}]\n    keep: {}\n", collection.name, answers.depositor, answers.keep);
+    out += fmt::format("  {}:\n    from: [{}]\n    keep: {}{}\n", collection.name, answers.depositor, answers.keep,
+                       answers.keep == "100y" ? "  # The mirror removes a record when its row goes." : "");
     if (const auto& key = collection.key) {
       out += fmt::format("    key: {{name: {}, category: {}}}  {}\n", key->name, key->category.name,
                          comment(reason_of_key(table, *key)));

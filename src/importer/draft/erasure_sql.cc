@@ -9,6 +9,7 @@
 
 #include "importer/draft/deletion_order.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/nouns.h"
 #include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
@@ -44,6 +45,8 @@ class ErasurePlanner {
 
   std::vector<ErasureStep> plan() {
     add_statement({people_, {}, true}, "");
+    // A cascade would delete what the user has decided to keep.
+    for (ErasureStep& step : steps_) step.needs_confirmation = step.needs_confirmation || blocks_;
     return std::move(steps_);
   }
 
@@ -154,7 +157,10 @@ class ErasurePlanner {
     const bool is_owner_key = owner && !owner->path.empty() && owner->path.front() == key;
     const bool is_part = is_owner_key && !repeats && goes_with_parent(*owner);
     rows.are_own = is_part && is_parent_own;
-    if (key.on_delete == OnDelete::detach) {
+    const Fate fate = source_.tables[rows.table].fate;
+    if (is_owner_key && !repeats && (fate == Fate::keep || fate == Fate::detach)) {
+      if (is_parent_own) leave(rows, batch);
+    } else if (key.on_delete == OnDelete::detach && !(is_part && fate == Fate::remove)) {
       if (is_owner_key && is_parent_own) note_detached(rows, *owner);
     } else if (rows.are_own || (is_part && !batch.question.empty())) {
       is_confirmed(rows) ? remove(rows, batch) : add_statement(rows, guess_question(rows));
@@ -166,6 +172,29 @@ class ErasurePlanner {
     } else if (key.declared || is_owner_key || names_person(rows)) {
       release(rows, is_owner_key, repeats, batch);
     }
+  }
+
+  /// Handles the person's rows that the user has decided to keep or detach.
+  void leave(const Rows& rows, const Batch& batch) {
+    const SourceTable& table = source_.tables[rows.table];
+    const ForeignKey& key = rows.path.front();
+    const SourceColumn& column = table.columns[key.columns.back()];
+    const bool may_be_zero = !key.declared && column.sql_type == "integer";
+    if (key.on_delete == OnDelete::detach || (table.fate == Fate::keep && !key.declared)) return;
+    if (table.fate == Fate::keep || (column.required && !may_be_zero)) {
+      // The schema would delete the rows, or refuse the erasure.
+      steps_.push_back({fmt::format("{} cannot outlast its row. Change the schema, or anonymise the person in place of "
+                                    "the deletion.",
+                                    link_name(rows)),
+                        ""});
+      blocks_ = true;
+      return;
+    }
+    const auto [from, where] = person_rows(source_, proposal_, rows.table, rows.path);
+    steps_.push_back({batch.question,
+                      fmt::format("UPDATE {} SET {}{} = {} WHERE {}", from, table.is_mysql() ? "t." : "",
+                                  sql_identifier(table.engine, column.name), column.required ? "0" : "NULL", where),
+                      !batch.question.empty()});
   }
 
   /// The mirror removes no file that a remaining row names, so the reviewer can have such rows deleted.
@@ -253,8 +282,10 @@ class ErasurePlanner {
   }
 
   bool goes_with_parent(const Owned& rows) const {
-    return !rows.may_be_shared && rows.path.front().on_delete != OnDelete::detach &&
-           !cascades_to_people({rows.table, rows.path});
+    const Fate fate = source_.tables[rows.table].fate;
+    const bool is_plain =
+        fate == Fate::undecided && !rows.may_be_shared && rows.path.front().on_delete != OnDelete::detach;
+    return (is_plain || fate == Fate::remove) && !cascades_to_people({rows.table, rows.path});
   }
 
   bool cascades_to_people(const Rows& rows) const {
@@ -278,6 +309,9 @@ class ErasurePlanner {
 
   bool is_confirmed(const Rows& rows) const {
     const std::optional<std::size_t>& given = source_.tables[rows.table].owner_column;
+    const Owned* const owner = owner_of(rows.table);
+    if (source_.tables[rows.table].fate == Fate::remove && owner && owner->path.front() == rows.path.front())
+      return true;
     return rows.path.front().declared || (given && rows.path.front().columns == Columns{*given} &&
                                           source_.tables[rows.table].columns[*given].candidates.empty());
   }
@@ -321,9 +355,25 @@ class ErasurePlanner {
   std::map<std::pair<std::size_t, bool>, unsigned> visits_;
   std::vector<ErasureStep> steps_;
   unsigned variables_ = 0;
+  bool blocks_ = false;
 };
 
 }  // namespace
+
+bool awaits_decision(const SourceTable& table) {
+  return table.fate == Fate::undecided && is_listed_noun(table_noun(table.name), "invoice rechnung facture factura");
+}
+
+std::vector<const Owned*> open_tables(const Source& source, const Proposal& proposal) {
+  std::vector<const Owned*> out;
+  for (const Owned& each : proposal.owned) {
+    const SourceTable& table = source.tables[each.table];
+    if (each.path.empty() || each.is_pointed_at || table.fate != Fate::undecided) continue;
+    if (awaits_decision(table) || each.may_be_shared || (!each.path.front().declared && !table.owner_column))
+      out.push_back(&each);
+  }
+  return out;
+}
 
 std::vector<ErasureStep> erasure_steps(const Source& source, const Proposal& proposal, std::size_t people) {
   return ErasurePlanner(source, proposal, people).plan();

@@ -14,6 +14,12 @@ struct ErasureStep {
   bool needs_confirmation = false;
 };
 
+/// True if nobody has decided about a table that the law often requires to be kept.
+bool awaits_decision(const SourceTable& table);
+/// The tables with rows of people whose fate the draft cannot tell, because their link is guessed, they may be shared,
+/// or they await a decision.
+std::vector<const Owned*> open_tables(const Source& source, const Proposal& proposal);
+
 /// The steps, in order, for a person of the table `people`. Those that need no confirmation follow only declared or
 /// confirmed links, and delete only the person's own rows.
 std::vector<ErasureStep> erasure_steps(const Source& source, const Proposal& proposal, std::size_t people);

@@ -138,7 +138,7 @@ class QueryBuilder {
     if (field.is_reference()) return person(field.person, "LEFT JOIN");
     // MySQL sends a BIT in bytes or in digits, depending on the query around it.
     const bool is_bit = source_.is_mysql() && source_.tables[root_.table].columns[field.column].sql_type == "bit";
-    return column(root_, field.column) + (is_bit ? " + 0" : "");
+    return sql_value(source_.tables[root_.table], field.column, root_.name) + (is_bit ? " + 0" : "");
   }
 
   void add_output(const std::string& value, const std::string& name) {

@@ -148,6 +148,7 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
       any_listed(split_words(column.name), "num number"))
     return false;
   const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
+  if (from == to && id == at) return false;
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
   const IdMatches matches = match_ids(column, target, id);
   if (matches.missing > matches.found + (source.is_database() ? matches.placeholders : 0)) return false;

@@ -54,17 +54,9 @@ std::string erase_statements(const Source& source, const Proposal& proposal, std
 }
 
 std::string erase_term(const Source& source, const Proposal& proposal, std::size_t table) {
-  if (const auto found = std::ranges::find_if(source.tables, &SourceTable::ignores_rollback);
-      found != source.tables.end()) {
-    return fmt::format(
-        "      # The mirror runs no SQL here, because {} ignores ROLLBACK, as all tables of MyISAM and Aria do.\n"
-        "      # To have SQL drafted, convert each such table with ALTER TABLE ... ENGINE = InnoDB, and draft again.\n"
-        "      erase: by hand\n",
-        found->label);
-  }
   return "      # Beside it, clean-up removes what the app's deletion leaves:\n"
          "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
-         "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled "
+         "      # The SQL below follows only foreign keys, --owner and --erase. $1 is the person's id. It is rolled "
          "back\n"
          "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
          "      erase:\n        sql:\n" +
@@ -80,7 +72,8 @@ std::string people_terms(const Source& source, const Proposal& proposal, std::si
       "      #   erase: {{url: \"http://{}:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n{}{}",
       prefix.empty() ? "" : "      id-prefix: " + yaml_text(prefix) + "\n", soft_delete_hint(source.tables[table]),
       is_confined ? "CONTAINER" : "localhost",
-      is_confined ? "" : "      #   erase: {program: [/path/to/app, delete-user, \"{username}\"]}\n",
+      fmt::format("      #   erase: {{program: [/path/to/app, delete-user, \"{{username}}\"]{}}}\n",
+                  is_confined ? ", container: CONTAINER" : ""),
       erase_term(source, proposal, table));
 }
 
@@ -100,6 +93,7 @@ std::string files_hint(const SourceTable& table, const ProposedCollection& colle
   Names names;
   for (const auto& [column, path, note, key] : upload_columns(table)) {
     if (!key.empty() && !collection.where.empty() && std::ranges::count(collection.file_keys, key) == 0) continue;
+    if (table.columns[column].is_unrelated) continue;
     out += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
                        names.take(key.empty() ? table.columns[column].name : key, "file"), yaml_text(path), note);
   }
@@ -118,9 +112,43 @@ std::string files_hint(const SourceTable& table, const ProposedCollection& colle
 constexpr std::string_view kStoresHint =
     "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"
     "# each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
+    "# List the other columns under 'ignore-tables', as TABLE.COLUMN. The mirror starts once each is decided.\n"
     "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n"
     "# stores:\n"
     "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
+
+/// Only the user declares a table unrelated, because the draft's lack of evidence proves nothing.
+std::string unrelated_terms(const Source& source, const Proposal& proposal) {
+  std::vector<std::string> declared, apparent;
+  for (const SourceTable& table : source.tables) {
+    const std::string name =
+        table.is_mysql() || table.schema == "public" ? table.name : table.schema + "." + table.name;
+    if (table.fate == Fate::unrelated) declared.push_back(yaml_text(name));
+    if (std::ranges::count(proposal.coverage.unrelated, table.label) > 0) apparent.push_back(yaml_text(name));
+    for (const SourceColumn& column : table.columns) {
+      if (column.is_unrelated) declared.push_back(yaml_text(name + "." + column.name));
+    }
+  }
+  std::string out = declared.empty() ? "" : fmt::format("ignore-tables: [{}]\n", fmt::join(declared, ", "));
+  if (!apparent.empty()) {
+    out += fmt::format(
+        "# REVIEW: an erasure is 'checked' only if each table is mapped or declared unrelated. The draft found "
+        "nothing\n"
+        "# personal in these, which proves nothing. Declare those that you know:\n# ignore-tables: [{}]\n",
+        fmt::join(apparent, ", "));
+  }
+  return out.empty() ? out : out + "\n";
+}
+
+std::string fate_term(const SourceTable& table) {
+  if (table.fate == Fate::keep || table.fate == Fate::detach) return "    after-erasure: kept\n";
+  if (!awaits_decision(table)) return "";
+  return fmt::format(
+      "    # DECIDE: the law often requires these rows to be kept. Write 'removed' to leave them to the SQL above, or "
+      "draft\n"
+      "    # again with --erase {}, or with detach.\n    after-erasure: undecided\n",
+      shell_word(table.label + "=keep"));
+}
 
 std::string source_terms(const Source& source, const std::string& container) {
   const std::string url = container.empty() ? source.url
@@ -166,7 +194,10 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
     const std::string files = files_hint(source.tables[collection.rows.table], collection);
     has_files = has_files || !files.empty();
     out += files;
-    if (!collection.rows.path.empty()) continue;
+    if (!collection.rows.path.empty()) {
+      out += fate_term(source.tables[collection.rows.table]);
+      continue;
+    }
     out += people_terms(source, proposal, collection.rows.table, is_confined);
     out += staff_terms(staff, collection.rows.table);
   }
@@ -175,7 +206,8 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
       "t.\n"
       "mirror: 1\n{}timezone: {}  # of times without one\n"
       "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n{}",
-      source_terms(source, container), yaml_text(zone), has_files ? kStoresHint : "", out);
+      source_terms(source, container), yaml_text(zone),
+      unrelated_terms(source, proposal) + std::string(has_files ? kStoresHint : ""), out);
 }
 
 }  // namespace holdfast::importer::draft

@@ -2,8 +2,10 @@
 
 #include <map>
 
+#include "agreement/taxonomy.h"
 #include "base/plain.h"
 #include "importer/draft/catalogues.h"
+#include "importer/draft/categories.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
 
@@ -13,8 +15,7 @@ namespace {
 // The catalogue's collation ignores case, although two tables may differ only in that. The queries therefore sort
 // bytes.
 constexpr const char* kMysqlTables = R"(
-  SELECT CAST(t.table_name AS CHAR), CAST(t.table_type AS CHAR), CAST(e.transactions AS CHAR)
-  FROM information_schema.tables t LEFT JOIN information_schema.engines e ON CAST(e.engine AS CHAR) = CAST(t.engine AS CHAR)
+  SELECT CAST(t.table_name AS CHAR), CAST(t.table_type AS CHAR) FROM information_schema.tables t
   WHERE t.table_schema = database() AND t.table_type <> 'SEQUENCE' ORDER BY 1)";
 
 constexpr const char* kMysqlColumns = R"(
@@ -104,6 +105,25 @@ OnDelete read_on_delete(const std::string& definition, const std::string& name) 
                                                       : OnDelete::refuse;
 }
 
+/// Some apps keep names and addresses as bytes, so that the server never converts them. A key stays as it is.
+void take_bytes_as_texts(SourceTable& table) {
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    SourceColumn& column = table.columns[at];
+    const bool is_key = std::ranges::count(table.primary_key, at) > 0 ||
+                        std::ranges::count(table.foreign_keys, Columns{at}, &ForeignKey::columns) > 0;
+    if (is_key || !(column.type_reason.starts_with("varbinary") || column.type_reason == "tinyblob")) continue;
+    const auto category = category_by_name(column.name, FieldType::text, false);
+    if (!category || !(agreement::covers("user.name", category->name) ||
+                       agreement::covers("user.contact", category->name) || category->name == "user.account.username"))
+      continue;
+    column.type = FieldType::text;
+    column.sql_type = "text";
+    column.type_doubt.clear();
+    column.type_reason += ", read as UTF-8";
+    column.bytes = SourceColumn::Bytes::as_utf8;
+  }
+}
+
 class MysqlCatalogue {
  public:
   explicit MysqlCatalogue(Source& source) : source_(source) {}
@@ -114,7 +134,6 @@ class MysqlCatalogue {
     std::string& definition = definitions_.emplace_back();
     SourceTable& table =
         source_.tables.emplace_back(SourceTable{.name = name, .label = to_plain(name), .engine = Engine::mysql});
-    table.ignores_rollback = text_at(row, 2) == "NO";
     if (kind == "SYSTEM VERSIONED")
       table.doubts.emplace_back(
           "it is system-versioned, so its history keeps deleted rows until you run DELETE HISTORY");
@@ -190,6 +209,7 @@ Result<void> read_mysql_tables(sql::Connection& connection, Source& source) {
   for_each_group(indexes, [&](std::span<const Row> rows) { catalogue.add_index(rows); });
   HF_TRY(const std::vector<Row> foreign_keys, read(kMysqlForeignKeys));
   for_each_group(foreign_keys, [&](std::span<const Row> rows) { catalogue.add_foreign_key(rows); });
+  for (SourceTable& table : source.tables) take_bytes_as_texts(table);
   return {};
 }
 

@@ -215,6 +215,8 @@ bool has_personal_columns(const SourceTable& table) {
   return !identifying_columns(table).empty() || std::ranges::count_if(table.columns, is_personal) > 1;
 }
 
+bool describes_persons(const SourceTable& table) { return identity_of(table).is_personal(); }
+
 bool has_password(const SourceTable& table) { return identity_of(table).password; }
 
 bool is_same_person(const Source& source, const SourceTable& table, const ForeignKey& key) {

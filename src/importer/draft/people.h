@@ -25,6 +25,8 @@ std::vector<std::string> device_columns(const SourceTable& table);
 /// True if it has an identifying column, or several columns that usually describe a person, such as "name" and "age".
 bool has_personal_columns(const SourceTable& table);
 
+/// True if its columns are those of a person or a login, whatever the table is called.
+bool describes_persons(const SourceTable& table);
 bool has_password(const SourceTable& table);
 
 /// The main table comes first.

@@ -596,16 +596,6 @@ void note_patients(const Source& source, const Ownership& ownership, Proposal& p
   }
 }
 
-void note_tables_without_rollback(const Source& source, Proposal& proposal) {
-  for (const SourceTable& table : source.tables) {
-    if (!table.ignores_rollback) continue;
-    proposal.doubts.push_back({table.label,
-                               "its engine ignores ROLLBACK, so the mapping has 'erase: by hand'. Name the app's own "
-                               "deletion there, or convert the table to InnoDB and draft again",
-                               Harm::wrong_erasure});
-  }
-}
-
 Coverage coverage_of(const Source& source, const Proposal& proposal) {
   std::set<std::size_t> mapped;
   for (const ProposedCollection& each : proposal.collections) mapped.insert(each.rows.table);
@@ -646,7 +636,6 @@ Result<Proposal> propose(const Source& source) {
   note_guessed_people(source, out);
   note_separate_people(source, out);
   note_patients(source, ownership, out);
-  note_tables_without_rollback(source, out);
   Names names;
   std::set<std::size_t> placed;
   for (const Owned& rows : ownership.owned()) {

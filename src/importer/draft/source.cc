@@ -37,6 +37,4 @@ bool SourceTable::is_unique_in_sample(const Columns& some) const {
   return true;
 }
 
-bool Source::ignores_rollback() const { return std::ranges::any_of(tables, &SourceTable::ignores_rollback); }
-
 }  // namespace holdfast::importer::draft

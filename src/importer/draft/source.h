@@ -25,6 +25,9 @@ struct LinkCandidate {
   std::size_t found = 0, missing = 0;  ///< among the column's sampled values
 };
 
+/// What an erasure does with a person's rows of a table, as the user has decided.
+enum class Fate : std::uint8_t { undecided, remove, detach, keep, unrelated };
+
 struct SourceColumn {
   std::string name;
   FieldType type = FieldType::text;
@@ -39,6 +42,9 @@ struct SourceColumn {
   std::string date_format{};  ///< for the import's --date-format
   std::string yes_no{};       ///< for the import's --boolean
   std::string category{};     ///< as the user gave it
+  /// How MySQL's bytes become a text, for a column that is binary or not Unicode.
+  enum class Bytes : std::uint8_t { plain, as_declared, as_utf8 } bytes = Bytes::plain;
+  bool is_unrelated = false;  ///< as the user said
   /// The values of the first rows, empty where a row has none. They are personal data, and must reach no output.
   std::vector<std::string> sample{};
   /// Up to kSortedIdsMax values of a unique text or UUID column of people. Two samples of large tables rarely overlap.
@@ -114,7 +120,7 @@ struct SourceTable {
   std::string unusable{};             ///< why it is left out whatever it holds; empty if it can be used
   std::vector<std::string> doubts{};  ///< what the user should check if it is used
   Engine engine = Engine::postgres;
-  bool ignores_rollback = false;  ///< as in MyISAM and Aria
+  Fate fate = Fate::undecided;
   std::vector<SampledKey> sampled_keys{};
   std::optional<Revisions> revisions{};
 
@@ -156,8 +162,6 @@ struct Source {
   /// Only the import from a database can join tables and compute ids.
   bool is_database() const { return !url.empty(); }
   bool is_mysql() const { return !tables.empty() && tables.front().is_mysql(); }
-  /// The mirror then refuses to erase with SQL.
-  bool ignores_rollback() const;
 };
 
 }  // namespace holdfast::importer::draft

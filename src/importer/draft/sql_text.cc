@@ -72,9 +72,24 @@ std::string sql_column(const SourceTable& table, std::size_t column, std::string
   return fmt::format("{}.{}", alias, sql_identifier(table.engine, table.columns[column].name));
 }
 
+std::string sql_value(const SourceTable& table, std::size_t column, std::string_view alias) {
+  const std::string value = sql_column(table, column, alias);
+  switch (table.columns[column].bytes) {
+    case SourceColumn::Bytes::as_declared:
+      return fmt::format("convert({} using utf8mb4)", value);
+    case SourceColumn::Bytes::as_utf8:
+      return fmt::format("convert(cast({} as binary) using utf8mb4)", value);
+    case SourceColumn::Bytes::plain:
+      break;
+  }
+  return value;
+}
+
 std::string sql_column_text(const SourceTable& table, std::size_t column, std::string_view alias) {
   const std::string value = sql_column(table, column, alias);
   const std::string& type = table.columns[column].sql_type;
+  if (table.columns[column].bytes == SourceColumn::Bytes::as_utf8)
+    return sql::as_text(table.engine, sql_value(table, column, alias));
   if (table.is_mysql() && type == "bytea") return fmt::format("lower(hex({}))", value);
   return sql::as_text(table.engine, table.is_mysql() && type == "bit" ? value + " + 0" : value);
 }

@@ -12,6 +12,8 @@ std::string sql_identifier(Engine engine, std::string_view name);
 std::string sql_name(const SourceTable& table);
 /// As in "t.email".
 std::string sql_column(const SourceTable& table, std::size_t column, std::string_view alias = "t");
+/// The same for a field, which gets a text as the app means it.
+std::string sql_value(const SourceTable& table, std::size_t column, std::string_view alias = "t");
 /// The column's value as a text. MySQL gives bytes as hexadecimal digits, and compares the text byte for byte.
 std::string sql_column_text(const SourceTable& table, std::size_t column, std::string_view alias = "t");
 /// The same, so that PostgreSQL too compares it byte for byte.

@@ -75,7 +75,7 @@ class Draft:
 def postgres():
     if MISSING:
         pytest.skip(MISSING)
-    with Postgres("wal_level = logical") as server:
+    with Postgres("wal_level = logical\nmax_slot_wal_keep_size = 10GB") as server:
         yield server
 
 
@@ -644,7 +644,8 @@ def test_the_proposed_files_are_erased_once_they_are_uncommented(postgres, tmp_p
         assert doubts_about(draft, "outside exports") == {"users.avatar", "users.Backdrop", "clips.s3_key", "blobs.key"}
         text = mapping.read_text()
         assert "canary" not in text and not re.search("store|DELETE FROM public.clips", str(yaml.safe_load(text)))
-        mapping.write_text(re.sub(r"# (?=stores:|files:|  \w+: \{(folder|store):)", "", text).replace("/path/to/uploads", str(store)))
+        mapping.write_text(re.sub(r"# (?=stores:|files:|  \w+: \{(folder|store):)", "", text).replace("/path/to/uploads", str(store))
+                           + "ignore-tables: [blobs]\n")
         confirm_all(tmp_path)
         with running_mirror(tmp_path) as wait_for:
             status = wait_for(bool)

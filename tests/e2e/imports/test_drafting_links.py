@@ -107,7 +107,7 @@ def test_a_vote_is_its_voters_and_a_missing_link_is_not_stated_as_a_fact(postgre
 
 def test_a_terminal_is_asked_about_a_doubtful_link(postgres, tmp_path):
     keyboard, terminal = pty.openpty()
-    os.write(keyboard, b"7\n1\n\n\n\n\n")  # The parties' countries stay blank.
+    os.write(keyboard, b"7\n1\n" + b"\n" * 9)  # The tables' fates and the parties' countries stay blank.
     parties = "--country DE --operator company --trustee custodian --overseer auditor --owner persona.persona_user".split()
     asked = subprocess.run([BINARY, "agreement", "new", postgres.url(postgres.create(WIKI)), *parties], cwd=tmp_path, stdin=terminal,
                            capture_output=True, text=True, timeout=HANG_SECONDS)

@@ -89,7 +89,7 @@ def test_a_reader_gets_types_keys_and_an_erasure_in_the_order_of_the_foreign_key
 
 def test_the_mirror_copies_every_drafted_type_and_runs_the_erasure(server, tmp_path):
     database = server.create(SHOP)
-    draft(server.url(database), tmp_path, "--app", "app-us")
+    draft(server.url(database), tmp_path, "--app", "app-us", "--erase", "users.avatar=unrelated")
     with engines.running_mirror(server, database, tmp_path) as mirror:
         mirror.settle()
         client = mirror.server.client("app-us")
@@ -123,11 +123,31 @@ def test_an_id_that_ignores_case_is_read_from_the_table_of_people(server, tmp_pa
     assert draft(server.url(database), tmp_path)[1]["posts"]["subject"] == "t1.login"
 
 
-def test_a_table_without_rollback_gets_no_sql(server, tmp_path):
-    database = server.create("CREATE TABLE users (id int PRIMARY KEY, email text); CREATE TABLE counters (n int) ENGINE = MyISAM")
+def test_the_answers_give_the_sql_and_only_they_declare_a_table_unrelated(server, tmp_path):
+    database = server.create("""
+        CREATE TABLE users (id int PRIMARY KEY, email text) ENGINE = MyISAM; CREATE TABLE counters (n int); CREATE TABLE settings (n int);
+        CREATE TABLE posts (id int PRIMARY KEY, user_id int, body text); CREATE TABLE comments (id int PRIMARY KEY, user_id int NOT NULL, body text);
+        CREATE TABLE invoices (id int PRIMARY KEY, user_id int, total int); INSERT INTO users VALUES (7, 'a@example.org'), (8, 'b@example.org');
+        INSERT INTO posts VALUES (1, 7, 'a'), (2, 8, 'b'); INSERT INTO comments SELECT * FROM posts; INSERT INTO invoices VALUES (1, 7, 5)""")
     output, mapped = draft(server.url(database), tmp_path)
-    assert mapped["users"]["people"]["erase"] == "by hand" and "counters: its engine ignores ROLLBACK" in output
-    assert "mirror run mirror.yaml" in output and "holdfast import" not in output and "mirror preview" not in output
+    assert "--erase TABLE=delete" in output and mapped["invoices"]["after-erasure"] == "undecided"
+    assert "decide what an erasure does" in run("mirror", "preview", 7, cwd=tmp_path, check=False).stderr
+    (tmp_path / "answers").write_bytes(b"\xef\xbb\xbf# Mine\r\nposts = delete\r\n\r\ncomments=detach\r\ninvoices=keep\r\n")
+    _, mapped = draft(server.url(database), tmp_path, "--erase", "answers", "--erase", "counters=unrelated")
+    assert [mapped[name].get("after-erasure") for name in ("posts", "comments", "invoices")] == [None, "kept", "kept"]
+    assert yaml.safe_load((tmp_path / "mirror.yaml").read_text())["ignore-tables"] == ["counters"]
+    left = "SELECT group_concat(user_id) FROM posts UNION ALL SELECT min(user_id) FROM comments UNION ALL SELECT user_id FROM invoices"
+    assert after_erasure(server, database, drafted_statements(tmp_path), 7, left).split() == ["8", "0", "7"]
+    wrong = run("agreement", "new", server.url(database), "--country", "DE", "--force", "--erase", "posts=drop", cwd=tmp_path, check=False)
+    assert wrong.returncode == 2 and "expected TABLE=delete" in wrong.stderr
+
+
+def test_text_that_is_not_unicode_needs_an_answer_and_names_in_bytes_are_text(server, tmp_path):
+    url = server.url(server.create("CREATE TABLE users (id int PRIMARY KEY, email varbinary(99), city text CHARSET latin1)"))
+    assert "users.city: not Unicode" in draft(url, tmp_path)[0]
+    output, mapped = draft(url, tmp_path, "--encoding", "utf-8")
+    assert "not Unicode" not in output
+    assert mapped["users"]["fields"] == {name: f"convert(cast(t.{name} as binary) using utf8mb4)" for name in ("email", "city")}
 
 
 def test_import_and_its_options_are_refused_without_the_password(server, tmp_path):

@@ -8,10 +8,12 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <sstream>
 #include <utility>
 
 #include "agreement/drafted_terms.h"
 #include "agreement/syntax/yaml.h"
+#include "base/file.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/abroad.h"
 #include "cli/commands/agreement/agreement_file.h"
@@ -20,9 +22,11 @@
 #include "cli/commands/agreement/draft_staff.h"
 #include "cli/commands/agreement/draft_target.h"
 #include "cli/frame/progress.h"
+#include "disclosure/unicode.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/database_source.h"
 #include "importer/draft/document.h"
+#include "importer/draft/erasure_sql.h"
 #include "importer/draft/file_source.h"
 #include "importer/draft/import_commands.h"
 #include "importer/draft/keys.h"
@@ -103,6 +107,24 @@ Result<std::string> url_for_commands(const std::string& url) {
   return out;
 }
 
+/// A value without an equals sign names a file with one decision on each line.
+Result<std::vector<std::string>> read_fates(const std::vector<std::string>& given) {
+  std::vector<std::string> out;
+  for (const std::string& each : given) {
+    HF_TRY(std::string text, each.find('=') == std::string::npos ? read_input(each) : each);
+    agreement::normalise_saved_text(text);
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+      const std::size_t equals = line.rfind('=');
+      const std::string name(disclosure::trimmed(line.substr(0, equals)));
+      if (name.empty() || name.starts_with('#')) continue;
+      out.push_back(
+          equals == std::string::npos ? name : name + "=" + std::string(disclosure::trimmed(line.substr(equals + 1))));
+    }
+  }
+  return out;
+}
+
 Result<importer::draft::Source> read_database_source(const NewOptions& options) {
   if (importer::mysql::is_url(options.sources.front()) && !(options.schemas.empty() && options.script.empty())) {
     return fail(Code::invalid, "cli.draft.source", options.script.empty() ? "--schema" : "--script",
@@ -111,7 +133,10 @@ Result<importer::draft::Source> read_database_source(const NewOptions& options) 
   HF_TRY(importer::sql::Connection connection, importer::sql::Connection::open(options.sources.front()));
   HF_TRY(const std::string url, url_for_commands(options.sources.front()));
   HF_TRY(importer::draft::Source source, importer::draft::read_catalogue(connection, url, options.schemas));
-  HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
+  importer::draft::Corrections corrections = options.corrections;
+  corrections.encoding = options.files.encoding;
+  HF_TRY(corrections.fates, read_fates(corrections.fates));
+  HF_CHECK(importer::draft::apply_corrections(source, corrections));
   if (!options.no_sample)
     HF_CHECK(importer::draft::sample_tables(connection, source, show_progress("sampling", "tables")));
   return source;
@@ -119,9 +144,12 @@ Result<importer::draft::Source> read_database_source(const NewOptions& options) 
 
 Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
   const bool is_database = options.sources.size() == 1 && importer::sql::engine_of_url(options.sources.front());
-  if (is_database ? !(options.files.encoding + options.files.separator).empty() : !options.schemas.empty()) {
-    return fail(Code::invalid, "cli.draft.source", "",
-                "--schema is for a database, and --encoding and --separator are for files");
+  const bool takes_encoding = options.files.encoding.empty() || importer::mysql::is_url(options.sources.front());
+  if (is_database ? !takes_encoding || !options.files.separator.empty()
+                  : !options.schemas.empty() || !options.corrections.fates.empty()) {
+    return fail(
+        Code::invalid, "cli.draft.source", "",
+        "--schema and --erase are for a database, --separator is for files, and --encoding is for files and MySQL");
   }
   if (is_database) return read_database_source(options);
   // Such an argument may hold a password, so the error does not repeat it.
@@ -152,11 +180,35 @@ Result<importer::draft::Source> read_linked_source(const NewOptions& options) {
     importer::draft::infer_keys(guessed);
     importer::draft::Corrections chosen;
     HF_TRY(chosen.owners, ask_for_links(guessed));
-    if (chosen.owners.empty()) return guessed;
     HF_CHECK(importer::draft::apply_corrections(source, chosen));
   }
   importer::draft::infer_keys(source);
+  if (!source.is_database() || !may_ask(options.answers)) return source;
+  importer::draft::Corrections answers;
+  HF_CHECK(ask_about_tables(source, answers));
+  HF_CHECK(importer::draft::apply_corrections(source, answers));
   return source;
+}
+
+/// Adds what nobody has answered to the things to check.
+Result<importer::draft::Proposal> propose_with_questions(const importer::draft::Source& source) {
+  HF_TRY(importer::draft::Proposal out, importer::draft::propose(source));
+  if (!source.is_database()) return out;
+  for (const importer::draft::Owned* const rows : importer::draft::open_tables(source, out)) {
+    out.doubts.push_back({source.tables[rows->table].label,
+                          "say what an erasure does with its rows, with --erase TABLE=delete, detach or keep",
+                          importer::draft::Harm::wrong_erasure});
+  }
+  for (const std::string& column : importer::draft::ambiguous_texts(source)) {
+    if (std::ranges::count(out.coverage.mapped, column.substr(0, column.rfind('.'))) == 0) continue;
+    out.doubts.push_back(
+        {column,
+         "not Unicode. If the app writes UTF-8 over a latin1 connection, pass --encoding utf-8, or the "
+         "vault gets garbled text. Otherwise pass --encoding declared",
+         importer::draft::Harm::wrong_reference});
+  }
+  std::ranges::stable_sort(out.doubts, {}, &importer::draft::Remark::harm);
+  return out;
 }
 
 /// The parties for which the working directory has issued a certificate.
@@ -410,13 +462,10 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   if (has_mirror) {
     print_line(fmt::format(
         "\nReview how {0} erases a person. Prefer the app's own deletion, as an HTTP call or a program.\n"
-        "{2}"
+        "The drafted SQL follows only foreign keys and your answers; 'holdfast mirror preview ID' shows its effect.\n"
         "Once the agreement is in force, copy the tables and follow them:\n"
         "  holdfast mirror run {0} {1}",
-        shell_word(drafted.mapping), drafted.caller,
-        drafted.source.ignores_rollback()
-            ? ""
-            : "The drafted SQL follows only declared foreign keys; 'holdfast mirror preview ID' shows its effect.\n"));
+        shell_word(drafted.mapping), drafted.caller));
   }
   if (!drafted.source.is_mysql()) {
     print_imports(drafted, options, has_mirror);
@@ -478,7 +527,7 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
                 "this file exists, and nothing was written; move it away, or replace it with --force");
   }
   HF_TRY(drafted.source, read_linked_source(options));
-  HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
+  HF_TRY(drafted.proposal, propose_with_questions(drafted.source));
   HF_TRY(const DraftTarget target,
          DraftTarget::read({options.into, options.rules, options.answers.app, options.container, options.answers.keep,
                             options.allow_abroad, drafted.source.is_mysql()}));
@@ -499,11 +548,13 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   if (!options.into.empty()) return draft_into_agreement(options, as_json);
   HF_CHECK(require_new_outputs(options));
   if (!options.timezone.empty()) HF_CHECK(importer::Zone::parse(options.timezone));
-  AnswerDefaults defaults{.name = "", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
+  AnswerDefaults defaults{
+      .name = "", .keep = "5y", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
   HF_TRY(defaults.keyed_parties, parties_with_keys(options.keys));
   Drafted drafted;
   HF_TRY(drafted.source, read_linked_source(options));
-  HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
+  HF_TRY(drafted.proposal, propose_with_questions(drafted.source));
+  if (drafted.source.is_database() && options.script.empty()) defaults.keep = kKeepOfMirrored;
   defaults.name = importer::draft::Names().take(drafted.source.name, "data");
   HF_TRY(importer::draft::Answers answers, collect_answers(options.answers, defaults));
   answers.allows_abroad = options.allow_abroad;
@@ -531,9 +582,14 @@ void add_source_options(CLI::App& command, NewOptions& options) {
       "The column that says whose rows a table holds, as TABLE.COLUMN[=TABLE.COLUMN]; may be repeated");
   add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");
   add("--exclude", corrections.excluded, "Leave out a TABLE or a TABLE.COLUMN; may be repeated");
+  add("--erase", corrections.fates,
+      "What an erasure does with a table: TABLE=delete, detach, keep or unrelated, or a file of such lines; may be "
+      "repeated");
   add("--schema", options.schemas, "Read only this schema of PostgreSQL; may be repeated");
   add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
-  add("--encoding", options.files.encoding, "Character encoding of the files that are not UTF-8, such as windows-1252");
+  add("--encoding", options.files.encoding,
+      "Character encoding of the files that are not UTF-8, such as windows-1252. For MySQL, that of the columns which "
+      "are not Unicode: utf-8 or declared");
   add("--separator", options.files.separator, "Column separator of the files (default: detected)");
   command.add_flag("--no-sample", options.no_sample, "Use only column names and declared types; do not examine values")
       ->group("Tables");

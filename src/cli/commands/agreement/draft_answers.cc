@@ -13,7 +13,9 @@
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
 #include "disclosure/unicode.h"
+#include "importer/draft/erasure_sql.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 
 namespace holdfast::cli {
@@ -75,7 +77,7 @@ class Interview {
     HF_TRY(out_.name, answer({"--name", "Name of the agreement", flags_.name, defaults_.name, check_name_answer}));
     HF_TRY(out_.country, answer({"--country", "Country in which the people live, such as DE", flags_.country,
                                  std::nullopt, check_country_answer}));
-    HF_TRY(out_.keep, answer({"--keep", "How long records are kept", flags_.keep, "5y", check_keep_answer}));
+    HF_TRY(out_.keep, answer({"--keep", "How long records are kept", flags_.keep, defaults_.keep, check_keep_answer}));
     if (asks_ && !defaults_.keyed_parties.empty())
       fmt::print(stderr, "Found the keys of {}.\n", to_plain(importer::list_names(defaults_.keyed_parties)));
     HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company that operates the service"));
@@ -203,7 +205,9 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
   add("--app", flags.app,
       "Party that imports and reads the data (default: app, or an operator at home if only it has a certificate)");
   add("--name", flags.name, "Name of the agreement (default: that of the database or the first file)");
-  add("--keep", flags.keep, "Retention period of all collections (default: 5y)");
+  add("--keep", flags.keep,
+      "Retention period of all collections (default: 5y; with a mirror 100y, so that a record lasts as long as its "
+      "row)");
   add("--party-country", flags.countries,
       "A party's country, as PARTY=CODE (default: blank, which nobody can sign); may be repeated");
   add("--legal-name", flags.legal_names, "A party's legal name, as PARTY=TEXT; may be repeated");
@@ -216,6 +220,32 @@ Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const
 }
 
 bool may_ask(const AnswerFlags& flags) { return !flags.no_input && ::isatty(STDIN_FILENO) == 1; }
+
+Result<void> ask_about_tables(const importer::draft::Source& source, importer::draft::Corrections& answers) {
+  namespace draft = importer::draft;
+  if (const auto columns = draft::ambiguous_texts(source); !columns.empty()) {
+    fmt::print(stderr, "These columns are not Unicode: {}\n", to_plain(importer::list_names(columns)));
+    HF_TRY(answers.encoding,
+           ask({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "", "",
+                check_line_answer}));
+  }
+  const auto proposal = draft::propose(source);
+  if (!proposal) return {};  // The caller reports it.
+  const auto check = [](std::string& text) {
+    return std::string(
+        text.empty() || draft::is_listed(text, "delete detach keep") ? "" : "delete, detach, keep or nothing");
+  };
+  for (const draft::Owned* const rows : draft::open_tables(source, *proposal)) {
+    const draft::SourceTable& table = source.tables[rows->table];
+    const draft::ForeignKey& key = rows->path.front();
+    const std::string prompt =
+        fmt::format("When a person is erased, their rows of {} (by {} to {}): delete, detach or keep", table.label,
+                    table.columns[key.columns.back()].name, source.tables[key.target].label);
+    HF_TRY(const std::string answer, ask({"--erase", to_plain(prompt), "", "", check}));
+    if (!answer.empty()) answers.fates.push_back(table.label + "=" + answer);
+  }
+  return {};
+}
 
 Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source) {
   namespace draft = importer::draft;

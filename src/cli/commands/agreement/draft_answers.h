@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "importer/draft/corrections.h"
 #include "importer/draft/document.h"
 
 namespace holdfast::cli {
@@ -18,8 +19,12 @@ struct AnswerFlags {
 };
 void add_answer_options(CLI::App& command, AnswerFlags& flags);
 
+/// A mirrored record goes with its row, so it needs no shorter limit.
+inline constexpr const char* kKeepOfMirrored = "100y";
+
 struct AnswerDefaults {
   std::string name;
+  std::string keep;
   std::vector<std::string> keyed_parties;  ///< parties whose keys were found
   std::vector<std::string> callers;        ///< parties that have a certificate
 };
@@ -28,6 +33,9 @@ struct AnswerDefaults {
 Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults);
 
 bool may_ask(const AnswerFlags& flags);
+/// Asks what an erasure does with each table that the draft cannot decide, and how the app writes text that is not
+/// Unicode. Adds the answers.
+Result<void> ask_about_tables(const importer::draft::Source& source, importer::draft::Corrections& answers);
 /// Asks about each table whose link to its owner is in doubt. Returns the answers in the form of --owner.
 Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source);
 

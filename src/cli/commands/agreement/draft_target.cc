@@ -12,6 +12,7 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/abroad.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/draft_answers.h"
 #include "cli/frame/command.h"
 #include "importer/draft/amendment.h"
 #include "importer/draft/document.h"
@@ -108,7 +109,7 @@ Result<std::string> DraftTarget::extend(const importer::draft::Source& source,
   }
   importer::draft::Answers answers;
   answers.depositor = app;
-  answers.keep = options.keep.empty() ? "5y" : options.keep;
+  answers.keep = options.keep.empty() ? kKeepOfMirrored : options.keep;
   answers.allows_abroad = true;  // The app's country has been checked.
   const importer::draft::Amendment amendment{
       app, std::ranges::find(plan->parties, agreement::Role::trustee, &agreement::Party::role)->name,
