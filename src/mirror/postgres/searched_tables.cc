@@ -20,13 +20,13 @@ constexpr const char* kResidueTables = R"(
                             OR NOT has_any_column_privilege(root, 'SELECT') THEN oid ELSE root END
   FROM leaves WINDOW tree AS (PARTITION BY root) ORDER BY 1)";
 
-/// For each column with text or bytes: what to select from, the table to report, the column, whether the role can read
-/// it, and whether it has bytes.
+/// For each column with text, bytes or an array of long ids: what to select from, the table to report, the column,
+/// whether the role can read it, and whether it has bytes.
 constexpr const char* kResidueColumns = R"(
-  WITH RECURSIVE types(attnum, attname, type, is_array) AS (
-    SELECT attnum, attname, atttypid, atttypid = 'uuid[]'::regtype FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
+  WITH RECURSIVE types(attnum, attname, type) AS (
+    SELECT attnum, attname, atttypid FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
     UNION
-    SELECT attnum, attname, (SELECT greatest(typbasetype, typelem) FROM pg_type WHERE oid = type), false FROM types
+    SELECT attnum, attname, (SELECT greatest(typbasetype, typelem) FROM pg_type WHERE oid = type) FROM types
     WHERE type <> 0)
   SELECT DISTINCT concat(CASE WHEN c.relkind <> 'p' THEN 'ONLY ' END, c.oid::regclass),
          coalesce(pg_partition_root(c.oid), c.oid::regclass), attname,
@@ -35,7 +35,8 @@ constexpr const char* kResidueColumns = R"(
          t.typname = 'bytea'
   FROM types JOIN pg_type t ON t.oid = type, pg_class c
   WHERE c.oid = $1 AND c.relispopulated
-    AND (is_array OR t.typcategory IN ('S', 'C') OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea')))";
+    AND (t.typcategory IN ('S', 'C')
+         OR t.typname IN ('json', 'jsonb', 'xml', 'hstore', 'tsvector', 'bytea', '_uuid', '_int8', '_numeric')))";
 
 /// The same for each column that can hold an id, but with whether it is a number, the table that it references,
 /// whether it is the primary key, whether it is a UUID, and whether it ignores case.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 #include "base/ascii.h"
 #include "base/plain.h"
@@ -14,18 +15,27 @@
 namespace holdfast::mirror {
 namespace {
 
-/// A number with more digits may not fit a bigint.
-bool is_small_integer(std::string_view id) {
-  if (id.starts_with('-')) id.remove_prefix(1);
-  return !id.empty() && id.size() <= 18 && id.find_first_not_of("0123456789") == std::string_view::npos;
+bool is_bigint(std::string_view id) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(id.data(), id.data() + id.size(), number);
+  return error == std::errc() && end == id.data() + id.size();
 }
 
 bool is_uuid(std::string_view id) { return id.size() == 36 && std::ranges::count(id, '-') == 4; }
 
+constexpr std::size_t kDistinctiveIdBytesMin = 12;
+
+/// A number such as a Snowflake id is worth a search in every column of integers, whatever its name.
+std::map<std::string, std::uint32_t> long_numbers(std::map<std::string, std::uint32_t> ids) {
+  std::erase_if(ids,
+                [](const auto& each) { return each.first.size() < kDistinctiveIdBytesMin || !is_bigint(each.first); });
+  return ids;
+}
+
 /// The spellings of an id that is no coincidence wherever it stands, as in JSON, an array or an oddly named column.
 std::vector<std::string> distinctive_forms(std::string id) {
-  constexpr std::size_t kIdBytesMin = 12, kHexDigits = 32;
-  if (id.size() < kIdBytesMin) return {};
+  constexpr std::size_t kHexDigits = 32;
+  if (id.size() < kDistinctiveIdBytesMin) return {};
   if (is_uuid(id)) std::erase(id, '-');
   std::vector<std::string> out{id};
   if (id.size() != kHexDigits) return out;
@@ -194,11 +204,15 @@ class ResiduePass {
         const bool is_of_people = scope_.people_tables.contains(table);
         column.has_uuids = is_uuid(ids.begin()->first) && (each.is_uuid || (!each.is_integer && names_id(column.name)));
         const LinkKind kind = link_kind(column, table, scope_.people_tables);
-        if (kind == LinkKind::none || (!is_of_people && column.table == table && column.is_primary_key)) continue;
+        const bool is_any_number = kind == LinkKind::none && each.is_integer && column.target.empty();
+        const auto numbers = is_any_number ? long_numbers(ids) : std::map<std::string, std::uint32_t>();
+        if ((kind == LinkKind::none && numbers.empty()) ||
+            (!is_of_people && column.table == table && column.is_primary_key))
+          continue;
         if (each.is_readable == false && !unsearched_.contains(name))
           unsearched_.insert(name + '.' + to_plain(column.name));
         if (each.is_readable != true) continue;
-        HF_TRY(const auto groups, count_ids(source, each, ids));
+        HF_TRY(const auto groups, count_ids(source, each, is_any_number ? numbers : ids));
         for (const auto& [person, count] : groups) {
           // An anonymised account keeps its id by design, and a persona may have gone to somebody else.
           const bool is_sure = is_of_people && kind == LinkKind::certain &&
@@ -266,7 +280,7 @@ class ResiduePass {
     std::map<std::string, std::uint32_t> by_lower_case;
     for (const auto& [id, person] : ids) {
       if (is_loose) by_lower_case.emplace(ascii_lower(id), person);
-      if (!column.is_integer || is_small_integer(id))
+      if (!column.is_integer || is_bigint(id))
         list.values.push_back(is_loose && source.engine() != Engine::mysql ? ascii_lower(id) : id);
     }
     const Selection rows = select_among(source.engine(), {list});

@@ -66,6 +66,16 @@ def test_a_new_mirror_creates_no_slot_without_a_limit(tmp_path):
         assert shop.sql("SELECT count(*) FROM pg_replication_slots") == "0"
 
 
+def mirror_members(shop):
+    if isinstance(shop, PostgresShop):
+        shop.sql(f"ALTER PUBLICATION {shop.database} SET TABLE members")
+    members = {"table": "members", "subject": "t.id", "fields": {"email": "concat('m', right(concat(t.id), 8), '@example.com')"},
+               "people": {"erase": {"sql": "DELETE FROM members WHERE id = $1"}}}
+    shop.mapping.write_text(shop.mapping.read_text().partition("ignore-tables")[0] + "erasures-per-hour: 9\n"
+                            f"ignore-tables: [users, orders, lines, follows, protokoll]\ncollections:\n  users: {json.dumps(members)}\n")
+    shop.start().wait()
+
+
 def test_a_uuid_is_found_in_json_arrays_and_bytes(shop):
     ids = [str(uuid.UUID(int=n * 0x1234567890abcdef0fedcba98765431)) for n in range(1, 6)]
     is_mysql = isinstance(shop, MysqlShop)
@@ -73,14 +83,18 @@ def test_a_uuid_is_found_in_json_arrays_and_bytes(shop):
     shop.sql(f"""CREATE TABLE members (id varchar(36) PRIMARY KEY); INSERT INTO members VALUES {", ".join(f"('{each}')" for each in ids)};
                  CREATE TABLE protokoll (a json, b {"text" if is_mysql else "uuid[]"}, c {"binary(16)" if is_mysql else "bytea"}, d text);
                  INSERT INTO protokoll VALUES ('{{"wer": "{ids[0]}"}}', '{{{ids[1]}}}', {packed}, 'id={uuid.UUID(ids[3]).hex.upper()}')""")
-    if not is_mysql:
-        shop.sql(f"ALTER PUBLICATION {shop.database} SET TABLE members")
-    members = {"table": "members", "subject": "t.id", "fields": {"email": "left(t.id, 8) || '@example.com'"},
-               "people": {"erase": {"sql": "DELETE FROM members WHERE id = $1"}}}
-    shop.mapping.write_text(shop.mapping.read_text().partition("ignore-tables")[0] + "erasures-per-hour: 9\n"
-                            f"ignore-tables: [users, orders, lines, follows, protokoll]\ncollections:\n  users: {json.dumps(members)}\n")
-    shop.start().wait()
+    mirror_members(shop)
     assert [outcome_after(shop, f"DELETE FROM members WHERE id = '{each}'") for each in ids] == ["residue-found"] * 4 + ["checked"]
+
+
+def test_a_long_number_is_found_in_arrays_and_oddly_named_columns_and_a_short_one_is_not(shop):
+    ids = [110_000_000_000_000_001, *(1_100_000_000_000_000_000 + n for n in (2, 3, 4)), 5]
+    shop.sql(f"""CREATE TABLE members (id bigint PRIMARY KEY); INSERT INTO members VALUES {", ".join(f"({each})" for each in [*ids, *range(6, 12)])};
+                 CREATE TABLE protokoll (wer bigint, member_id bigint, liste {"text" if isinstance(shop, MysqlShop) else "bigint[]"}, anzahl int);
+                 INSERT INTO protokoll VALUES ({ids[0]}, {ids[1]}, '{{5,{ids[2]}}}', 5)""")
+    mirror_members(shop)
+    outcomes = [outcome_after(shop, f"DELETE FROM members WHERE id = {each}") for each in ids]
+    assert outcomes == ["partly-checked", "residue-found", "residue-found", "checked", "checked"]
 
 
 def test_files_that_the_app_has_moved_do_not_count_as_deleted(shop, tmp_path):
