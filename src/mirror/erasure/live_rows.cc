@@ -129,6 +129,31 @@ std::string without_columns_of(std::string sql, const std::string& alias) {
   return sql;
 }
 
+/// The SQL whose columns need no search for ids. A join gives NULL once the person's row is gone, although their id
+/// stays in `t`. It therefore counts only if it leads to the subject, whose orphans are counted, or to a reference that
+/// may stay.
+std::string followed_links_sql(const LiveRows& live, const CollectionMapping& mapped) {
+  std::string out = mapped.subject, references;
+  for (const auto& [field, sql] : fields_of(live, mapped)) {
+    if (field->is_reference()) (field->on_erasure == agreement::OnErasure::keep ? out : references) += " " + sql;
+  }
+  for (auto join = mapped.joins.rbegin(); join != mapped.joins.rend(); ++join) {
+    if (has_word(out, join->alias)) out += " " + join->on;
+  }
+  out += references;
+  for (const Join& join : mapped.joins) out = without_columns_of(std::move(out), join.alias);
+  return out;
+}
+
+/// True if the join's condition only equates this column of `t` with the primary key of `joined`.
+bool joins_on_key(const Join& join, const Column& column, const Table& joined) {
+  if (joined.key.size() != 1) return false;
+  std::string on = join.on;
+  std::erase_if(on, [](char c) { return c == ' ' || c == '"' || c == '`'; });
+  const std::string own = "t." + column.name, key = join.alias + "." + joined.key.front().name;
+  return on == own + "=" + key || on == key + "=" + own;
+}
+
 /// Another row may spell the same place differently.
 std::vector<std::string> spellings_of(const std::set<std::string>& paths, bool is_prefix) {
   std::vector<std::string> out;
@@ -354,12 +379,13 @@ SearchScope LiveRows::search_scope() const {
     const Table& table = catalogue.at(mapped.table);
     if (mapped.is_people) out.people_tables[table.name] = table.is_view;
     out.mapped_tables.insert(table.name);
-    std::string links = mapped.subject;
-    for (const Join& join : mapped.joins) links += " " + join.on;
-    for (const auto& [field, sql] : fields_of(*this, mapped)) links += field->is_reference() ? " " + sql : "";
-    for (const Join& join : mapped.joins) links = without_columns_of(std::move(links), join.alias);
+    const std::string links = followed_links_sql(*this, mapped);
     for (const Column& column : table.columns) {
       if (has_word(links, column.name)) out.followed_links.emplace(table.name, column.name);
+      for (const Join& join : mapped.joins) {
+        const Table& joined = catalogue.at(join.table);
+        if (joins_on_key(join, column, joined)) out.joined_tables[{table.name, column.name}] = joined.name;
+      }
     }
   }
   return out;

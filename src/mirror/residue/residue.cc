@@ -195,6 +195,8 @@ class ResiduePass {
     for (const SearchedColumn& each : columns) {
       LinkColumn column{each.table, each.name, each.target, each.is_primary_key};
       name = to_plain(column.table);
+      if (const auto joined = scope_.joined_tables.find({each.table, each.name}); joined != scope_.joined_tables.end())
+        column.target = joined->second;
       if (each.is_readable == true) note_id_column(column, each.from, each.is_integer, each.is_uuid);
       // A table that is declared unrelated must still not link to the person.
       if (scope_.followed_links.contains({column.table, column.name}) ||

@@ -28,6 +28,8 @@ struct SearchScope {
   std::map<std::string, bool> people_tables;                     ///< true for a view
   std::set<std::pair<std::string, std::string>> followed_links;  ///< by table and column
   std::set<std::string> mapped_tables{};
+  /// The table to whose key a join leads from a column. It counts as that column's foreign key.
+  std::map<std::pair<std::string, std::string>, std::string> joined_tables{};
 };
 
 struct Residue {

@@ -97,6 +97,13 @@ def test_a_long_number_is_found_in_arrays_and_oddly_named_columns_and_a_short_on
     assert outcomes == ["partly-checked", "residue-found", "residue-found", "checked", "checked"]
 
 
+def test_a_reference_that_is_read_through_a_join_is_residue(shop):
+    shop.sql("UPDATE users SET friend = 2 WHERE id = 3")
+    shop.edit("    people:", "    joins: {f: {table: users, on: f.id = t.friend}}\n    fields: {friend: f.id}\n    people:")
+    shop.start().wait()
+    assert [outcome_after(shop, f"DELETE FROM users WHERE id = {person}") for person in (1, 2)] == ["checked", "residue-found"]
+
+
 def test_files_that_the_app_has_moved_do_not_count_as_deleted(shop, tmp_path):
     (uploads := tmp_path / "uploads").mkdir()
     for number in range(1, 11):
