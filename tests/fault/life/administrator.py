@@ -7,15 +7,17 @@ import time
 from installation import CUT, log
 from model import Violation
 
-#: Nobody here returns with another address, and `unfinished` would open the app with erased people in it.
-NEVER_CONFIRMED = ("same-people", "unfinished")
+#: It would open the app with erased people in it.
+NEVER_CONFIRMED = ("unfinished",)
+CONFIRM_ROLLBACK = "mirror confirm rolled-back"
 
 
 class Administrator:
-    def __init__(self, site, patience):
+    def __init__(self, site, patience, are_same_people):
         self.site, self.patience, self.remedies = site, patience, collections.Counter()
         self.last_fault, self.next_look, self.lock = 0, 0, threading.Lock()
         self.first_seen, self.postponed = {}, ()
+        self.are_same_people = are_same_people
         self.duties = []  # These follow a gateway's messages.
 
     def until(self, what, step, rule=5):
@@ -38,7 +40,7 @@ class Administrator:
         if time.time() < self.next_look or not self.lock.acquire(blocking=False):
             return
         try:
-            with contextlib.suppress(AssertionError):
+            with contextlib.suppress(AssertionError, OSError):  # The machine's disk may be away.
                 self.follow_findings(self.site.get("/v1/status"))
             for duty in self.duties:
                 with contextlib.suppress(AssertionError):
@@ -49,8 +51,10 @@ class Administrator:
 
     def follow_findings(self, status):
         kinds = {each["kind"] for each in status["attention"] if each["severity"] != "info"}
-        pauses = status.get("mirror", {}).get("pauses", {}) if kinds & {"mirror.paused", "erasure.returned"} else {}
+        pauses = status.get("mirror", {}).get("pauses", {}) if kinds & {"mirror.paused", "mirror.rolled-back", "erasure.returned"} else {}
         self.first_seen = {name: self.first_seen.get(name, time.time()) for name in pauses}
+        if "same-people" in pauses:
+            pauses.pop("other-people" if self.are_same_people() else "same-people", None)
         for name, count in pauses.items():
             # `unchecked` ends by itself when its cause does.
             if name not in NEVER_CONFIRMED + self.postponed and (name != "unchecked" or time.time() > self.first_seen[name] + 10):

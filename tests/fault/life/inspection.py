@@ -6,6 +6,7 @@ import tarfile
 import time
 
 import mariadb_cluster
+from administrator import CONFIRM_ROLLBACK
 from custody.people import audit
 from model import Violation, items_in, people_in
 from workload_api import Gateway
@@ -26,6 +27,7 @@ class Inspection:
         self.until("the rows", self.people.read_rows)
         self.until("the second database", self.read_numbers)
         self.until("the mirror", self.is_mirror_current)
+        self.model.check_rollback_findings(self.operations.administrator.remedies[CONFIRM_ROLLBACK])
         for person in self.people.all:
             self.until(f"the erasure of {person.name}", lambda: self.people.read_receipt(person))
             if person.outcome not in (None, "checked") and not WAIVERS & self.operations.administrator.remedies.keys():

@@ -156,7 +156,7 @@ def people_in(text):
 class Model:
     def __init__(self):
         self.writes, self.numbers = [], itertools.count()
-        self.app_losses, self.vault_losses = [], []
+        self.app_losses, self.vault_losses, self.has_rolled_back = [], [], False
         self.checked = {}  # for each person, when their receipt was requested and received
         self.partly_checked = set()  # those of them whose receipt only a poll has lowered
         self.snapshots = {}  # for each saved one, when it began
@@ -215,6 +215,15 @@ class Model:
         write = self.begin_write(person, "erased in the vault", sent)
         write.acknowledged = received
         return write
+
+    def note_rollback(self, since, now):
+        """The app loses its writes as in a restore, but nobody has told Holdfast."""
+        self.app_losses.append(Loss(since, now))
+        self.has_rolled_back = True
+
+    def check_rollback_findings(self, count):
+        if count and not self.has_rolled_back:
+            raise Violation(2, "a finding reports a rolled-back disk, although there was none")
 
     def may_have_lost(self, erasure):
         """The receipt of a lost erasure stays void, even if the mirror erases the person again."""

@@ -27,7 +27,8 @@ class Life:
         self.last_event = 0
         clock = Clock(folder, sum(minutes_of(each.name, each.variant) for each in events))
         self.site = Installation(folder, images, Setup.of(seed), clock, self.note_gateway_line)
-        self.people, self.administrator = People(self.site, self.model), Administrator(self.site, patience)
+        self.people = People(self.site, self.model)
+        self.administrator = Administrator(self.site, patience, self.people.have_kept_their_ids)
         self.operations = Operations(self.site, self.model, self.administrator, random.Random(seed))
         self.staff = Staff(self.site, self.model, self.people, self.operations)
         self.inspection = Inspection(self.site, self.model, self.people, self.operations, self.staff)
@@ -105,6 +106,8 @@ class Life:
         variant = [event.variant] if event.variant else []
         if event.name == "snapshot" and variant:
             self.take_busy_snapshot(event.variant)
+        elif event.name == "roll-back-disk":
+            self.operations.roll_back_disk(lambda: self.erase_somebody(chance))
         elif event.name in ("ticket", "promote"):
             getattr(self.staff, event.name)(*variant)
         elif operation := getattr(self.operations, event.name.replace("-", "_"), None):
@@ -138,6 +141,15 @@ class Life:
         finally:
             done.set()
             thread.join()
+
+    def erase_somebody(self, chance):
+        """Returns once an erasure that began meanwhile has ended."""
+        def receipts():
+            return [each for each in self.people.all if each.receipt and each.erasure.sent > began]
+
+        began = time.time()
+        self.administrator.until("somebody's erasure", lambda: receipts() or self.people.act(chance, "erase", "my-data"))
+        self.administrator.until("the end of that erasure", lambda: any(map(self.people.read_receipt, receipts())))
 
     def rest(self, chance):
         """The crowd is busiest just after an event, so that a long wait on a slow machine costs little. True once it is to stop."""

@@ -5,9 +5,11 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
 import threading
 import time
 
+from administrator import CONFIRM_ROLLBACK
 from custody.people import export_log
 from custody.test_rollback import sign_gap
 from holdfast import run
@@ -21,7 +23,7 @@ from workload_rig import descendants
 LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"operator", "trustee"}, "test-snapshot": {"operator", "trustee"},
          "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
          "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"},
-         "ticket:stall": {"trustee"}, "promote": {"staff"}}
+         "roll-back-disk": {"trustee"}, "ticket:stall": {"trustee"}, "promote": {"staff"}}
 COMMANDS = {"db": (b"postgres\0-D", b"mariadbd\0"), "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
 MONTH = 30 * 86400
 UNAVAILABLE = 3  # an exit code
@@ -225,7 +227,7 @@ class Operations:
 
     # ---- losses
     def restore(self, snapshot, *options):
-        """Without a snapshot, nothing may be lost."""
+        """Without a snapshot, it allows for no loss."""
         if snapshot:
             log(f"  the app goes back to snapshot {snapshot['snapshot']}")
             self.model.app_losses.append(Loss(self.site.clock.to_real(snapshot["at"]), time.time()))
@@ -257,6 +259,34 @@ class Operations:
         self.until("the end of the lost instance", end_instance)
         chosen = self.until("the snapshots", site.snapshots, 4)[0 if which == "newest" else -1]
         self.restore(chosen, *(() if which == "newest" else ("--restore", chosen["snapshot"])))
+
+    def change_image(self, change):
+        """The machine crashes, and `change` gets the file of its disk. Returns the time just before the crash."""
+        def succeeds(*command):
+            return subprocess.run(command).returncode == 0
+
+        disk, began = self.site.disks["machine"], time.time()
+        self.site.services["gateway"].stop(0)
+        self.site.keep_output()
+        with self.room["machine"]:
+            self.until("the containers to end", lambda: succeeds("umount", disk))
+            change(disk.with_suffix(".image"))
+            self.until("the disk", lambda: succeeds("mount", "-o", "loop", disk.with_suffix(".image"), disk))
+        return began
+
+    def roll_back_disk(self, erase_somebody):
+        """Without an acknowledged erasure since the image, the manual says that a rollback looks like a crash."""
+        earlier, remedies = self.site.folder / "earlier.image", self.administrator.remedies
+        since = self.change_image(lambda image: subprocess.run(["cp", "--sparse=always", image, earlier], check=True))
+        self.site.start_gateway()
+        erase_somebody()
+        self.last(0, 3)
+        self.change_image(earlier.replace)
+        log("  the app goes back to the image of its disk")
+        confirmed = remedies[CONFIRM_ROLLBACK]
+        self.model.note_rollback(since, time.time())
+        self.restore(None)
+        self.until("the finding about the rollback", lambda: remedies[CONFIRM_ROLLBACK] > confirmed, 2)
 
     def crash_server(self, back_up, copy_log):
         """People go on between the backup and the loss. Returns the backup."""

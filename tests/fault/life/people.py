@@ -2,6 +2,7 @@
 import dataclasses
 import itertools
 import math
+import re
 import threading
 import time
 
@@ -27,6 +28,7 @@ class Person:
 class People:
     def __init__(self, site, model):
         self.site, self.model, self.all, self.numbers = site, model, [], itertools.count(1)
+        self.served = {}  # for each id, whom the flow last served under it
 
     def act(self, chance, action, side=""):
         active = [each for each in self.all if each.is_active]
@@ -131,11 +133,17 @@ class People:
         sent, answer = time.time(), self.site.call("GET", f"/v1/flows/partner/subjects/{person.id}", "app-us")
         self.model.check_flow(answer.body.decode(), sent)
         if person.name in people_in(answer.body.decode()):
-            person.seen_in_vault = sent
+            person.seen_in_vault, self.served[person.id] = sent, person.name
         elif answer.status == 404 and person.seen_in_vault and self.model.writes_of(person.name, "erase"):
             self.model.note_erased_in_vault(person.name, person.seen_in_vault, time.time())
             person.seen_in_vault = 0
         return answer
+
+    def have_kept_their_ids(self):
+        """True if the contested rows are those of the vault's people. A restarted MariaDB puts all in doubt, and some then change their address."""
+        ids = [re.findall(r"\d+", each["key"])[0] for each in self.site.mirror_status()["rejected"] if each["code"] == "mirror.subject.reused"]
+        assert ids, "the mirror no longer lists any"
+        return all(self.site.query(f"SELECT login FROM users WHERE id = {each}").strip() == self.served.get(each) for each in ids)
 
     def read_rows(self):
         answer = self.site.visit("unfound")

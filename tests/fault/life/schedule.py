@@ -15,7 +15,7 @@ EVENTS = {
     "end-certificate": (2.5, ["server", "gateway", "watcher"]),
     "kill": (8, ["server", "server", "gateway", "gateway", "mirror", "mirror", "db", "web", "watcher"]), "fill-disk": (3, ["server", "machine"]),
     "lose-machine": (1.5, ["newest", "newest", "oldest"]), "lose-store": (0.8, ["log", "gap"]),
-    "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
+    "roll-back-disk": (1.5, [""]), "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
     "ticket": (8, ["keep", "keep", "end", "expire", "snapshot", "snapshot", "stall"]), "promote": (3, [""]),
 }
 

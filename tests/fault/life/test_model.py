@@ -71,6 +71,15 @@ def test_rights_in_the_vault_outlast_a_restore_of_the_app(model):
     assert model.must_be_gone("person1", 30)
 
 
+def test_a_rolled_back_disk_loses_writes_but_no_receipt_and_alone_explains_its_finding(model):
+    write(model, "write", 10)
+    model.checked["person2"] = 10, 11
+    assert [broken(model.check_page, "person1", "person1item0", 30), broken(model.check_rollback_findings, 1)] == [3, 2]
+    model.note_rollback(5, 20)
+    assert [broken(model.check_page, "person1", "person1item0", 30), broken(model.check_rollback_findings, 1)] == [None, None]
+    assert broken(model.check_page, "person2", "person2item7", 30) == 2
+
+
 def test_a_migration_runs_once_whatever_was_released_in_between(model):
     assert broken(model.check_migrations, [(7, "a"), (8, "b"), (7, "a")]) is None
     assert broken(model.check_migrations, [(7, "a"), (8, "b"), (7, "c")]) == 3
