@@ -71,7 +71,7 @@ export const findings = {
     "condition-begun": (party, name) => `${party} reported the condition “${name}”`,
     "condition-ended": (party, name) => `${party} reported the end of the condition “${name}”`,
     "condition-confirmed": (party, name) =>
-      name.startsWith("erasures-") ? `${party} asked the mirror for “${name}”` : `${party} confirmed the mirror’s pause “${name}”`,
+      /^erasures-/.test(name) ? `${party} asked the mirror for “${name}”` : `${party} confirmed the mirror’s pause “${name}”`,
   } as Record<string, (party: string, name: string) => string>,
   kinds: {
     "emergency.open": ["Emergency access is open", "{by} opened the flow “{flow}” to {to} until {until}. Releases so far: {releases}."],

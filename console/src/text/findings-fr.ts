@@ -68,7 +68,7 @@ export const findings: typeof english = {
     "condition-begun": (party, name) => `${party} a signalé la situation « ${name} »`,
     "condition-ended": (party, name) => `${party} a signalé la fin de la situation « ${name} »`,
     "condition-confirmed": (party, name) =>
-      name.startsWith("erasures-") ? `${party} a demandé « ${name} » au miroir` : `${party} a confirmé la pause « ${name} » du miroir`,
+      /^erasures-/.test(name) ? `${party} a demandé « ${name} » au miroir` : `${party} a confirmé la pause « ${name} » du miroir`,
   },
   kinds: {
     "emergency.open": [

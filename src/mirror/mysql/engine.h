@@ -1,6 +1,8 @@
 // MySQL and MariaDB. docs/move-in/mysql.md describes what differs for users.
 #pragma once
 
+#include <set>
+
 #include "mirror/source/engine.h"
 
 namespace holdfast::mirror::mysql {

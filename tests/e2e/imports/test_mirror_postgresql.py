@@ -59,7 +59,8 @@ def test_the_word_finds_its_container_or_says_what_to_write(trustee):
 
 def contents(server):
     text = subprocess.check_output([server.programs / "pg_dumpall", "--clean", "-h", server.folder, "-p", str(server.port), "-U", "postgres"])
-    return re.sub(rb"(?m)^\\(un)?restrict .*", b"", text), server.sql("SHOW wal_level; SHOW max_slot_wal_keep_size; SHOW search_path; SHOW max_connections")
+    return re.sub(rb"(?m)^\\(un)?restrict .*", b"", text), server.sql(
+        "SHOW wal_level; SHOW max_slot_wal_keep_size; SHOW search_path; SHOW max_connections")
 
 
 def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(tmp_path):
@@ -76,7 +77,8 @@ def test_databases_roles_and_settings_come_back_and_the_mirror_becomes_ready(tmp
         assert (done.returncode != 0 and error in done.stderr.decode()) if error else done.returncode == 0, done.stderr
         return done.stdout
 
-    with Postgres("wal_level = logical\nmax_slot_wal_keep_size = 10GB") as old, Postgres("listen_addresses = ''") as new, Shop(old, Holdfast(tmp_path)) as shop:
+    with (Postgres("wal_level = logical\nmax_slot_wal_keep_size = 10GB") as old, Postgres("listen_addresses = ''") as new,
+          Shop(old, Holdfast(tmp_path)) as shop):
         old.sql(INIT_SCRIPT + LATER)
         old.stop()
         old.start()

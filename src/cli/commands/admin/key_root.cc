@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/plain.h"
 #include "keys/stored_root_keys.h"
+#include "workdir/client.h"
 #include "workdir/config/config.h"
 #include "workdir/workdir.h"
 
