@@ -1,6 +1,7 @@
 #include "mirror/erasure/file_sweep.h"
 
 #include <algorithm>
+#include <filesystem>
 
 namespace holdfast::mirror {
 namespace {
@@ -37,6 +38,33 @@ Result<Listing> list_known(FileStore& store, std::span<const KnownFile> known, S
   return listing;
 }
 
+/// Adds the thumbnails that no row names. Returns the files from which each can have been made.
+Result<std::multimap<std::string, std::string>> list_variants(FileStore& store, std::span<const KnownFile> known,
+                                                              Listing& listing) {
+  std::multimap<std::string, const KnownFile*> by_start;
+  std::set<std::string> starts;
+  for (const KnownFile& file : known) {
+    if (!file.mapped || file.mapped->variants.empty() || !check_location(file.location)) continue;
+    const std::string start =
+        std::filesystem::path(file.location.path).replace_extension().string() + file.mapped->variants;
+    by_start.emplace(*starts.insert(start).first, &file);
+  }
+  std::multimap<std::string, std::string> originals;
+  if (starts.empty()) return originals;
+  HF_CHECK(store.list_by_start(starts, [&](const StoredObject& object) {
+    ListedFile& found = listing[object.path];
+    found.versions.insert(object.version);
+    for (std::size_t size = 1; size <= object.path.size(); ++size) {
+      for (auto [each, end] = by_start.equal_range(object.path.substr(0, size)); each != end; ++each) {
+        found.locations.push_back(each->second);
+        originals.emplace(object.path, each->second->location.path);
+      }
+    }
+    return true;
+  }));
+  return originals;
+}
+
 std::vector<std::set<std::string>> batches_of(const std::set<std::string>& paths) {
   std::vector<std::set<std::string>> out;
   for (const std::string& path : paths) {
@@ -54,6 +82,21 @@ Claim claim_on(const Claims& claims, const std::string& path) {
   Claim out = find(claims.paths, path);
   for (const std::string& folder : folders_of(path)) out = std::max(out, find(claims.prefixes, folder));
   return out;
+}
+
+/// Whoever needs a file also needs its variants.
+Result<Claims> ask_with_originals(const AskClaims& ask, const std::set<std::string>& paths,
+                                  const std::multimap<std::string, std::string>& originals) {
+  std::set<std::string> all = paths;
+  for (const auto& [variant, original] : originals) {
+    if (paths.contains(variant)) all.insert(original);
+  }
+  HF_TRY(Claims claims, ask(all));
+  for (const auto& [variant, original] : originals) {
+    if (const Claim claim = claim_on(claims, original); claim != Claim::none)
+      claims.paths[variant] = std::max(claim, claim_on(claims, variant));
+  }
+  return claims;
 }
 
 /// A prefix such as "users/" || name covers everybody if the name is empty.
@@ -111,16 +154,17 @@ Result<void> remove_unclaimed_folders(FileStore& store, std::span<const KnownFil
 
 Result<SweptFiles> sweep_files(FileStore& store, std::span<const KnownFile> known, const AskClaims& ask, Sweep mode) {
   SweptFiles out;
-  HF_TRY(const Listing listing, list_known(store, known, out));
+  HF_TRY(Listing listing, list_known(store, known, out));
+  HF_TRY(const auto originals, list_variants(store, known, listing));
   std::set<std::string> paths;
   for (const auto& [path, file] : listing) paths.insert(path);
-  HF_TRY(Claims claims, paths.empty() ? Claims() : ask(paths));
+  HF_TRY(Claims claims, paths.empty() ? Claims() : ask_with_originals(ask, paths, originals));
   classify(listing, claims, out);
   if (mode == Sweep::look) return out;
   bool is_fresh = true;
   for (const auto& batch : batches_of(out.removable)) {
     if (!std::exchange(is_fresh, false)) {
-      HF_TRY(claims, ask(batch));
+      HF_TRY(claims, ask_with_originals(ask, batch, originals));
     }
     std::vector<StoredObject> objects;
     for (const std::string& path : batch) {

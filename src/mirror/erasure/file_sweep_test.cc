@@ -58,6 +58,17 @@ TEST_F(FileSweep, TheStrictestRuleOrClaimDecides) {
   EXPECT_THAT(present(), ElementsAre("old", "u/1/ghost", "u/1/invoice", "u/1/manual", "u/1/shared", "u/10/own"));
 }
 
+TEST_F(FileSweep, VariantsGoAndStayWithTheirFile) {
+  for (const char* const path :
+       {"p/a.png", "p/a_1.webp", "p/a_2.png", "p/ab.png", "p/a_dir/x", "p/b.png", "p/b_1.png", "a_1.png"})
+    write(path);
+  claims.paths = {{"p/b.png", Claim::needed}, {"p/a_2.png", Claim::needed}};
+  FileMapping mapped;
+  mapped.variants = "_";
+  sweep({{"", {"p/a.png"}, Rule::remove, &mapped}, {"", {"p/b.png"}, Rule::remove, &mapped}});
+  EXPECT_THAT(present(), ElementsAre("a_1.png", "p/a_2.png", "p/a_dir/x", "p/ab.png", "p/b.png", "p/b_1.png"));
+}
+
 TEST_F(FileSweep, APrefixAroundSomebodyElsesRemovesNothing) {
   for (const char* const path : {"u/2/own", "u/unmapped"}) write(path);
   claims.prefixes = {{"u/2", Claim::needed}};

@@ -44,6 +44,7 @@ struct EraseHook {
 struct FileMapping {
   std::string store, sql;
   bool is_prefix = false, is_report_only = false;
+  std::string variants;           ///< what follows the file's name, without its extension, in those of its thumbnails
   std::string copy_to;            ///< a `file` field
   std::string name_sql = "NULL";  ///< for the copy
   std::string definition;         ///< all that decides which locations a person gets

@@ -67,15 +67,17 @@ std::vector<FileMapping> read_files(const Node& node, const CollectionMapping& m
                                     const std::vector<StoreAddress>& stores, Findings& findings) {
   std::vector<FileMapping> out;
   each_named(node, "files", 64, findings, [&](const Node::Member& member) {
-    const Terms terms(member.value, "a row's files",
-                      {"store", "path", "prefix", "list", "names", "relative-to", "copy-to", "name", "report-only"},
-                      findings);
+    const Terms terms(
+        member.value, "a row's files",
+        {"store", "path", "prefix", "list", "names", "relative-to", "variants", "copy-to", "name", "report-only"},
+        findings);
     const auto refuse = [&](const std::string& why) { findings.add(kMappingError, member.value.at, why); };
     FileMapping file;
     file.is_prefix = terms.optional("prefix") != nullptr;
     read_text(terms.optional("store"), file.store, findings);
     const auto forms = {terms.optional("path"), terms.optional("prefix"), terms.optional("list")};
     for (const Node* const form : forms) read_text(form, file.sql, findings);
+    read_text(terms.optional("variants"), file.variants, findings);
     read_text(terms.optional("copy-to"), file.copy_to, findings);
     read_text(terms.optional("name"), file.name_sql, findings);
     if (const Node* const flag = terms.optional("report-only"))
@@ -93,6 +95,9 @@ std::vector<FileMapping> read_files(const Node& node, const CollectionMapping& m
     } else if (terms.optional("names") || terms.optional("relative-to")) {
       refuse("'names' and 'relative-to' need a 'list'");
     }
+    if (terms.optional("variants") &&
+        (file.is_prefix || file.variants.find_first_of("_-.@~") != 0 || file.variants.find('/') != std::string::npos))
+      refuse("'variants' needs a 'path' or a 'list', and a separator such as \"_\" that follows the file's name");
     if (!file.copy_to.empty() &&
         (!terms.optional("path") || std::ranges::count(out, file.copy_to, &FileMapping::copy_to) > 0))
       refuse("a field holds one file, so 'copy-to' needs a 'path' and a field of its own");

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 
 #include "base/bytes.h"
@@ -59,6 +60,8 @@ class FileStore {
   virtual Result<StoreInfo> inspect() = 0;
   /// `take` returns false to stop. The cost does not depend on the store's other files.
   virtual Result<void> list(const FileLocation& location, const Take& take) = 0;
+  /// The files whose paths begin with one of `starts`, and have no further '/'. It reads each of their folders once.
+  virtual Result<void> list_by_start(const std::set<std::string>& starts, const Take& take) = 0;
   /// An object that is already gone is no error.
   virtual Result<void> remove(std::span<const StoredObject> objects) = 0;
   /// It includes the prefix's own folder, whose name can be personal.

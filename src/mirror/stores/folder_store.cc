@@ -59,6 +59,20 @@ class FolderStore final : public FileStore {
     return {};
   }
 
+  Result<void> list_by_start(const std::set<std::string>& starts, const Take& take) override {
+    std::map<std::string, std::set<std::size_t>> sizes_by_folder;
+    for (const std::string& start : starts) sizes_by_folder[parent_of(start)].insert(start.size());
+    for (const auto& entry : sizes_by_folder) {
+      HF_TRY(const Descriptor folder, open_path(entry.first));
+      HF_CHECK(each_entry(folder, [&](const std::string& name, bool is_folder) {
+        const std::string path = entry.first + name;
+        const auto fits = [&](std::size_t size) { return starts.contains(path.substr(0, size)); };
+        return is_folder || std::ranges::none_of(entry.second, fits) || take({path, ""});
+      }));
+    }
+    return {};
+  }
+
   Result<void> remove(std::span<const StoredObject> objects) override {
     std::map<std::string, std::vector<std::string>> names_by_folder;
     for (const StoredObject& object : objects) {

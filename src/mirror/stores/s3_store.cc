@@ -83,6 +83,19 @@ class S3Store final : public FileStore {
     return {};
   }
 
+  Result<void> list_by_start(const std::set<std::string>& starts, const Take& take) override {
+    for (const std::string& start : starts) {
+      HF_TRY(const std::string key, key_of({start}));
+      HF_CHECK(each_page(key, kKeysPerRequest, [&](const ListingPage& page) {
+        return std::ranges::all_of(page.objects, [&](const StoredObject& object) {
+          return object.path.find('/', key.size()) != std::string::npos ||
+                 take({object.path.substr(url_->prefix.size()), object.version});
+        });
+      }));
+    }
+    return {};
+  }
+
   Result<void> remove(std::span<const StoredObject> objects) override {
     HF_CHECK(url_);
     std::vector<StoredObject> batch;

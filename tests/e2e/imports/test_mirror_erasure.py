@@ -97,6 +97,19 @@ def test_replaced_files_and_old_versions_go_but_reused_paths_stay(shop, uploads)
     assert not sqlite3.connect(shop.state / "state.db").execute("SELECT * FROM traces WHERE subject IN ('1', '2')").fetchall()
 
 
+def test_thumbnails_that_no_row_names_go_with_their_file(shop, uploads):
+    uploads.write("face 1_small.webp", "face 10_small.webp")
+    for key in ("clip-é/1_720p", "clip-é/10_720p", "clip-é/1_parts/a"):
+        uploads.s3.put(key, b"small")
+    uploads.before = uploads.present()
+    for path in ("t.avatar", "t.video"):
+        shop.edit(f"path: {path}", f"path: {path}, variants: _")
+    shop.start().wait()
+    shop.sql("DELETE FROM users WHERE id = 1")
+    shop.wait(lambda status: status["outcomes"])
+    assert uploads.removed() == {"face 1.png", "face 1_small.webp", "u/1/deep/note", "clip-é/1", "clip-é/1_720p"}
+
+
 def test_a_denied_bucket_and_an_unmounted_folder_are_unknown(shop, uploads, tmp_path):
     shop.start().wait()
     shop.erase(9)
