@@ -122,6 +122,8 @@ holdfast_room(importer_sql DIR importer/sql USES importer_mysql importer_postgre
 holdfast_room(importer_draft DIR importer/draft
   USES importer_sql importer_mysql importer_postgres importer_table written disclosure agreement base
   LIBS PkgConfig::utf8proc Boost::json fmt::fmt)
+holdfast_room(importer_observe DIR importer/observe USES importer_draft importer_sql importer_mysql base
+  LIBS Boost::headers fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
@@ -235,7 +237,7 @@ holdfast_room(succession
 holdfast_room(importer_upload DIR importer/upload USES importer_table workdir fetch ledger base LIBS fmt::fmt Threads::Threads)
 holdfast_room(dev
   USES workload_client workload workload_databases workload_sandbox workload_image mirror importer_draft importer_table
-    workdir config sealed_formats provenance analysis disclosure agreement base
+    importer_observe importer_sql protocol workdir config sealed_formats provenance analysis disclosure agreement base
   LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence
@@ -245,7 +247,7 @@ holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules worklo
   USES protocol dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
     workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
-    importer_sql importer_mysql
+    importer_sql importer_mysql importer_observe
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee
     trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement
     storage_rados_library storage_rocksdb storage_local storage base

@@ -5,12 +5,30 @@
 #include <thread>
 
 #include "base/json_access.h"
+#include "dev/dev_observation.h"
 #include "dev/dev_release.h"
+#include "workload/databases/databases.h"
 
 namespace holdfast::dev {
 namespace {
 
 constexpr std::chrono::seconds kFirstReminderAfter{15}, kReminderEvery{60};
+
+RunningApp describe_app(const WorkDir& dir, const DevAddresses::Layout& layout, const workload::WorkloadFile& file) {
+  RunningApp out;
+  const std::vector<workload::Database> databases = workload::find_databases(file.spec);
+  for (const auto& [container, url] : layout.databases) out.databases.push_back(url);
+  for (const sealed::ContainerSpec& container : file.spec.containers) {
+    const bool is_minio =
+        container.environment.contains("MINIO_ROOT_USER") || container.environment.contains("MINIO_ROOT_USER_FILE");
+    for (const auto& [path, name] : container.volumes) {
+      if (name == "mirror" || std::ranges::count(databases, name, &workload::Database::volume) > 0) continue;
+      out.volumes[is_minio ? fmt::format("http://{}:9000", container.name) : "/volumes/" + name] =
+          fmt::format("{}/workloads/{}/volumes/{}", dev_state_folder(dir), file.name, name);
+    }
+  }
+  return out;
+}
 
 }  // namespace
 
@@ -92,6 +110,7 @@ Result<void> DevApp::arrange_gateway() {
   if (has_changes) {
     HF_TRY(const agreement::Workload* const declared, find_dev_workload(*plan_, released_.name));
     HF_TRY(layout_, addresses_.assign(folder_.dir(), *declared, released_));
+    HF_TRY(announcement_, announce_app(folder_.dir(), describe_app(folder_.dir(), layout_, released_)));
     explain_missing_staff_mapping();
     wanted_words_ = {"workload", "run", released_.name, "--json", "--machine=dev"};
     const auto add = [this](const char* option, const std::vector<std::string>& values) {

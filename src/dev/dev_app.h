@@ -71,6 +71,7 @@ class DevApp {
   workload::WorkloadFile released_, started_;  ///< Their names are empty until there is one.
   std::string released_hash_;
   DevAddresses addresses_;
+  Descriptor announcement_;
   DevCoverage coverage_;
   DevAddresses::Layout layout_;
   std::unique_ptr<DevGateway> gateway_;

@@ -83,8 +83,11 @@ void DevApp::print_summary() {
     row("links", fmt::format("to other sites are blocked; to allow them, add 'external-links: true' under {}", term));
   for (const auto& [name, url] : layout_.databases) {
     row("database " + name, url);
-    if (plan_->collections.empty())
-      row("to mirror it", fmt::format("{} agreement new {} --into {}", program, shell_word(url), document));
+    if (plan_->collections.empty()) {
+      row("to mirror it",
+          fmt::format("{} agreement new {} --into {} --observe {}", program, shell_word(url), document, dir));
+      row("", "run it once the app is installed; it leads you through using two test accounts");
+    }
     for (const std::string unnamed : {"/postgres", "/mysql"}) {
       if (url.find(unnamed + "?") != std::string::npos)
         row("", "if the app has its own database, put that name in place of " + unnamed);

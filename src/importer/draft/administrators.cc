@@ -157,6 +157,72 @@ void examine_people(const Source& source, const Proposal& proposal, std::size_t 
                      update(grants), update(revocations)};
 }
 
+std::optional<StaffSql> staff_of_role(const Source& source, const Proposal& proposal, const SeenRole& role) {
+  const SourceTable& table = source.tables[role.table];
+  const auto name = [&table](std::size_t at) { return sql_identifier(table.engine, table.columns[at].name); };
+  const auto test = [&](const SeenRole::Value& each) {
+    return sql_comparable(table, each.column, role.key ? "r" : "t") + " = " + each.privileged;
+  };
+  std::vector<std::string> labels, tests, grants, revocations, columns, values;
+  std::string row;
+  for (const SeenRole::Value& each : role.row) {
+    if (each.privileged.empty()) return std::nullopt;
+    row += " AND " + test(each);
+    columns.push_back(name(each.column));
+    values.push_back(each.privileged);
+  }
+  for (const SeenRole::Value& each : role.changes) {
+    if (each.privileged.empty() || each.ordinary.empty()) return std::nullopt;
+    labels.push_back(table.label_of(each.column));
+    tests.push_back(test(each));
+    grants.push_back(name(each.column) + " = " + each.privileged);
+    revocations.push_back(name(each.column) + " = " + each.ordinary);
+  }
+  const std::string person = person_condition(source, proposal, role.people, {}),
+                    people = sql_name(source.tables[role.people]);
+  StaffSql out{role.people, labels.empty() ? table.label : fmt::to_string(fmt::join(labels, ", ")),
+               fmt::to_string(fmt::join(tests, " OR ")), "", ""};
+  std::string rows = fmt::format("{} t", people), where = person;
+  if (role.key) {
+    const std::string id = sql_column(source.tables[role.people], role.key->target_columns.front()),
+                      link = sql_column(table, role.key->columns.front(), "r");
+    out.when = fmt::format("EXISTS (SELECT 1 FROM {} r WHERE {} = {}{}{})", sql_name(table), link, id, row,
+                           tests.empty() ? "" : " AND (" + out.when + ")");
+    rows = sql_name(table) + " r";
+    where = fmt::format("{} = (SELECT {} FROM {} t WHERE {}){}", link, id, people, person, row);
+    columns.push_back(name(role.key->columns.front()));
+    values.push_back(id);
+  }
+  if (tests.empty()) {
+    out.grant = fmt::format("INSERT INTO {} ({}) SELECT {} FROM {} t WHERE {} AND NOT {}", sql_name(table),
+                            fmt::join(columns, ", "), fmt::join(values, ", "), people, person, out.when);
+    out.revoke = fmt::format("DELETE {}FROM {} WHERE {}", table.is_mysql() ? "r " : "", rows, where);
+  } else {
+    out.grant = fmt::format("UPDATE {} SET {} WHERE {}", rows, fmt::join(grants, ", "), where);
+    out.revoke = fmt::format("UPDATE {} SET {} WHERE {}", rows, fmt::join(revocations, ", "), where);
+  }
+  return out;
+}
+
+/// The rules' SQL stays if it has the observed column, because it may know further roles.
+void add_seen_role(const Source& source, const Proposal& proposal, Administrators& out) {
+  for (const SeenRole& role : source.seen_roles) {
+    const SourceTable& table = source.tables[role.table];
+    const std::string label = role.changes.empty() ? table.label : table.label_of(role.changes.front().column);
+    if (out.sql && out.sql->columns.find(label) != std::string::npos) continue;
+    auto sql = source.seen_roles.size() == 1 ? staff_of_role(source, proposal, role) : std::nullopt;
+    std::erase_if(out.doubts, [&label](const Remark& each) { return each.where == label; });
+    if (!sql) {
+      out.doubts.push_back({label,
+                            "it changed when the test account became an administrator; cover it with 'staff' "
+                            "in the mapping"});
+      continue;
+    }
+    if (out.sql) out.doubts.push_back(doubtful_role(out.sql->columns));
+    out.sql = std::move(sql);
+  }
+}
+
 /// True for "user_roles" and "admin_users", but not for "admin_log".
 bool lists_roles(const SourceTable& table, const Proposal& proposal, std::size_t at) {
   const Words words = table_words(table.name);
@@ -188,6 +254,7 @@ Administrators find_administrators(const Source& source, const Proposal& proposa
         out.doubts.push_back(doubtful_role(fmt::format("{}, key {}", table.label, key.name)));
     }
   }
+  add_seen_role(source, proposal, out);
   return out;
 }
 

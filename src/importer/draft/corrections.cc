@@ -98,12 +98,13 @@ Result<void> set_fate(Source& source, const std::string& given) {
     return fail(Code::invalid, "cli.draft.answer", "--erase " + given,
                 "expected TABLE=delete, detach, keep or unrelated");
   const auto fate = static_cast<Fate>(word - kWords.begin());
-  HF_TRY(const Named named, find_named(source, given.substr(0, equals),
-                                       fate == Fate::unrelated ? Wanted::either : Wanted::table, "--erase"));
+  HF_TRY(const Named named, find_named(source, given.substr(0, equals), Wanted::either, "--erase"));
   if (named.column) {
-    named.table->columns[*named.column].is_unrelated = true;
+    named.table->columns[*named.column].fate = fate;
     return {};
   }
+
+  named.table->is_readable = named.table->is_readable || named.table->unusable.empty();
   named.table->fate = fate;
   if (fate == Fate::unrelated) named.table->unusable = "it is declared unrelated";
   return {};

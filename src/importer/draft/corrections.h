@@ -14,8 +14,8 @@ struct Corrections {
   std::vector<std::string> owners;      ///< "TABLE.COLUMN"
   std::vector<std::string> excluded;    ///< "TABLE" or "TABLE.COLUMN"
   std::vector<std::string> categories;  ///< "TABLE.COLUMN=CATEGORY"
-  std::vector<std::string> fates{};  ///< "TABLE=delete", "detach", "keep" or "unrelated"; or "TABLE.COLUMN=unrelated"
-  std::string encoding{};            ///< of MySQL's columns that are not Unicode: "utf-8", or their own
+  std::vector<std::string> fates{};     ///< "TABLE=delete", "detach", "keep" or "unrelated"; also for "TABLE.COLUMN"
+  std::string encoding{};               ///< of MySQL's columns that are not Unicode: "utf-8", or their own
 };
 
 /// The labels of the text columns whose character set leaves open what their bytes mean.

@@ -9,6 +9,7 @@
 
 #include "importer/draft/deletion_order.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/link_evidence.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/revisions.h"
 #include "importer/draft/sql_text.h"
@@ -19,12 +20,15 @@ namespace {
 
 /// The number of paths through a schema can be exponential. A path that is not followed can only block an erasure.
 constexpr unsigned kVisitsPerTableMax = 8;
+/// A shorter id can be part of any text.
+constexpr std::size_t kEmbeddedIdBytesMin = 20;
 
 /// The rows of `table` from which `path` leads to the person.
 struct Rows {
   std::size_t table = 0;
   Path path;
   bool are_own = false;
+  bool are_given_up = false;  ///< They are other people's, and the user has decided that they go too.
 };
 
 /// Deletions that need each other. In PostgreSQL they share one statement, at whose end foreign keys are checked.
@@ -45,6 +49,7 @@ class ErasurePlanner {
 
   std::vector<ErasureStep> plan() {
     add_statement({people_, {}, true}, "");
+    for (const SourceTable& table : source_.tables) replace_embedded_ids(table);
     // A cascade would delete what the user has decided to keep.
     for (ErasureStep& step : steps_) step.needs_confirmation = step.needs_confirmation || blocks_;
     return std::move(steps_);
@@ -55,6 +60,23 @@ class ErasurePlanner {
     std::size_t table;
     const ForeignKey* key;
   };
+
+  /// Zeros keep the id's length and form, on which serialised values depend.
+  void replace_embedded_ids(const SourceTable& table) {
+    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+      const SourceColumn& column = table.columns[at];
+      if (column.fate != Fate::detach || !has_embedded_ids(source_, table, at) ||
+          source_.tables[people_].use != Use::owned)
+        continue;
+      const std::string text = sql_column_text(table, at);
+      steps_.push_back(
+          {"", fmt::format("UPDATE {} t SET {} = replace({}, $1, regexp_replace($1, '[^-]', '0'{})){} WHERE "
+                           "position($1 IN {}) > 0 AND length($1) >= {}",
+                           sql_name(table), sql_identifier(table.engine, column.name), text,
+                           table.is_mysql() ? "" : ", 'g'", table.is_mysql() ? "" : "::" + column.sql_type, text,
+                           kEmbeddedIdBytesMin)});
+    }
+  }
 
   void add_statement(const Rows& rows, std::string question) {
     Batch batch{std::move(question)};
@@ -102,6 +124,11 @@ class ErasurePlanner {
     if (rows.are_own) remove_revisions(rows, batch);
     if (!may_be_in_use) follow_links_to(rows, batch);
     batch.deletions.push_back({rows.table, rows.path, may_be_in_use ? unless_in_use(rows) : ""});
+    // The person's own rows must outlast the statements whose paths lead through them.
+    if (const std::string own = rows.are_given_up ? own_condition(rows.table) : ""; !own.empty()) {
+      batch.deletions.back().also = fmt::format(" AND ({}) IS NOT TRUE", own);
+      batch.deletions.back().also_path = owner_of(rows.table)->path;
+    }
     if (!source_.is_mysql() || rows.path.empty() || !rows.path.front().is_reversed || !rows.path.front().declared)
       return;
     batch.deletions.back().follows_holder = may_be_in_use || owner_of(rows.table)->is_one_per_person;
@@ -116,7 +143,7 @@ class ErasurePlanner {
     const SourceTable& table = source_.tables[rows.table];
     const std::optional<Path> path = path_of_revisions(source_, rows.table, rows.path);
     if (!path || !table.revisions || path->front().cascades()) return;
-    const std::string question = path->front().declared ? batch.question : guess_question({rows.table, *path});
+    const std::string question = path->front().is_guessed() ? guess_question({rows.table, *path}) : batch.question;
     steps_.push_back({question, statement({rows.table, *path, " AND " + is_revision_sql(table, *table.revisions)}),
                       !question.empty()});
   }
@@ -135,14 +162,16 @@ class ErasurePlanner {
       next.path.insert(next.path.end(), rows.path.begin(), rows.path.end());
       // A cycle, as of replies to replies, is followed once.
       const bool repeats = std::ranges::count(rows.path, *link.key) > 0;
-      if (!repeats || link.key->on_delete == OnDelete::refuse) follow(std::move(next), rows.are_own, repeats, batch);
+      if (!repeats || link.key->on_delete == OnDelete::refuse) follow(std::move(next), rows, repeats, batch);
     }
     for (const Owned& each : proposal_.owned) {
       if (!rows.are_own || !each.is_pointed_at || each.path.front().target != rows.table) continue;
       const Rows next{each.table, each.path, true};
-      if (each.may_be_shared || cascades_to_people(next)) {
+      const Fate fate = source_.tables[each.table].fate;
+      if (fate == Fate::keep || fate == Fate::detach) continue;
+      if ((each.may_be_shared && fate != Fate::remove) || cascades_to_people(next)) {
         add_note(fmt::format("Rows of {} stay, because they may be shared.", source_.tables[each.table].label));
-      } else if (each.path.front().declared) {
+      } else if (!each.path.front().is_guessed() || fate == Fate::remove) {
         remove(next, batch);
       } else {
         add_statement(next, guess_question(next));
@@ -151,15 +180,22 @@ class ErasurePlanner {
   }
 
   /// Decides what happens to `rows`, whose first key references a row that will be deleted.
-  void follow(Rows rows, bool is_parent_own, bool repeats, Batch& batch) {
+  void follow(Rows rows, const Rows& parent, bool repeats, Batch& batch) {
     const ForeignKey& key = rows.path.front();
-    const Owned* owner = owner_of(rows.table);
-    const bool is_owner_key = owner && !owner->path.empty() && owner->path.front() == key;
+    const Owned* owner = owner_by(rows);
+    const bool is_owner_key = owner != nullptr, is_parent_own = parent.are_own;
     const bool is_part = is_owner_key && !repeats && goes_with_parent(*owner);
     rows.are_own = is_part && is_parent_own;
     const Fate fate = source_.tables[rows.table].fate;
+    const Fate link_fate = source_.tables[rows.table].columns[key.columns.back()].fate;
     if (is_owner_key && !repeats && (fate == Fate::keep || fate == Fate::detach)) {
-      if (is_parent_own) leave(rows, batch);
+      if (is_parent_own) leave(rows, fate, batch);
+    } else if (!rows.are_own && (link_fate == Fate::keep || link_fate == Fate::detach)) {
+      if (!repeats) leave(rows, link_fate, batch);
+    } else if (!rows.are_own && !repeats && !cascades_to_people(rows) &&
+               (link_fate == Fate::remove || (is_part && parent.are_given_up && is_confirmed(rows)))) {
+      rows.are_given_up = true;
+      remove(rows, batch);
     } else if (key.on_delete == OnDelete::detach && !(is_part && fate == Fate::remove)) {
       if (is_owner_key && is_parent_own) note_detached(rows, *owner);
     } else if (rows.are_own || (is_part && !batch.question.empty())) {
@@ -174,14 +210,21 @@ class ErasurePlanner {
     }
   }
 
-  /// Handles the person's rows that the user has decided to keep or detach.
-  void leave(const Rows& rows, const Batch& batch) {
+  /// Handles rows that the user has decided to keep or detach.
+  void leave(const Rows& rows, Fate fate, const Batch& batch) {
     const SourceTable& table = source_.tables[rows.table];
     const ForeignKey& key = rows.path.front();
     const SourceColumn& column = table.columns[key.columns.back()];
     const bool may_be_zero = !key.declared && column.sql_type == "integer";
-    if (key.on_delete == OnDelete::detach || (table.fate == Fate::keep && !key.declared)) return;
-    if (table.fate == Fate::keep || (column.required && !may_be_zero)) {
+    const bool is_owner_key = owner_by(rows) != nullptr;
+    for (const Owned& each : proposal_.owned) {
+      const bool is_below = each.path.size() == rows.path.size() + 1 &&
+                            std::equal(rows.path.begin(), rows.path.end(), each.path.begin() + 1);
+      if (is_owner_key && is_below && source_.tables[each.table].fate == Fate::remove && !each.is_pointed_at)
+        add_statement({each.table, each.path, true}, batch.question);
+    }
+    if (key.on_delete == OnDelete::detach || (fate == Fate::keep && !key.declared)) return;
+    if (fate == Fate::keep || (column.required && !may_be_zero)) {
       // The schema would delete the rows, or refuse the erasure.
       steps_.push_back({fmt::format("{} cannot outlast its row. Change the schema, or anonymise the person in place of "
                                     "the deletion.",
@@ -191,10 +234,12 @@ class ErasurePlanner {
       return;
     }
     const auto [from, where] = person_rows(source_, proposal_, rows.table, rows.path);
-    steps_.push_back({batch.question,
-                      fmt::format("UPDATE {} SET {}{} = {} WHERE {}", from, table.is_mysql() ? "t." : "",
-                                  sql_identifier(table.engine, column.name), column.required ? "0" : "NULL", where),
-                      !batch.question.empty()});
+    std::string sql = fmt::format("UPDATE {} SET {}{} = {} WHERE {}", from, table.is_mysql() ? "t." : "",
+                                  sql_identifier(table.engine, column.name), column.required ? "0" : "NULL", where);
+    // The person's own rows are deleted later, and may collide in a unique key meanwhile.
+    const std::string own = is_owner_key || (table.is_mysql() && key.declared) ? "" : own_condition(rows.table);
+    if (!own.empty()) sql += fmt::format(" AND ({}) IS NOT TRUE", own);
+    steps_.push_back({batch.question, std::move(sql), !batch.question.empty()});
   }
 
   /// The mirror removes no file that a remaining row names, so the reviewer can have such rows deleted.
@@ -309,11 +354,9 @@ class ErasurePlanner {
 
   bool is_confirmed(const Rows& rows) const {
     const std::optional<std::size_t>& given = source_.tables[rows.table].owner_column;
-    const Owned* const owner = owner_of(rows.table);
-    if (source_.tables[rows.table].fate == Fate::remove && owner && owner->path.front() == rows.path.front())
-      return true;
-    return rows.path.front().declared || (given && rows.path.front().columns == Columns{*given} &&
-                                          source_.tables[rows.table].columns[*given].candidates.empty());
+    if (source_.tables[rows.table].fate == Fate::remove && owner_by(rows)) return true;
+    return !rows.path.front().is_guessed() || (given && rows.path.front().columns == Columns{*given} &&
+                                               source_.tables[rows.table].columns[*given].candidates.empty());
   }
 
   bool names_person(const Rows& rows) const {
@@ -327,6 +370,15 @@ class ErasurePlanner {
   const Owned* owner_of(std::size_t table) const {
     const auto found = std::ranges::find(proposal_.owned, table, &Owned::table);
     return found == proposal_.owned.end() || found->may_have_several_owners ? nullptr : &*found;
+  }
+
+  /// Null unless the rows' first key is one that leads to their owner.
+  const Owned* owner_by(const Rows& rows) const {
+    const auto found = std::ranges::find_if(proposal_.owned, [&rows](const Owned& each) {
+      return each.table == rows.table && !each.may_have_several_owners && !each.path.empty() &&
+             each.path.front() == rows.path.front();
+    });
+    return found == proposal_.owned.end() ? nullptr : &*found;
   }
 
   bool lists_people(std::size_t table) const {
@@ -368,11 +420,56 @@ std::vector<const Owned*> open_tables(const Source& source, const Proposal& prop
   std::vector<const Owned*> out;
   for (const Owned& each : proposal.owned) {
     const SourceTable& table = source.tables[each.table];
-    if (each.path.empty() || each.is_pointed_at || table.fate != Fate::undecided) continue;
-    if (awaits_decision(table) || each.may_be_shared || (!each.path.front().declared && !table.owner_column))
+    if (each.path.empty() || (each.is_pointed_at && table.seen_owners.empty()) || table.fate != Fate::undecided ||
+        (!out.empty() && out.back()->table == each.table))
+      continue;
+    const bool stays_by_schema = !table.seen_owners.empty() && each.path.front().on_delete == OnDelete::detach;
+    if (awaits_decision(table) || each.may_be_shared || stays_by_schema ||
+        (each.path.front().is_guessed() && !table.owner_column))
       out.push_back(&each);
   }
   return out;
+}
+
+std::vector<std::pair<std::size_t, ForeignKey>> open_links(const Source& source, const Proposal& proposal) {
+  std::vector<std::pair<std::size_t, ForeignKey>> out;
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const SourceTable& table = source.tables[at];
+    for (const ForeignKey& key : table.foreign_keys) {
+      const auto is_its = [&](const Owned& rows) {
+        return rows.table == at && !rows.path.empty() && rows.path.front() == key;
+      };
+      const auto target = std::ranges::find(proposal.owned, key.target, &Owned::table);
+      const bool is_repeated = !out.empty() && out.back().first == at && out.back().second.columns == key.columns;
+      if (key.seen == Seen::no || key.on_delete != OnDelete::refuse || target == proposal.owned.end() || is_repeated ||
+          is_kept(source, *target) || table.columns[key.columns.back()].fate != Fate::undecided ||
+          std::ranges::any_of(proposal.owned, is_its))
+        continue;
+      // An optional reference to the person is cleared without a question.
+      const bool is_required = table.all_required(key.columns);
+      if (target->path.empty() ? is_required : key.seen == Seen::mention || (is_required && key.declared))
+        out.emplace_back(at, key);
+    }
+  }
+  return out;
+}
+
+bool has_embedded_ids(const Source& source, const SourceTable& table, std::size_t column) {
+  const auto has_long_ids = [](const SourceTable& people) {
+    const auto is_long = [](const std::string& id) { return id.size() >= kEmbeddedIdBytesMin; };
+    return people.is_of_people && people.use == Use::owned &&
+           std::ranges::any_of(people.columns[people.primary_key.front()].sample, is_long);
+  };
+  return table.columns[column].has_seen_ids && is_listed(table.columns[column].sql_type, "text json jsonb") &&
+         !is_linked(table, column) && std::ranges::any_of(source.tables, has_long_ids);
+}
+
+bool is_kept(const Source& source, const Owned& rows) {
+  const auto stays = [&source](std::size_t at) {
+    return source.tables[at].fate == Fate::keep || source.tables[at].fate == Fate::detach;
+  };
+  if (source.tables[rows.table].fate == Fate::remove) return false;
+  return stays(rows.table) || std::ranges::any_of(rows.path, stays, &ForeignKey::target);
 }
 
 std::vector<ErasureStep> erasure_steps(const Source& source, const Proposal& proposal, std::size_t people) {

@@ -194,6 +194,7 @@ class QueryBuilder {
       conditions.push_back(differs ? column_text(to, other) + " = " + column_text(from, own)
                                    : column(to, other) + " = " + column(from, own));
     }
+    if (key.kind) conditions.push_back(sql_equals(source_.tables[from.table], *key.kind, from.name));
     if (joined_.empty() && !first_join_.empty()) conditions.push_back(first_join_);
     joined_.push_back(
         {to.name, sql_name(source_.tables[key.target]), fmt::format("{}", fmt::join(conditions, " AND "))});
@@ -208,7 +209,7 @@ class QueryBuilder {
     };
     key.validated =
         key.validated || (checks_people_ && std::ranges::equal(key.columns, key.target_columns, has_same_type));
-    return holds_id(source_, key);
+    return !key.kind && holds_id(source_, key);
   }
 
   std::string unprefixed_id(const Path& path, std::string_view join_kind) {

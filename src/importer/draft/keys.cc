@@ -250,7 +250,7 @@ void replace_guesses_against_owner(Source& source, const std::vector<PersonTable
     const std::optional<std::size_t> column = source.tables[at].owner_column;
     if (!column) continue;
     const auto is_wrong = [&, columns = Columns{*column}](const ForeignKey& key) {
-      return !key.declared && !key.is_given && key.columns == columns && !has_owner(source.tables[key.target]) &&
+      return key.is_guessed() && !key.is_given && key.columns == columns && !has_owner(source.tables[key.target]) &&
              std::ranges::count(owned, key.target, &Owned::table) == 0;
     };
     if (may_identify_people(source, at, *column, people) && std::erase_if(source.tables[at].foreign_keys, is_wrong) > 0)

@@ -164,7 +164,8 @@ class LinkWeigher {
     SourceTable& table = source_.tables[from];
     const std::size_t at = key.columns.front(), id = key.target_columns.front();
     SourceColumn& column = table.columns[at];
-    if (key.declared || key.is_given || column.sql_type != "integer" || std::ranges::count(people_, key.target) == 0)
+    if (!key.is_guessed() || key.is_given || column.sql_type != "integer" ||
+        std::ranges::count(people_, key.target) == 0)
       return false;
     const SourceTable& target = source_.tables[key.target];
     const Words words = linked_words(column.name);
@@ -282,10 +283,10 @@ void find_peoples_values(Source& source, const std::vector<PersonTable>& people)
   }
   for (SourceTable& table : source.tables) {
     for (SourceColumn& column : table.columns) {
-      column.names_people =
-          (is_text(column.type) || column.type == FieldType::json) &&
-          std::ranges::any_of(column.sample, [&](const std::string& text) { return has_known_value(text, known); });
-      column.names_people = column.names_people || has_type_of_people(source, people, column);
+      const auto is_known = [&known](const std::string& text) { return has_known_value(text, known); };
+      const bool is_searched = is_text(column.type) || column.type == FieldType::json;
+      column.names_people = column.names_people || (is_searched && std::ranges::any_of(column.sample, is_known)) ||
+                            has_type_of_people(source, people, column);
     }
   }
 }

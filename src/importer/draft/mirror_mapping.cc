@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "agreement/syntax/yaml.h"
 #include "base/json.h"
@@ -56,9 +57,10 @@ std::string erase_statements(const Source& source, const Proposal& proposal, std
 std::string erase_term(const Source& source, const Proposal& proposal, std::size_t table) {
   return "      # Beside it, clean-up removes what the app's deletion leaves:\n"
          "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
-         "      # The SQL below follows only foreign keys, --owner and --erase. $1 is the person's id. It is rolled "
-         "back\n"
-         "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
+         "      # The SQL below follows only foreign keys, --observe, --owner and --erase. $1 is the person's id. It "
+         "is\n"
+         "      # rolled back if it would remove another person. See what it would do with: holdfast mirror preview "
+         "ID\n"
          "      erase:\n        sql:\n" +
          erase_statements(source, proposal, table);
 }
@@ -87,35 +89,85 @@ std::string staff_terms(const std::optional<StaffSql>& staff, std::size_t table)
       yaml_text(staff->when), yaml_text(staff->grant), yaml_text(staff->revoke));
 }
 
-/// The mirror removes mapped files, and these are guessed, so the lines are comments.
-std::string files_hint(const SourceTable& table, const ProposedCollection& collection) {
-  std::string out;
+/// Names the folders in which the test accounts' files were found.
+class Stores {
+ public:
+  const std::string& name_of(const std::string& folder) {
+    const auto [each, is_new] = by_folder_.emplace(folder, "");
+    if (is_new) each->second = names_.take(folder.substr(folder.rfind('/') + 1), "store");
+    return each->second;
+  }
+  std::string terms() const {
+    std::string out;
+    for (const auto& [folder, name] : by_folder_)
+      out += fmt::format("  {}: {{{}: {}}}\n", name, folder.starts_with('/') ? "folder" : "s3", yaml_text(folder));
+    return out.empty() ? out : "stores:\n" + out;
+  }
+
+ private:
+  Names names_;
+  std::map<std::string, std::string> by_folder_;
+};
+
+struct FileTerms {
+  std::string seen, guessed;  ///< The mirror removes mapped files, so the guessed ones are comments.
+  std::string text() const {
+    return seen.empty() && guessed.empty() ? "" : (seen.empty() ? "    # files:\n" : "    files:\n") + seen + guessed;
+  }
+};
+
+FileTerms file_terms(const SourceTable& table, const ProposedCollection& collection, Stores& stores) {
+  FileTerms out;
   Names names;
-  for (const auto& [column, path, note, key] : upload_columns(table)) {
-    if (!key.empty() && !collection.where.empty() && std::ranges::count(collection.file_keys, key) == 0) continue;
-    if (table.columns[column].is_unrelated) continue;
-    out += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
-                       names.take(key.empty() ? table.columns[column].name : key, "file"), yaml_text(path), note);
+  const auto has_key = [&](const std::string& key) {
+    return key.empty() || !collection.is_divided || std::ranges::count(collection.file_keys, key) > 0;
+  };
+  for (const SeenUpload& each : table.seen_uploads) {
+    const auto& kind = each.kind;
+    if (kind && !has_key(kind->value)) continue;
+    out.seen += fmt::format("      {}: {{store: {}, {}: {}{}}}\n",
+                            names.take(kind ? kind->value : stores.name_of(each.folder), "file"),
+                            stores.name_of(each.folder), each.is_prefix ? "prefix" : "path", yaml_text(each.path),
+                            each.variants.empty() ? "" : ", variants: " + yaml_text(each.variants));
+  }
+  for (const UploadColumn& each : upload_columns(table)) {
+    if (!has_key(each.key) || is_decided(table, each)) continue;
+    out.guessed += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
+                               names.take(each.key.empty() ? table.columns[each.column].name : each.key, "file"),
+                               yaml_text(each.path), each.note);
   }
   const Path& owner = collection.rows.path;
   for (const auto& [key, list, steps, relative_to] :
        upload_lists(table, owner.empty() ? Columns() : owner.front().columns)) {
-    if (!collection.where.empty() && std::ranges::count(collection.file_keys, key) == 0) continue;
-    out += fmt::format("    #   {}: {{store: uploads, list: {}, names: {}{}}}  # {}\n", names.take(key, "files"),
-                       yaml_text(list), yaml_text(steps),
-                       relative_to.empty() ? "" : ", relative-to: " + yaml_text(relative_to),
-                       relative_to.empty() ? "check the folder" : "beside the original file");
+    if (!has_key(key)) continue;
+    // The files that lie beside an observed one are in its store.
+    const bool is_seen = !relative_to.empty() && table.seen_uploads.size() == 1 &&
+                         table.seen_uploads.front().path.find("||") == std::string::npos;
+    (is_seen ? out.seen : out.guessed) += fmt::format(
+        "    {}  {}: {{store: {}, list: {}, names: {}{}}}  # {}\n", is_seen ? "" : "# ", names.take(key, "files"),
+        is_seen ? stores.name_of(table.seen_uploads.front().folder) : "uploads", yaml_text(list), yaml_text(steps),
+        relative_to.empty() ? "" : ", relative-to: " + yaml_text(relative_to),
+        relative_to.empty() ? "check the folder" : "beside the original file");
   }
-  return out.empty() ? out : "    # files:\n" + out;
+  return out;
 }
 
 constexpr std::string_view kStoresHint =
-    "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"
-    "# each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
-    "# List the other columns under 'ignore-tables', as TABLE.COLUMN. The mirror starts once each is decided.\n"
-    "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n"
+    "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, name their store and\n"
+    "# uncomment each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
+    "# List the other columns under 'ignore-tables', as TABLE.COLUMN. The mirror starts once each is decided.\n";
+constexpr std::string_view kCopyHint =
+    "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n";
+constexpr std::string_view kExampleStore =
     "# stores:\n"
-    "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
+    "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n";
+
+std::string stores_terms(const Stores& stores, bool has_guesses) {
+  const std::string seen = stores.terms();
+  if (seen.empty() && !has_guesses) return "";
+  return fmt::format("{}{}{}\n", has_guesses ? kStoresHint : "# An erasure removes the files that 'files' names.\n",
+                     kCopyHint, seen.empty() ? kExampleStore : seen);
+}
 
 /// Only the user declares a table unrelated, because the draft's lack of evidence proves nothing.
 std::string unrelated_terms(const Source& source, const Proposal& proposal) {
@@ -126,7 +178,7 @@ std::string unrelated_terms(const Source& source, const Proposal& proposal) {
     if (table.fate == Fate::unrelated) declared.push_back(yaml_text(name));
     if (std::ranges::count(proposal.coverage.unrelated, table.label) > 0) apparent.push_back(yaml_text(name));
     for (const SourceColumn& column : table.columns) {
-      if (column.is_unrelated) declared.push_back(yaml_text(name + "." + column.name));
+      if (column.fate == Fate::unrelated) declared.push_back(yaml_text(name + "." + column.name));
     }
   }
   std::string out = declared.empty() ? "" : fmt::format("ignore-tables: [{}]\n", fmt::join(declared, ", "));
@@ -140,8 +192,9 @@ std::string unrelated_terms(const Source& source, const Proposal& proposal) {
   return out.empty() ? out : out + "\n";
 }
 
-std::string fate_term(const SourceTable& table) {
-  if (table.fate == Fate::keep || table.fate == Fate::detach) return "    after-erasure: kept\n";
+std::string fate_term(const Source& source, const Owned& rows) {
+  const SourceTable& table = source.tables[rows.table];
+  if (is_kept(source, rows)) return "    after-erasure: kept\n";
   if (!awaits_decision(table)) return "";
   return fmt::format(
       "    # DECIDE: the law often requires these rows to be kept. Write 'removed' to leave them to the SQL above, or "
@@ -171,7 +224,8 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
                           const std::string& container) {
   const bool is_confined = !container.empty();
   std::string out;
-  bool has_files = false;
+  bool has_guesses = false;
+  Stores stores;
   const std::optional<StaffSql> staff = find_administrators(source, proposal).sql;
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);
@@ -191,11 +245,11 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
           "confirmed\n",
           kAssertedMark);
     }
-    const std::string files = files_hint(source.tables[collection.rows.table], collection);
-    has_files = has_files || !files.empty();
-    out += files;
+    const FileTerms files = file_terms(source.tables[collection.rows.table], collection, stores);
+    has_guesses = has_guesses || !files.guessed.empty();
+    out += files.text();
     if (!collection.rows.path.empty()) {
-      out += fate_term(source.tables[collection.rows.table]);
+      out += fate_term(source, collection.rows);
       continue;
     }
     out += people_terms(source, proposal, collection.rows.table, is_confined);
@@ -207,7 +261,7 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
       "mirror: 1\n{}timezone: {}  # of times without one\n"
       "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n{}",
       source_terms(source, container), yaml_text(zone),
-      unrelated_terms(source, proposal) + std::string(has_files ? kStoresHint : ""), out);
+      unrelated_terms(source, proposal) + stores_terms(stores, has_guesses), out);
 }
 
 }  // namespace holdfast::importer::draft

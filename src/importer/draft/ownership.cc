@@ -113,11 +113,18 @@ Ownership::Ownership(const Source& source)
       const bool is_free =
           source.tables[at].unusable.empty() && !person_table(at) && std::ranges::count(clashing_, at) == 0;
       if (!is_free) continue;
+      if (const SourceTable& table = source.tables[at]; !table.seen_owners.empty() && !table.owner_column) {
+        owners_[at] = by_observation(at, table.seen_owners.front());
+        if (owners_[at]) continue;
+      }
       std::optional<Candidate> best = best_candidate(at);
       const bool may_be_held = !best || (best->score != kChosen && is_named_like_identity(source.tables[at]) &&
                                          !stands_for_person(best->path.front().target));
       std::optional<Candidate> held = may_be_held ? by_holder(at) : std::nullopt;
       owners_[at] = held ? std::move(held) : std::move(best);
+      // The test accounts' rows contradict each path, so the rules may propose one, but must not delete by it.
+      if (owners_[at] && source.tables[at].use == Use::mentioned && !source.tables[at].owner_column)
+        owners_[at]->may_be_shared = true;
     }
   }
   for (const PersonTable& each : people_) {
@@ -130,17 +137,42 @@ Ownership::Ownership(const Source& source)
       add_pointed_at(at);
       continue;
     }
-    bool is_single = true;
-    std::size_t from = at;
-    for (const ForeignKey& key : owner->path)
-      is_single &= source.tables[std::exchange(from, key.target)].is_unique(key.columns);
-    owned_.push_back({.table = at,
-                      .path = owner->path,
-                      .is_one_per_person = is_single,
-                      .is_pointed_at = owner->path.front().is_reversed,
-                      .may_be_shared = owner->may_be_shared,
-                      .doubt = owner->doubt});
+    add_owned(at, *owner);
+    for (const ForeignKey& key : source.tables[at].seen_owners) {
+      const bool is_other_kind = key != owner->path.front() && key.columns == owner->path.front().columns;
+      if (const auto other = is_other_kind ? by_observation(at, key) : std::nullopt) add_owned(at, *other);
+    }
   }
+}
+
+void Ownership::add_owned(std::size_t at, const Candidate& owner) {
+  bool is_single = true;
+  std::size_t from = at;
+  for (const ForeignKey& key : owner.path)
+    is_single &= source_.tables[std::exchange(from, key.target)].is_unique(key.columns);
+  const ForeignKey& first = owner.path.front();
+  owned_.push_back(
+      {.table = at,
+       .path = owner.path,
+       .is_one_per_person = is_single,
+       .is_pointed_at = first.is_reversed,
+       .may_have_several_owners = first.is_reversed && !source_.tables[first.target].is_unique(first.target_columns),
+       .may_be_shared = owner.may_be_shared,
+       .doubt = owner.doubt});
+}
+
+std::optional<Ownership::Candidate> Ownership::by_observation(std::size_t at, const ForeignKey& key) const {
+  const SourceTable& table = source_.tables[at];
+  const std::optional<Candidate>& parent = owners_[key.target];
+  Candidate out{{key}, kChosen};
+  if (!person_table(key.target)) {
+    if (!parent || parent->path.size() >= kPathMax || std::ranges::count(parent->path, at, &ForeignKey::target) > 0)
+      return std::nullopt;
+    out.path.insert(out.path.end(), parent->path.begin(), parent->path.end());
+  }
+  // The test accounts may not have tried to join each other's teams.
+  out.may_be_shared = table.use == Use::shared || is_group(table, false);
+  return table.all_usable(key.columns) ? std::optional(out) : std::nullopt;
 }
 
 /// The import cannot put a prefix before the ids of a file, and two people with one id would become one subject.
@@ -279,7 +311,7 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
     out.doubt = fmt::format(
         "each row is assumed to be the same person as its {}. If several people share one, use --people", column);
   }
-  if (!key.declared && !named && !source_.tables[key.target].is_implied) {
+  if (key.is_guessed() && !named && !source_.tables[key.target].is_implied) {
     out.doubt = fmt::format("only its {} that {} holds ids of {}", key.by_values ? "values suggest" : "name suggests",
                             column, source_.tables[key.target].label);
   }

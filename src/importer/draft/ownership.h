@@ -56,6 +56,7 @@ class Ownership {
   void drop_clashing_files();
   std::optional<Candidate> by_person(const SourceTable& table, const ForeignKey& key, Path path) const;
   std::optional<Candidate> by_parent(std::size_t table, const ForeignKey& key) const;
+  std::optional<Candidate> by_observation(std::size_t table, const ForeignKey& key) const;
   std::optional<Candidate> best_candidate(std::size_t table) const;
   std::optional<Candidate> by_holder(std::size_t table) const;
   bool stands_for_person(std::size_t table) const;
@@ -63,6 +64,7 @@ class Ownership {
   void note_rival(const SourceTable& table, Candidate& best, const Candidate& rival) const;
   bool reaches_person(std::size_t table) const;
   bool is_importable(const SourceTable& table, const ForeignKey& key) const;
+  void add_owned(std::size_t table, const Candidate& owner);
   void add_pointed_at(std::size_t table);
 
   const Source& source_;

@@ -64,9 +64,9 @@ bool is_named_like_people(const SourceTable& table, const Identity& identity) {
 /// Why the table may list people, before its foreign keys are considered.
 std::optional<std::string> reason_for_people(const SourceTable& table, bool is_only_candidate) {
   if (!table.unusable.empty() || table.primary_key.empty() || !table.all_usable(table.primary_key)) return std::nullopt;
-  if (table.is_of_people) return "--people names it";
+  if (table.is_of_people) return table.use == Use::owned ? "the test accounts are its rows" : "--people names it";
   if (table.is_implied) return "its ids are in the files";
-  if (table.owner_column) return std::nullopt;
+  if (table.owner_column || !table.seen_owners.empty()) return std::nullopt;
   const PersonNoun noun = noun_of(table);
   if (noun == PersonNoun::none && !topic_of(table.name).category.empty()) return std::nullopt;
   const Identity identity = identity_of(table);
@@ -244,7 +244,8 @@ std::vector<PersonTable> find_person_tables(const Source& source) {
     const SourceTable& table = source.tables[each.table];
     const bool has_noun = noun_of(table) != PersonNoun::none;
     const bool is_named = table.is_of_people && !adds_to_logins;
-    return std::tuple(!each.is_staff, has_noun || is_named, has_noun && is_named, count_keys_to(source, each.table));
+    return std::tuple(table.use == Use::owned, !each.is_staff, has_noun || is_named, has_noun && is_named,
+                      count_keys_to(source, each.table));
   });
   Names prefixes;
   for (std::size_t i = 1; source.is_database() && i < out.size(); ++i) {

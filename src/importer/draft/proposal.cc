@@ -13,6 +13,7 @@
 #include "importer/draft/links.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/revisions.h"
+#include "importer/draft/sql_text.h"
 #include "importer/draft/uploads.h"
 #include "importer/draft/value_shapes.h"
 
@@ -65,6 +66,8 @@ class CollectionBuilder {
     const bool stores_nobody = out_.rows.path.empty() && std::ranges::all_of(out_.fields, &ProposedField::is_reference);
     if (out_.fields.empty() || stores_nobody) add_only_field();
     out_.reason = reason();
+    if (!out_.rows.path.empty() && out_.rows.path.front().kind)
+      out_.where = sql_equals(table_, *out_.rows.path.front().kind);
     out_.hides_from_referenced = !topic_of(table_.name).is_shared;
     for (const std::string& doubt : table_.doubts) proposal_.doubts.push_back({table_.label, doubt});
     if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt, Harm::wrong_owner});
@@ -79,13 +82,13 @@ class CollectionBuilder {
     }
     std::set<std::size_t> uploads;
     for (const UploadColumn& each : upload_columns(table_)) {
-      if (!uploads.insert(each.column).second) continue;
+      if (is_decided(table_, each) || !uploads.insert(each.column).second) continue;
       proposal_.doubts.push_back({table_.label_of(each.column),
                                   "it seems to name uploaded files. They are outside erasures until you uncomment "
                                   "'stores' and 'files' in the mapping, and outside exports until you add 'copy-to'",
                                   Harm::wrong_erasure});
     }
-    if (std::ranges::any_of(table_.sampled_keys, seems_to_list_files)) {
+    if (table_.seen_uploads.empty() && std::ranges::any_of(table_.sampled_keys, seems_to_list_files)) {
       proposal_.doubts.push_back({table_.label,
                                   "some values seem to list further files, such as thumbnails. They are outside "
                                   "erasures until 'files' in the mapping has a 'list' for each kind",
@@ -106,7 +109,7 @@ class CollectionBuilder {
   /// The path to the second person whom this column names.
   std::optional<Path> person_in(std::size_t column) const {
     for (const ForeignKey& key : table_.foreign_keys) {
-      if (naming_column(key) != column || is_owner_key(key) || !table_.all_usable(key.columns)) continue;
+      if (naming_column(key) != column || is_owner_key(key) || !table_.all_usable(key.columns) || key.kind) continue;
       auto path = ownership_.path_to_person(key);
       // An account's own actor is no second person.
       if (!path || (path->size() > 1 && (*path)[1] == key.reversed(out_.rows.table))) continue;
@@ -150,6 +153,8 @@ class CollectionBuilder {
   Category guessed_category(std::size_t at) const {
     const SourceColumn& column = table_.columns[at];
     Category category = category_of(table_, at, of_people_);
+    if (!column.seen_category.empty() && (!category.is_sure() || is_secret(category.name)))
+      return {column.seen_category, "as the test accounts showed"};
     if (is_secret(category.name) || is_sensitive(category.name)) return category;
     const auto link = std::ranges::find_if(
         table_.foreign_keys, [at](const ForeignKey& key) { return std::ranges::count(key.columns, at) > 0; });
@@ -281,11 +286,12 @@ class CollectionBuilder {
     const bool is_needed = table_.all_required(key.columns) || key.cascades();
     // One party's erasure must not take a purchase or a payment from the other.
     const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
-    const bool removes = is_needed && !is_clerk && !stands_alone;
+    const Fate fate = table_.columns[at].fate;
+    const bool removes = !stands_alone && (fate == Fate::undecided ? is_needed && !is_clerk : fate == Fate::remove);
     Category category{"user.social", fmt::format("a person of {}, whose erasure {}", target.label,
                                                  removes ? "removes the record" : "leaves the rest")};
     if (!table_.columns[at].category.empty()) category.name = table_.columns[at].category;
-    if (!key.declared) {
+    if (key.is_guessed()) {
       proposal_.doubts.push_back({table_.label_of(at),
                                   fmt::format("only its {} that it holds ids of {}",
                                               key.by_values ? "values suggest" : "name suggests", target.label),
@@ -315,7 +321,7 @@ class CollectionBuilder {
                        "with --owner {}=TABLE.COLUMN",
                        describe_candidates(column), shell_word(table_.label_of(key.columns.back()))),
            Harm::wrong_owner});
-    } else if (!key.declared && !table_.owner_column) {
+    } else if (key.is_guessed() && !table_.owner_column) {
       proposal_.doubts.push_back({table_.label,
                                   "the link is guessed, so the mapping deletes no row until you confirm it there",
                                   Harm::wrong_erasure});
@@ -372,9 +378,10 @@ class CollectionBuilder {
     for (std::size_t i = 1; i < path.size(); ++i)
       out += path[i].is_reversed ? " <- " + source_.tables[path[i].target].label_of(path[i].target_columns.back())
                                  : " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
-    const std::string_view guess = path.back().is_given    ? ", as --owner says"
-                                   : path.back().by_values ? ", by its values"
-                                                           : ", by its name";
+    const std::string_view guess = path.back().is_given        ? ", as --owner says"
+                                   : !path.back().is_guessed() ? ", as the test accounts showed"
+                                   : path.back().by_values     ? ", by its values"
+                                                               : ", by its name";
     if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : guess);
     return out_.key ? out : out + ", who has at most one";
   }
@@ -397,6 +404,8 @@ std::string wanted_name(const Source& source, const Owned& rows) {
     const std::string& column = people.columns[rows.path.front().target_columns.back()].name;
     return fmt::format("{} {}", people.name, fmt::join(identified_by(column).value_or(split_words(column)), " "));
   }
+  if (!rows.path.empty() && rows.path.front().kind && table.seen_owners.size() > 1)
+    return fmt::format("{} of {}", table.name, source.tables[rows.path.front().target].name);
   const bool is_repeated = std::ranges::count(source.tables, table.name, &SourceTable::name) > 1;
   return is_repeated && source.is_database() ? table.label : table.name;
 }
@@ -434,6 +443,9 @@ std::vector<ProposedCollection> divide_by_keys(const Source& source, ProposedCol
     std::erase_if(proposal.unsure, [&](const Remark& each) { return each.where == table.label_of(columns->key); });
   }
   for (const UploadColumn& each : upload_columns(table)) whole.file_keys.push_back(each.key);
+  for (const SeenUpload& each : table.seen_uploads) {
+    if (each.kind) whole.file_keys.push_back(each.kind->value);
+  }
   for (const SampledKey& key : table.sampled_keys) {
     if (!key.lists.empty()) whole.file_keys.push_back(key.name);
   }
@@ -442,7 +454,8 @@ std::vector<ProposedCollection> divide_by_keys(const Source& source, ProposedCol
        kinds_of_keys(table, value->category, whole.rows.path.size() == 1, whole.file_keys, room - 2)) {
     ProposedCollection& part = out.emplace_back(whole);
     part.name += " " + kind.suffix;
-    part.where = kind.condition;
+    part.is_divided = true;
+    part.where = whole.where.empty() ? kind.condition : fmt::format("{} AND ({})", whole.where, kind.condition);
     field_of(part, columns->value)->category = kind.category;
     if (kind.suffix.empty()) {
       part.reason += ", without the keys that have their own collections";
@@ -461,7 +474,7 @@ std::optional<ProposedCollection> revisions_of(const Source& source, ProposedCol
   std::optional<Path> path = path_of_revisions(source, out.rows.table, out.rows.path);
   if (!path || !out.key) return std::nullopt;
   const SourceTable& table = source.tables[out.rows.table];
-  if (!path->front().declared) {
+  if (path->front().is_guessed()) {
     proposal.doubts.push_back(
         {table.label_of(path->front().columns.front()),
          "it seems to link revisions to their rows. Those by an editor or by nobody keep an erased "
@@ -507,7 +520,8 @@ void note_separate_people(const Source& source, Proposal& proposal) {
 
 /// --people adds to the tables that were found, which a user who names one may not expect.
 void note_guessed_people(const Source& source, Proposal& proposal) {
-  if (std::ranges::none_of(source.tables, &SourceTable::is_of_people)) return;
+  const auto is_named = [](const SourceTable& table) { return table.is_of_people && table.use != Use::owned; };
+  if (std::ranges::none_of(source.tables, is_named)) return;
   for (const PersonTable& each : proposal.people) {
     if (source.tables[each.table].is_of_people) continue;
     proposal.doubts.push_back(

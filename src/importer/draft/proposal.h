@@ -43,6 +43,7 @@ struct ProposedCollection {
   /// People whom a record references get only the reference in their export.
   bool hides_from_referenced = true;
   std::string where{};                   ///< SQL on `t`, if the table's rows are divided among several collections
+  bool is_divided = false;               ///< by the keys of a table of keys and values
   std::vector<std::string> file_keys{};  ///< of a table of keys and values: those among its rows that name uploads
   bool has_revisions = false;            ///< it has the revisions of the person's rows
 

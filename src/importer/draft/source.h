@@ -28,6 +28,31 @@ struct LinkCandidate {
 /// What an erasure does with a person's rows of a table, as the user has decided.
 enum class Fate : std::uint8_t { undecided, remove, detach, keep, unrelated };
 
+/// What the test accounts' rows showed about a link.
+enum class Seen : std::uint8_t {
+  no,
+  owning,   ///< the same account always made both rows
+  mention,  ///< it led from one account's row to the other's
+};
+
+/// What the test accounts did with a table.
+enum class Use : std::uint8_t {
+  unobserved,
+  not_exercised,
+  unlinked,   ///< it got rows, which lead to neither account
+  named,      ///< a value has an account's name or id within it
+  mentioned,  ///< its rows lead to the accounts, but no owning path does
+  shared,     ///< it has an owning path, but a second person may have a part in a row
+  owned,
+};
+
+/// The rows that have this value in this column.
+struct ColumnValue {
+  std::size_t column = 0;
+  std::string value;
+  bool operator==(const ColumnValue&) const = default;
+};
+
 struct SourceColumn {
   std::string name;
   FieldType type = FieldType::text;
@@ -44,7 +69,9 @@ struct SourceColumn {
   std::string category{};     ///< as the user gave it
   /// How MySQL's bytes become a text, for a column that is binary or not Unicode.
   enum class Bytes : std::uint8_t { plain, as_declared, as_utf8 } bytes = Bytes::plain;
-  bool is_unrelated = false;  ///< as the user said
+  Fate fate = Fate::undecided;  ///< of other people's rows that point to a deleted one by this column
+  bool has_seen_ids = false;    ///< a text has a test account's id within it
+  std::string seen_category{};  ///< it holds the test accounts' user names or addresses
   /// The values of the first rows, empty where a row has none. They are personal data, and must reach no output.
   std::vector<std::string> sample{};
   /// Up to kSortedIdsMax values of a unique text or UUID column of people. Two samples of large tables rarely overlap.
@@ -81,15 +108,19 @@ struct ForeignKey {
   bool is_reversed = false;   ///< the target holds the foreign key
   bool is_given = false;      ///< --owner names its target
   bool names_target = false;  ///< without its table's prefix, the column is named like the target
+  Seen seen = Seen::no;
+  std::optional<ColumnValue> kind{};  ///< of a polymorphic link: the rows in which it leads to this target
 
   bool cascades() const { return on_delete == OnDelete::cascade; }
+  bool is_guessed() const { return !declared && seen == Seen::no; }
   /// The same link from its target to `holder`, the table that has this key.
   ForeignKey reversed(std::size_t holder) const {
     return {.columns = target_columns,
             .target = holder,
             .target_columns = columns,
             .declared = declared,
-            .is_reversed = true};
+            .is_reversed = true,
+            .seen = seen};
   }
   bool operator==(const ForeignKey&) const = default;
 };
@@ -109,6 +140,29 @@ struct Revisions {
   std::size_t parent = 0;
 };
 
+/// An expression that gave the paths of both test accounts' files.
+struct SeenUpload {
+  std::string folder;  ///< as /volumes/NAME/FOLDER, or a bucket's URL
+  std::string path;    ///< SQL on `t`
+  bool is_prefix = false;
+  Columns columns;
+  std::optional<ColumnValue> kind;  ///< the only rows that name such a file
+  std::string variants{};           ///< as in the mapping
+};
+
+/// What changed when a test account became an administrator.
+struct SeenRole {
+  /// The values are SQL, and empty if another installation would have different ones.
+  struct Value {
+    std::size_t column = 0;
+    std::string privileged, ordinary{};
+  };
+  std::size_t people = 0, table = 0;
+  std::optional<ForeignKey> key;  ///< from `table` to the people, unless it is theirs
+  std::vector<Value> row{};       ///< what tells the row from the account's others
+  std::vector<Value> changes{};   ///< If there are none, the row itself is new.
+};
+
 struct SourceTable {
   std::string name;
   std::string schema{};
@@ -121,8 +175,12 @@ struct SourceTable {
   std::vector<std::string> doubts{};  ///< what the user should check if it is used
   Engine engine = Engine::postgres;
   Fate fate = Fate::undecided;
+  bool is_readable = false;  ///< although it is unusable
   std::vector<SampledKey> sampled_keys{};
   std::optional<Revisions> revisions{};
+  Use use = Use::unobserved;
+  std::vector<ForeignKey> seen_owners{};  ///< the first link of the owning path; several if it is polymorphic
+  std::vector<SeenUpload> seen_uploads{};
 
   std::string path{};                         ///< of a file
   std::vector<std::string> import_options{};  ///< what the import needs to read the file, such as --encoding
@@ -131,7 +189,7 @@ struct SourceTable {
   bool is_implied = false;
   bool is_configuration = false;  ///< it names only the one or two people who entered all its rows
 
-  bool is_of_people = false;                  ///< as the user said
+  bool is_of_people = false;                  ///< as the user said, or the test accounts showed
   std::optional<std::size_t> owner_column{};  ///< as the user said
 
   std::string label_of(std::size_t column) const { return label + "." + columns[column].name; }
@@ -158,6 +216,7 @@ struct Source {
   std::string name;  ///< of the database, or of the first file
   std::string url;   ///< without a password; empty for files
   std::vector<SourceTable> tables;
+  std::vector<SeenRole> seen_roles{};
 
   /// Only the import from a database can join tables and compute ids.
   bool is_database() const { return !url.empty(); }

@@ -73,7 +73,7 @@ std::string sql_column(const SourceTable& table, std::size_t column, std::string
 }
 
 std::string sql_value(const SourceTable& table, std::size_t column, std::string_view alias) {
-  const std::string value = sql_column(table, column, alias);
+  std::string value = sql_column(table, column, alias);
   switch (table.columns[column].bytes) {
     case SourceColumn::Bytes::as_declared:
       return fmt::format("convert({} using utf8mb4)", value);
@@ -96,6 +96,22 @@ std::string sql_column_text(const SourceTable& table, std::size_t column, std::s
 
 std::string sql_exact_text(const SourceTable& table, std::size_t column) {
   return sql_column_text(table, column) + (table.is_mysql() ? "" : R"( COLLATE "C")");
+}
+
+std::string sql_literal(Engine engine, std::string_view text) {
+  std::string out = "'";
+  for (const char c : text) out.append(c == '\'' || (c == '\\' && engine == Engine::mysql) ? 2 : 1, c);
+  return out + '\'';
+}
+
+std::string sql_comparable(const SourceTable& table, std::size_t column, std::string_view alias) {
+  return is_listed(table.columns[column].sql_type, "text integer enum bool uuid")
+             ? sql_column(table, column, alias)
+             : sql_column_text(table, column, alias);
+}
+
+std::string sql_equals(const SourceTable& table, const ColumnValue& wanted, std::string_view alias) {
+  return sql_comparable(table, wanted.column, alias) + " = " + sql_literal(table.engine, wanted.value);
 }
 
 std::string_view sql_matches(const SourceTable& table) { return table.is_mysql() ? "REGEXP" : "~"; }

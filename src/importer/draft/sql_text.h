@@ -18,6 +18,10 @@ std::string sql_value(const SourceTable& table, std::size_t column, std::string_
 std::string sql_column_text(const SourceTable& table, std::size_t column, std::string_view alias = "t");
 /// The same, so that PostgreSQL too compares it byte for byte.
 std::string sql_exact_text(const SourceTable& table, std::size_t column);
+std::string sql_literal(Engine engine, std::string_view text);
+/// The column, or its text if it cannot be compared with a literal.
+std::string sql_comparable(const SourceTable& table, std::size_t column, std::string_view alias = "t");
+std::string sql_equals(const SourceTable& table, const ColumnValue& wanted, std::string_view alias = "t");
 /// The operator that matches a regular expression.
 std::string_view sql_matches(const SourceTable& table);
 

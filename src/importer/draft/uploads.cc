@@ -130,6 +130,13 @@ std::string original_sql(const SourceTable& table, const KeyValueColumns& pair, 
 
 }  // namespace
 
+bool is_decided(const SourceTable& table, const UploadColumn& upload) {
+  return table.columns[upload.column].fate == Fate::unrelated ||
+         std::ranges::any_of(table.seen_uploads, [&upload](const SeenUpload& each) {
+           return std::ranges::count(each.columns, upload.column) > 0 && (!each.kind || each.kind->value == upload.key);
+         });
+}
+
 bool seems_to_list_files(const SampledKey& key) {
   return std::ranges::any_of(key.values, [](std::string_view value) {
     if (!is_structured(value)) return false;

@@ -18,6 +18,9 @@ struct UploadColumn {
 /// Empty for a table that is not from a database.
 std::vector<UploadColumn> upload_columns(const SourceTable& table);
 
+/// True if the test accounts' files were found by this column, or the user has declared it unrelated.
+bool is_decided(const SourceTable& table, const UploadColumn& upload);
+
 /// True if its values are JSON or serialised PHP that names a file.
 bool seems_to_list_files(const SampledKey& key);
 

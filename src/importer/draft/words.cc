@@ -148,7 +148,8 @@ bool is_counter(const Words& words) {
     return is_listed(word, "people staff children") || (word.ends_with('s') && !word.ends_with("ss"));
   };
   constexpr std::string_view kCounts = "count cnt counter total anzahl nb", kNumbers = "n no nr num number numero";
-  return is_listed(words.front(), kCounts) || is_listed(words.back(), kCounts) ||
+  return is_listed(words.front(), kCounts) || (words.front() == "num" && words.back().ends_with("ing")) ||
+         is_listed(words.back(), kCounts) ||
          (is_listed(words.front(), kNumbers) && std::ranges::any_of(words, is_plural)) ||
          (is_listed(words.back(), "num number") && is_plural(words[words.size() - 2]));
 }

@@ -257,11 +257,11 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
     (folder / ".env").write_text("DB_PASSWORD=made:up-password\n")
     images.build_database_image(tmp_path / "database", "django", images.HERE / "database/mirror.sql")
 
-    def execute(line):
+    def execute(line, typed="", code=0):
         done = subprocess.run([BINARY, *shlex.split(line.partition("sudo ")[2])[1:]], cwd=folder, env=os.environ | environment,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=HANG_SECONDS)
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
+                              input=typed, capture_output=True, text=True, timeout=HANG_SECONDS)
+        assert done.returncode == code, done.stdout + done.stderr
+        return done.stderr if code else done.stdout
 
     with contextlib.ExitStack() as stack:
         with compose_tools.Registry(tmp_path) as registry:
@@ -287,7 +287,11 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
         compose.write_text(compose.read_text().replace("GREETING: one", "GREETING: two"))
         dev.line("ready: site version 2")
         assert execute(command.replace("CONTAINER", "web").replace("COMMAND", "sh -c 'echo $GREETING'")) == "two\n"
-        execute(draft)
+        for number in (11, 12):
+            address = re.findall(r"\w+@example.org", execute(draft, "\n" * (1 - number % 2), code=2))[-1]
+            subprocess.run(["psql", "-w", database, "-c", f"insert into users values ({number}, '{address}', false)"], check=True)
+        assert "It passed" in execute(draft, "\n\n\n")
+        subprocess.run(["psql", "-w", database, "-c", "delete from users where id > 7"], check=True)
         my_data = dev.line("My data  ")
         drafts[0].write_text(drafts[0].read_text() + "mirror: mirror.yaml\n")
         dev.line("ready: site version 3")

@@ -19,6 +19,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
+#include "cli/commands/agreement/draft_observation.h"
 #include "cli/commands/agreement/draft_staff.h"
 #include "cli/commands/agreement/draft_target.h"
 #include "cli/frame/progress.h"
@@ -32,6 +33,8 @@
 #include "importer/draft/keys.h"
 #include "importer/draft/mirror_mapping.h"
 #include "importer/draft/words.h"
+#include "importer/observe/evidence.h"
+#include "importer/observe/trial.h"
 #include "importer/table/column_names.h"
 #include "importer/table/options.h"
 #include "workdir/config/rules_folder.h"
@@ -43,7 +46,7 @@ namespace {
 struct NewOptions {
   std::vector<std::string> sources, schemas;
   std::string out = "agreement.yaml", script, timezone, rules, into, container;
-  bool force = false, no_sample = false, allow_abroad = false;
+  bool force = false, no_sample = false, allow_abroad = false, observes = false;
   importer::draft::FileOptions files;
   importer::draft::Corrections corrections;
   AnswerFlags answers;
@@ -59,6 +62,9 @@ struct Drafted {
   std::string read, caller;
   std::string mapping;  ///< its path; empty if none was written
   bool has_mirror = false;
+  std::optional<dev::Observation> observation;
+  importer::observe::People accounts;
+  std::optional<importer::observe::TrialResult> trial;
 };
 
 Result<void> require_new_outputs(const NewOptions& options) {
@@ -173,8 +179,11 @@ Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
   return source;
 }
 
-Result<importer::draft::Source> read_linked_source(const NewOptions& options) {
+Result<importer::draft::Source> read_linked_source(const NewOptions& options, Drafted& drafted) {
   HF_TRY(importer::draft::Source source, read_draft_source(options));
+  if (drafted.observation) {
+    HF_TRY(drafted.accounts, importer::observe::apply_recording(source, drafted.observation->recording));
+  }
   if (source.is_database() && may_ask(options.answers)) {
     importer::draft::Source guessed = source;
     importer::draft::infer_keys(guessed);
@@ -184,9 +193,7 @@ Result<importer::draft::Source> read_linked_source(const NewOptions& options) {
   }
   importer::draft::infer_keys(source);
   if (!source.is_database() || !may_ask(options.answers)) return source;
-  importer::draft::Corrections answers;
-  HF_CHECK(ask_about_tables(source, answers));
-  HF_CHECK(importer::draft::apply_corrections(source, answers));
+  HF_CHECK(ask_about_tables(source));
   return source;
 }
 
@@ -198,6 +205,22 @@ Result<importer::draft::Proposal> propose_with_questions(const importer::draft::
     out.doubts.push_back({source.tables[rows->table].label,
                           "say what an erasure does with its rows, with --erase TABLE=delete, detach or keep",
                           importer::draft::Harm::wrong_erasure});
+  }
+  for (const auto& [table, key] : importer::draft::open_links(source, out)) {
+    out.doubts.push_back({source.tables[table].label_of(key.columns.back()),
+                          "other people's rows can point to a deleted row by it. Say what happens to them, with "
+                          "--erase TABLE.COLUMN=delete, detach or keep",
+                          importer::draft::Harm::wrong_erasure});
+  }
+  for (const importer::draft::SourceTable& table : source.tables) {
+    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+      if (table.columns[at].fate != importer::draft::Fate::undecided ||
+          !importer::draft::has_embedded_ids(source, table, at))
+        continue;
+      out.doubts.push_back({table.label_of(at),
+                            "its texts have people's ids. With --erase TABLE.COLUMN=detach, an erasure overwrites them",
+                            importer::draft::Harm::wrong_erasure});
+    }
   }
   for (const std::string& column : importer::draft::ambiguous_texts(source)) {
     if (std::ranges::count(out.coverage.mapped, column.substr(0, column.rfind('.'))) == 0) continue;
@@ -369,7 +392,7 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
                                               {"key", key ? boost::json::value(key->name) : boost::json::value()},
                                               {"fields", std::move(fields)}});
   }
-  print_json(boost::json::object{
+  boost::json::object out{
       {"file", path},
       {"collections", std::move(collections)},
       {"unsure", remarks_as_json(drafted.proposal.unsure)},
@@ -379,7 +402,9 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
       {"keys_needed", boost::json::value_from(drafted.keyed.missing)},
       {"imports", boost::json::value_from(drafted.imports)},
       {"mapping", drafted.mapping.empty() ? boost::json::value() : boost::json::value(drafted.mapping)},
-      {"read", drafted.read}});
+      {"read", drafted.read}};
+  if (drafted.trial) out["observed"] = observed_as_json(drafted.source, *drafted.trial);
+  print_json(out);
 }
 
 /// Remarks with the same reason share a line, as far as their names fit on one.
@@ -505,8 +530,7 @@ Result<void> write_mapping_file(Drafted& drafted, const NewOptions& options) {
 void print_steps_after_into(const DraftTarget& target, const std::string& mapping) {
   print_line(fmt::format(
       "'{}' is the mirror's party. If version {} is in force in production, raise 'version' before the parties sign.\n"
-      "Review how {} erases a person. The drafted SQL follows only declared foreign keys, so prefer the app's own "
-      "deletion.",
+      "Review how {} erases a person. SQL skips the app's counters and caches, so prefer its own deletion.",
       target.app, target.plan->version, shell_word(mapping)));
   print_line(target.container.empty()
                  ? fmt::format("Then run:\n  holdfast mirror run {} --as {}", shell_word(mapping), target.app)
@@ -526,11 +550,27 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
     return fail(Code::invalid, "cli.draft.exists", drafted.mapping,
                 "this file exists, and nothing was written; move it away, or replace it with --force");
   }
-  HF_TRY(drafted.source, read_linked_source(options));
+  DraftTarget::Options wanted{options.into,
+                              options.rules,
+                              options.answers.app,
+                              options.container,
+                              options.answers.keep,
+                              options.allow_abroad,
+                              importer::mysql::is_url(options.sources.front())};
+  if (options.observes) {
+    HF_CHECK(DraftTarget::read(wanted));  // A wrong agreement must not show only after the work in the app.
+    HF_TRY(drafted.observation,
+           lead_observation(options.keys.dir, options.sources.front(), options.schemas, !options.answers.no_input));
+  }
+  HF_TRY(drafted.source, read_linked_source(options, drafted));
   HF_TRY(drafted.proposal, propose_with_questions(drafted.source));
-  HF_TRY(const DraftTarget target,
-         DraftTarget::read({options.into, options.rules, options.answers.app, options.container, options.answers.keep,
-                            options.allow_abroad, drafted.source.is_mysql()}));
+  if (const auto& observation = drafted.observation) {
+    HF_TRY(importer::sql::Connection connection, importer::sql::Connection::open(observation->url));
+    HF_TRY(drafted.trial,
+           importer::observe::try_erasure(connection, drafted.source, drafted.proposal, observation->recording,
+                                          drafted.accounts, observation->volumes));
+  }
+  HF_TRY(const DraftTarget target, DraftTarget::read(std::move(wanted)));
   HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal));
   HF_CHECK(target.write(options.into, propose_staff_term(target, document, drafted.source, drafted.proposal)));
   HF_CHECK(target.write(drafted.mapping,
@@ -539,9 +579,10 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
     print_draft_as_json(drafted, options.into);
   } else {
     print_proposal(drafted.proposal, options.into);
+    if (drafted.observation && drafted.trial) print_observed(drafted.source, *drafted.trial, *drafted.observation);
     print_steps_after_into(target, drafted.mapping);
   }
-  return exit_ok;
+  return !drafted.trial || drafted.trial->has_passed() ? exit_ok : exit_error;
 }
 
 Result<int> draft_agreement(const NewOptions& options, bool as_json) {
@@ -552,7 +593,7 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
       .name = "", .keep = "5y", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
   HF_TRY(defaults.keyed_parties, parties_with_keys(options.keys));
   Drafted drafted;
-  HF_TRY(drafted.source, read_linked_source(options));
+  HF_TRY(drafted.source, read_linked_source(options, drafted));
   HF_TRY(drafted.proposal, propose_with_questions(drafted.source));
   if (drafted.source.is_database() && options.script.empty()) defaults.keep = kKeepOfMirrored;
   defaults.name = importer::draft::Names().take(drafted.source.name, "data");
@@ -583,7 +624,7 @@ void add_source_options(CLI::App& command, NewOptions& options) {
   add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");
   add("--exclude", corrections.excluded, "Leave out a TABLE or a TABLE.COLUMN; may be repeated");
   add("--erase", corrections.fates,
-      "What an erasure does with a table: TABLE=delete, detach, keep or unrelated, or a file of such lines; may be "
+      "What an erasure does: TABLE[.COLUMN]=delete, detach, keep or unrelated, or a file of such lines; may be "
       "repeated");
   add("--schema", options.schemas, "Read only this schema of PostgreSQL; may be repeated");
   add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
@@ -626,6 +667,11 @@ void add_agreement_new(CLI::App& group, Session& session) {
       ->add_option("--container", options->container,
                    "The database's container in the app's workload (default: the one in workload.yaml)")
       ->needs(into);
+  command
+      ->add_flag("--observe", options->observes,
+                 "Learn from two test accounts in the app that 'holdfast dev' runs in --dir, and try an erasure")
+      ->needs(into)
+      ->excludes("--no-sample");
 }
 
 }  // namespace holdfast::cli

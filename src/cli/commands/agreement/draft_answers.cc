@@ -15,6 +15,7 @@
 #include "disclosure/unicode.h"
 #include "importer/draft/erasure_sql.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/uploads.h"
 #include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 
@@ -221,28 +222,64 @@ Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const
 
 bool may_ask(const AnswerFlags& flags) { return !flags.no_input && ::isatty(STDIN_FILENO) == 1; }
 
-Result<void> ask_about_tables(const importer::draft::Source& source, importer::draft::Corrections& answers) {
+Result<void> ask_about_tables(importer::draft::Source& source) {
   namespace draft = importer::draft;
   if (const auto columns = draft::ambiguous_texts(source); !columns.empty()) {
     fmt::print(stderr, "These columns are not Unicode: {}\n", to_plain(importer::list_names(columns)));
+    draft::Corrections answers;
     HF_TRY(answers.encoding,
            ask({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "", "",
                 check_line_answer}));
+    HF_CHECK(draft::apply_corrections(source, answers));
   }
   const auto proposal = draft::propose(source);
   if (!proposal) return {};  // The caller reports it.
-  const auto check = [](std::string& text) {
-    return std::string(
-        text.empty() || draft::is_listed(text, "delete detach keep") ? "" : "delete, detach, keep or nothing");
+  const auto ask_fate = [&source](const std::string& name, const std::string& prompt,
+                                  std::string_view words) -> Result<void> {
+    const auto check = [words](std::string& text) {
+      return text.empty() || draft::is_listed(text, words) ? "" : fmt::format("nothing, or one of: {}", words);
+    };
+    HF_TRY(const std::string answer, ask({"--erase", to_plain(prompt), "", "", check}));
+    draft::Corrections answers;
+    if (!answer.empty()) answers.fates = {name + "=" + answer};
+    return draft::apply_corrections(source, answers);
   };
-  for (const draft::Owned* const rows : draft::open_tables(source, *proposal)) {
+  std::vector<const draft::Owned*> tables = draft::open_tables(source, *proposal);
+  // Parents come first, because the rows below a kept one stay too.
+  std::ranges::stable_sort(tables, {}, [](const draft::Owned* rows) { return rows->path.size(); });
+  for (const draft::Owned* const rows : tables) {
     const draft::SourceTable& table = source.tables[rows->table];
     const draft::ForeignKey& key = rows->path.front();
-    const std::string prompt =
-        fmt::format("When a person is erased, their rows of {} (by {} to {}): delete, detach or keep", table.label,
-                    table.columns[key.columns.back()].name, source.tables[key.target].label);
-    HF_TRY(const std::string answer, ask({"--erase", to_plain(prompt), "", "", check}));
-    if (!answer.empty()) answers.fates.push_back(table.label + "=" + answer);
+    if (draft::is_kept(source, *rows)) continue;
+    HF_CHECK(ask_fate(table.label,
+                      fmt::format("When a person is erased, their rows of {} (by {} to {}): delete, detach or keep",
+                                  table.label, table.columns[key.columns.back()].name, source.tables[key.target].label),
+                      "delete detach keep"));
+  }
+  for (const auto& [at, key] : draft::open_links(source, *proposal)) {
+    const std::string name = source.tables[at].label_of(key.columns.back());
+    HF_CHECK(ask_fate(name,
+                      fmt::format("Other people's rows whose {} points to a deleted row of {}: delete, detach or keep",
+                                  name, key.kind ? "any table" : source.tables[key.target].label),
+                      "delete detach keep"));
+  }
+  for (const draft::SourceTable& table : source.tables) {
+    for (std::size_t at = 0; at < table.columns.size(); ++at) {
+      if (table.columns[at].fate != draft::Fate::undecided || !draft::has_embedded_ids(source, table, at)) continue;
+      HF_CHECK(ask_fate(table.label_of(at),
+                        fmt::format("Texts in {} have people's ids. Overwrite an erased one with zeros: detach or keep",
+                                    table.label_of(at)),
+                        "detach keep"));
+    }
+  }
+  for (const draft::Owned& rows : proposal->owned) {
+    const draft::SourceTable& table = source.tables[rows.table];
+    for (const draft::UploadColumn& each : draft::upload_columns(table)) {
+      if (table.use == draft::Use::unobserved || !each.key.empty() || draft::is_decided(table, each)) continue;
+      const std::string name = table.label_of(each.column);
+      HF_CHECK(ask_fate(name, fmt::format("No file was found by {}. If it names no stored file, type unrelated", name),
+                        "unrelated"));
+    }
   }
   return {};
 }

@@ -34,8 +34,8 @@ Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const
 
 bool may_ask(const AnswerFlags& flags);
 /// Asks what an erasure does with each table that the draft cannot decide, and how the app writes text that is not
-/// Unicode. Adds the answers.
-Result<void> ask_about_tables(const importer::draft::Source& source, importer::draft::Corrections& answers);
+/// Unicode. Records the answers in `source`.
+Result<void> ask_about_tables(importer::draft::Source& source);
 /// Asks about each table whose link to its owner is in doubt. Returns the answers in the form of --owner.
 Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source);
 

@@ -391,8 +391,7 @@ Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWrite
       "files in /tmp. What it writes outside volumes "
       "is lost when it restarts");
   out.notes.emplace_back(
-      "the agreement puts the users and all parties in the US. Correct the countries, because they decide what counts "
-      "as abroad");
+      "the agreement's countries are blank, so nobody can sign it yet. They decide what counts as abroad");
   return out;
 }
 
