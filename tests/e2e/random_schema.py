@@ -1,7 +1,9 @@
 """Seeded random schemas and rows whose owners are known by construction. Nothing here depends on how Holdfast drafts or erases."""
 import dataclasses
+import json
 import random
 import re
+import string
 import uuid
 
 PEOPLE = 6
@@ -9,6 +11,8 @@ MARKER = re.compile(r"mark-\w+-\d+")
 BLOCKING = ("NO ACTION", "RESTRICT")
 USER_NAMES = ("Ida Vossberg", "cem_aydin", "LeaMarchetti", "tomasz.wrona", "noor-haddad", "quillon77")
 COUNTERS = ("num_users", "user_count", "num_members", "max_users", "total_customers", "num_posts", "likes")
+#: No rule knows a name after one of these substitutions.
+ALPHABETS = ("nopqrstuvwxyzabcdefghijklm", "абцдефгхийклмнопщрстувшжыз")
 
 
 @dataclasses.dataclass(eq=False)
@@ -61,6 +65,7 @@ class Row:
 
 class Schema:
     """An app's tables. Integer ids start at 1 in each, and counters have the same range, so a wrong link always finds rows."""
+    ID_TYPES = ["integer", "integer", "bigint", "uuid"]
 
     def __init__(self, seed: int) -> None:
         self.random, self.tables = random.Random(seed), list[Table]()
@@ -68,7 +73,7 @@ class Schema:
         # Apps have habits. With an even mix in every schema, nearly every erasure would be blocked.
         self.actions: list[str | None] = ["CASCADE", "SET NULL", *BLOCKING, None]
         self.actions += [pick(["CASCADE", "CASCADE", "CASCADE", "SET NULL", "NO ACTION", None])] * pick([0, 8, 30])
-        self.id_type = pick(["integer", "integer", "bigint", "uuid"])
+        self.id_type = pick(self.ID_TYPES)
         self.people = self.add_table(pick(["users", "users", "members", "customers"]), PEOPLE)
         for number, row in enumerate(self.people.rows):
             row.values |= {"email": f"p{number}@example.org", "first_name": "Ada", "last_name": "Quill"}
@@ -83,12 +88,14 @@ class Schema:
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
 
+    def new_id(self, number: int) -> str | int:
+        return str(uuid.UUID(int=self.random.getrandbits(128), version=4)) if self.id_type == "uuid" else number
+
     def add_table(self, name: str, count: int = 2 * PEOPLE, counter_chance: float = 0.3) -> Table:
         table = Table(name)
         counters = [self.random.choice(COUNTERS)] if self.chance(counter_chance) else []
         for number in range(1, count + 1):
-            key = str(uuid.UUID(int=self.random.getrandbits(128), version=4)) if self.id_type == "uuid" else number
-            table.rows.append(Row(table, {"id": key, "description": f"mark-{name}-{number}"}))
+            table.rows.append(Row(table, {"id": self.new_id(number), "description": f"mark-{name}-{number}"}))
             table.rows[-1].values |= {counter: self.random.randint(1, PEOPLE) for counter in counters}
         self.tables.append(table)
         return table
@@ -173,6 +180,9 @@ class Schema:
                      for link in table.links if link.on_delete]
         return "\n".join(tables + rows + keys) + "\n"
 
+    def subject(self, person: Row) -> str:
+        return str(person.values["id"])
+
     def placeholder(self) -> Row:
         """A user to whom the app gives a deleted person's rows."""
         return Row(self.people, {"id": str(uuid.UUID(int=99)) if self.id_type == "uuid" else 99, "description": "Ghost"})
@@ -225,18 +235,6 @@ class SchemaWithoutKeys(Schema):
     def link_author(self, table: Table) -> None:
         self.link(table, self.random.choice([self.people, self.actors]), "owner")
 
-    def shows_owner(self, row: Row, exported: set[Row]) -> bool:
-        """True if the row has its owner's name or id, or names one of their exported rows. A small number in a column called "ref" tells nothing."""
-        def leads_to_owner(link: Link, target: Row) -> bool:
-            is_named = not self.names[row.table][link.column].endswith("_ref")
-            return is_named or self.id_type == "uuid" if link.target in (self.people, self.actors) else is_named and target in exported
-
-        return "caption" in row.values or any(link.meaning == "owner" and leads_to_owner(link, target) for link, target in row.targets.items())
-
-    def delete_sql(self, rows: set[Row]) -> str:
-        return "".join(f"DELETE FROM {row.table.name} WHERE {self.names[row.table]['id']} = {row.values['id']!r};"
-                       for row in self.rows if row in rows)
-
     def sql(self, is_mysql: bool = False) -> str:
         return super().sql(is_mysql) + "".join(f"ALTER TABLE {table.name} RENAME COLUMN {old} TO {new};\n"
                                                for table, names in self.names.items() for old, new in names.items())
@@ -245,3 +243,102 @@ class SchemaWithoutKeys(Schema):
         """What somebody who knows that share of the app would give to --owner."""
         return [f"{table.name}.{self.names[table][link.column]}" + f"={link.target.name}.{self.names[link.target]['id']}" * with_targets
                 for table in self.tables for link in table.links if link.meaning == "owner" and self.chance(share)]
+
+
+@dataclasses.dataclass(eq=False)
+class Trace:
+    """A column that names a person in each row, and that is no link: as JSON, in an array, as bytes, or under an odd name."""
+    table: Table
+    column: str
+    people: dict[Row, Row]
+
+
+class OddSchema(SchemaWithoutKeys):
+    """Adds uploads, traces, binary keys, MyISAM and names that are not English. Its "bigint" ids are long, like Mastodon's."""
+    ID_TYPES = ["integer", "integer", "bigint", "uuid", "uuid"]
+
+    def __init__(self, seed: int, is_mysql: bool) -> None:
+        super().__init__(seed)
+        self.is_mysql, self.has_long_ids = is_mysql, self.id_type != "integer"
+        self.is_packed = self.chance(0.5) and is_mysql and self.id_type == "uuid"
+        self.alphabet = self.random.choice([string.ascii_lowercase] * 2 + [*ALPHABETS])
+        self.engines = self.random.choice([["InnoDB"], ["MyISAM"], ["InnoDB", "MyISAM"]])
+        self.uploads, journal, history = self.add_table("attachments"), self.add_table("journal"), self.add_table("history")
+        self.link(self.uploads, self.people, "owner")
+        for row in self.people.rows + self.uploads.rows:
+            row.values["photo"] = f"{row.marker}.png"
+        # The manual says that a short id is missed in a table that is mapped or declared unrelated. `history` is neither.
+        hosts = [journal, self.random.choice(self.tables)] if self.has_long_ids else [history]
+        self.traces = [self.add_trace(self.random.choice(hosts), form) for form in ("json", "list", "raw", "x7")]
+        self.migrated = history
+        self.tables.remove(history)
+        self.rows = [row for table in self.tables for row in table.rows]
+        for table in *self.tables, history:
+            known = self.names.get(table, {})
+            self.names[table] = {name: self.translate(known.get(name, f"zz_{name}")) for name in table.rows[0].values}
+            table.name = self.translate(table.name)
+
+    def translate(self, name: str) -> str:
+        return name.translate(str.maketrans(string.ascii_lowercase, self.alphabet))
+
+    def new_id(self, number: int) -> str | int:
+        return self.random.randrange(10**17, 2 * 10**18) if self.id_type == "bigint" else super().new_id(number)
+
+    def add_trace(self, table: Table, form: str) -> Trace:
+        people = {row: self.people.rows[(at + 1) % PEOPLE] for at, row in enumerate(table.rows)}
+        for row, person in people.items():
+            row.values[form] = person.values["id"]
+        return Trace(table, form, people)
+
+    def subject(self, person: Row) -> str:
+        return super().subject(person).replace("-", "" if self.is_packed else "-")
+
+    def type_of(self, table: Table, name: str) -> str:
+        key = "binary(16)" if self.is_packed else "char(36)" if self.is_mysql and self.id_type == "uuid" else self.id_type
+        if name in ("id", "x7", *(link.column for link in table.links)):
+            return key
+        types = {"json": "json", "list": "text", "raw": "blob"} if self.is_mysql else {"json": "jsonb", "list": f"{key}[]", "raw": "bytea"}
+        return "integer" if name in COUNTERS else types.get(name, "text")
+
+    def literal(self, row: Row, name: str) -> str:
+        value = row.values[name]
+        if value is None:
+            return "NULL"
+        if name == "raw" or self.type_of(row.table, name) == "binary(16)":
+            digits = uuid.UUID(str(value)).hex if self.id_type == "uuid" else f"a:1:{{i:0;i:{value};}}".encode().hex()
+            return f"x'{digits}'" if self.is_mysql else f"'\\x{digits}'"
+        return repr({"json": json.dumps({"k": [value]}), "list": f"{{{value},{value}}}"}.get(name, value))
+
+    def table_sql(self, table: Table) -> str:
+        names = self.names[table]
+        columns = ", ".join(f"{names[name]} {self.type_of(table, name)}" for name in names)
+        constraint = re.sub(r"(?<=\()\w+", lambda found: names[found[0]], table.constraint)
+        engine = f" ENGINE = {random.Random(table.name).choice(self.engines)}" * self.is_mysql
+        rows = "), (".join(", ".join(self.literal(row, name) for name in names) for row in table.rows)
+        return f"CREATE TABLE {table.name} ({columns}, {constraint}){engine};\nINSERT INTO {table.name} VALUES ({rows});\n"
+
+    def sql(self, is_mysql: bool = False) -> str:
+        return "".join(map(self.table_sql, self.tables))
+
+    def column(self, table: Table, name: str) -> str:
+        return f"{table.name}.{self.names[table][name]}"
+
+    def where(self, row: Row) -> str:
+        return f"WHERE {self.names[row.table]['id']} = {self.literal(row, 'id')}"
+
+    def delete_sql(self, rows: set[Row]) -> str:
+        return "".join(f"DELETE FROM {row.table.name} {self.where(row)};" for row in self.rows if row in rows)
+
+    def clear_sql(self, traces: list[Trace], person: Row) -> str:
+        """Removes the person's id from these traces, and from the rows of those whom they invited."""
+        cells = [(row, trace.column) for trace in traces for row, each in trace.people.items() if each is person]
+        cells += [(row, link.column) for row in self.people.rows for link, target in row.targets.items() if target is person]
+        return "".join(f"UPDATE {row.table.name} SET {self.names[row.table][name]} = NULL {self.where(row)};" for row, name in cells)
+
+    def shows_owner(self, row: Row) -> bool:
+        """True if the row has its owner's name or id. A small number tells nothing in a column that is called "ref", or not in English."""
+        def is_evident(link: Link) -> bool:
+            is_named = self.alphabet == string.ascii_lowercase and not self.names[row.table][link.column].endswith("_ref")
+            return link.target is self.people and (is_named or self.has_long_ids)
+
+        return "caption" in row.values or any(link.meaning == "owner" and is_evident(link) for link in row.targets)

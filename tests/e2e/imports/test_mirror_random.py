@@ -7,25 +7,18 @@ import re
 import signal
 
 import pytest
+import yaml
 
 import engines
 from engines import is_mysql
 from mirroring import SETTINGS, draft_with_owners
-from random_schema import BLOCKING, MARKER, Schema, SchemaWithoutKeys
+from random_schema import BLOCKING, MARKER, OddSchema, Schema
 
 
 @pytest.fixture(scope="module")
 def engine(request):
     with engines.start(request.param, SETTINGS + "autovacuum = off") as one:
         yield one
-
-
-def drafted_mirror(engine, database, folder, owners=(), unrelated=()):
-    draft_with_owners(engine.url(database), folder, owners, "--app", "app-us")
-    if unrelated:
-        with open(folder / "mirror.yaml", "a") as mapping:
-            mapping.write(f"ignore-tables: [{', '.join(unrelated)}]\n")
-    return engines.running_mirror(engine, database, folder)
 
 
 def disturb_a_copy(engine, database, schema, mirror):
@@ -57,7 +50,7 @@ def read_exports(client, schema):
     """The rows in each person's export. A person whom the vault does not have is left out."""
     rows, exports = {row.marker: row for row in schema.rows}, {}
     for person in schema.people.rows:
-        answer = client.call("GET", f"/v1/subjects/{person.values['id']}/export")
+        answer = client.call("GET", f"/v1/subjects/{schema.subject(person)}/export")
         assert answer.status in (200, 404, 410), answer.body
         if answer.status == 200:
             exports[person] = {rows[marker] for marker in MARKER.findall(answer.body.decode())}
@@ -88,6 +81,11 @@ def erase(mirror, client, person):
 
 def rows_of(schema, person, *meanings):
     return {row for row in schema.rows if person in row.people(*meanings)}
+
+
+def require_none(checks, folder):
+    faults = [f"{what}: {', '.join(sorted(map(str, found)))}" for what, found in checks if found]
+    assert not faults, "\n".join([f"see {folder}", *faults])
 
 
 def export_faults(schema, exports):
@@ -181,7 +179,8 @@ def test_an_erasure_removes_one_person_and_harms_nobody_else(engine, tmp_path, s
     person = schema.random.choice(schema.people.rows)
     (tmp_path / "schema.sql").write_text(schema.sql(is_mysql(engine)))
     database = engine.create(schema.sql(is_mysql(engine)))
-    with drafted_mirror(engine, database, tmp_path) as mirror:
+    draft_with_owners(engine.url(database), tmp_path, [], "--app", "app-us")
+    with engines.running_mirror(engine, database, tmp_path) as mirror:
         client = mirror.server.client("app-us")
         mirror.wait(lambda status: not status["problems"] and not status["rejected_rows"])
         disturb_a_copy(engine, database, schema, mirror)
@@ -192,44 +191,124 @@ def test_an_erasure_removes_one_person_and_harms_nobody_else(engine, tmp_path, s
     print(f"seed {seed}: erasing {person} deleted {len(schema.rows) - len(left)} of {len(schema.rows)} rows; pending: {status['erasures']}")
     checks = [*export_faults(schema, before), *harm_in_database(schema, person, left), *harm_in_vault(schema, person, left, before, after),
               *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"]), *handed_over]
-    faults = [f"{what}: {', '.join(sorted(map(str, found)))}" for what, found in checks if found]
-    assert not faults, "\n".join([f"see {tmp_path}", *faults])
+    require_none(checks, tmp_path)
 
 
-def outcomes_of_deletion(engine, database, mirror, script):
+class OddApp:
+    """The database and the uploads of an OddSchema, and a mapping by somebody who knows all or a part of it."""
+
+    def __init__(self, engine, schema, folder):
+        self.engine, self.schema, self.folder, self.store = engine, schema, folder, folder / "uploads"
+        (folder / "schema.sql").write_text(schema.sql())
+        self.database = engine.create(schema.sql())
+        self.store.mkdir()
+        for row in schema.people.rows + schema.uploads.rows:
+            (self.store / row.values["photo"]).touch()
+        self.draft()
+
+    def draft(self):
+        schema, people, uploads = self.schema, self.schema.people, self.schema.uploads
+        categories = {"email": "user.contact.email", "username": "user.account.username"}
+        options = ["--app", "app-us", "--people", people.name, "--owner", f"{schema.column(uploads, uploads.links[0].column)}="
+                   f"{schema.column(people, 'id')}", *(f"--category={schema.column(people, name)}={each}" for name, each in categories.items())]
+        # The rows below an excluded table stay unmapped too.
+        parents = [link.target for table in schema.tables for link in table.links if link.meaning == "owner" and link.target is not people]
+        excluded = [schema.random.choice(parents).name] if parents and schema.chance(0.15) else []
+        unrelated = [table.name for table in schema.tables if not any(row.people() for row in table.rows)]
+        owners = [each for each in schema.owner_options(schema.random.choice([0.4, 1, 1]), with_targets=True)
+                  if not {uploads.name, *excluded} & {each.partition(".")[0]}]
+        draft_with_owners(self.engine.url(self.database), self.folder, owners, *options, *(f"--exclude={each}" for each in excluded + unrelated))
+        file = self.folder / "mirror.yaml"
+        mapping = yaml.load(file.read_text(), yaml.BaseLoader)  # Other loaders read the key `on` as true.
+        collections = {re.findall(r"\w+", each["table"])[-1]: each for each in mapping["collections"].values()}
+        for table in people, uploads:
+            collections[table.name]["files"] = {"photo": {"store": "disk", "path": f"t.{schema.names[table]['photo']}"}}
+        video = schema.translate("_video")  # Such a link is named like an upload.
+        not_uploads = [schema.column(table, name) for table in schema.tables for name, each in schema.names[table].items() if each.endswith(video)]
+        mapping |= {"mirror": 1, "erasures-per-hour": 100, "stores": {"disk": {"folder": str(self.store)}}, "ignore-tables": unrelated + not_uploads}
+        file.write_text(json.dumps(mapping, indent=1, ensure_ascii=False))
+        self.unmapped = {table for table in schema.tables if table.name not in (*collections, *unrelated)}
+
+    def sql(self, script):
+        return self.engine.sql(f"BEGIN; {script} COMMIT", self.database)
+
+    def rows(self):
+        found = self.sql("".join(f"SELECT {self.schema.names[table]['description']} FROM {table.name};" for table in self.schema.tables)).split()
+        return {row for row in self.schema.rows if row.marker in found}
+
+    def files(self):
+        found = {path.name for path in self.store.rglob("*.png")}
+        return {row for row in self.schema.rows if row.values.get("photo") in found}
+
+    def move_files(self, folder):
+        """An upgrade does this without changing a row."""
+        (self.store / folder).mkdir(exist_ok=True)
+        for path in list(self.store.rglob("*.png")):
+            path.rename(self.store / folder / path.name)
+
+
+def await_outcome(mirror, before, may_stay_pending=False):
     """Returns the new outcomes. There is none if the erasure stays pending, because mapped rows remain."""
-    before = mirror.wait(lambda status: not status["pending_erasures"])["outcomes"]
-    engine.sql(f"BEGIN; {script} COMMIT", database)
-    if paused := mirror.wait()["pauses"].get("deletions"):  # Most of the people have gone at once.
-        mirror.confirm("deletions", paused["count"])
-    after = mirror.wait(lambda status: status["incomplete_erasures"] or (status["outcomes"] != before and not status["pending_erasures"]))
-    return {word for word, count in after["outcomes"].items() if count > before.get(word, 0)}
+    def is_decided(status):
+        for name in status["pauses"].keys() & {"deletions", "unchecked"}:  # Most of the people have gone at once, or all files have.
+            mirror.confirm(name, status["pauses"][name]["count"], check=False)
+        return (may_stay_pending and status["incomplete_erasures"]) or (status["outcomes"] != before and not status["pending_erasures"])
+
+    return {word for word, count in mirror.wait(is_decided)["outcomes"].items() if count > before.get(word, 0)}
+
+
+def erase_with_a_flaw(app, mirror, person, exported):
+    """The app's deletion forgets at most one thing, so that no other marker lowers the outcome. Yields the faults."""
+    schema, pick, rows, files = app.schema, app.schema.random.choice, app.rows(), app.files()
+    own = [row for row in schema.rows if row in rows and person in row.people()]
+    flaw, is_requested = pick(["nothing", "table", "table", "trace", "trace", "trace", "files"]), schema.chance(0.5)
+    table = pick([row for row in own if row not in exported] or own).table if flaw == "table" else None
+    trace = pick(schema.traces) if flaw == "trace" else None
+    forgotten = {row for row in own if row.table is table} - {person}
+    # Other people's rows go too if they refer to the person, so that those do not lower the outcome.
+    related = rows_of(schema, person, "recipient", "partner") | {row for row in schema.rows if person in row.targets.values()}
+    related = related - set(schema.people.rows) | {person}
+    deleted = related - forgotten - (exported & set(own) if is_requested else set())
+    traces = [each for each in schema.traces if each.table is not schema.migrated]
+    is_migrated, before = trace is not None and trace not in traces, mirror.wait()["outcomes"]
+    if is_migrated:
+        app.sql(schema.table_sql(schema.migrated))
+    if flaw == "files":
+        app.move_files("v2")
+    app.sql(schema.clear_sql([each for each in traces if each is not trace], person) + schema.delete_sql(deleted))
+    if is_requested:
+        assert mirror.server.client("app-us").call("DELETE", f"/v1/subjects/{schema.subject(person)}").status == 200
+    outcomes, left = await_outcome(mirror, before, may_stay_pending=True), app.rows()
+    markers = {row for row in own if row in left and (row in exported or row.table in app.unmapped or schema.shows_owner(row))}
+    markers |= {row.values["photo"] for row in own if row in app.files()}
+    if trace:
+        markers |= {f"{trace.column} in {row}" for row, each in trace.people.items() if each is person and (row in left or is_migrated)}
+    print(f"{'the vault' if is_requested else 'the app'} erases {person} and forgets {trace.column if trace else flaw}: "
+          f"{len(markers)} markers, {len(app.unmapped)} unmapped tables, {', '.join(outcomes) or 'pending'}")
+    if "checked" in outcomes:
+        yield f"the erasure of {person} is checked, but these remain", markers
+        yield f"the erasure of {person} is checked with unmapped tables", {each.name for each in app.unmapped}
+    # A wrong mapping can give the person other people's rows, which keep the erasure pending.
+    rest = related | exported
+    app.sql(schema.clear_sql(traces, person) + schema.delete_sql(rest) + f"DROP TABLE IF EXISTS {schema.migrated.name};")
+    app.move_files("")
+    if not outcomes:
+        await_outcome(mirror, before)
+    yield f"the erasure of {person} deleted others' rows", (rows - left - deleted | left - app.rows() - rest) - set(own)
+    yield f"the erasure of {person} deleted others' files", files - app.files() - set(own)
 
 
 @engines.on_each_engine
-def test_without_foreign_keys_no_erasure_is_checked_while_a_marker_remains(engine, tmp_path, seed):
-    """The mapping is incomplete, and each of the app's deletions forgets one table. The last deletion leaves nothing."""
-    schema = SchemaWithoutKeys(seed)
-    (tmp_path / "schema.sql").write_text(schema.sql(is_mysql(engine)))
-    database, present = engine.create(schema.sql(is_mysql(engine))), set(schema.rows)
-    unrelated = [table.name for table in schema.tables if not any(row.people() for row in table.rows)]
-    with drafted_mirror(engine, database, tmp_path, schema.owner_options(0.4, with_targets=True), unrelated) as mirror:
-        undeclared = mirror.wait()["undeclared"]
+def test_without_foreign_keys_nobody_is_harmed_and_no_erasure_is_checked_while_a_marker_remains(engine, tmp_path, seed):
+    schema = OddSchema(seed, is_mysql(engine))
+    app = OddApp(engine, schema, tmp_path)
+    print(f"seed {seed}: {schema.id_type} ids in {schema.people.name}")
+    with engines.running_mirror(engine, app.database, tmp_path) as mirror:
+        mirror.wait()
         exports = read_exports(mirror.server.client("app-us"), schema)
         for person in schema.random.sample(schema.people.rows, 3):
-            own = [row for row in schema.rows if row in present and person in row.people() and row is not person]
-            forgotten = schema.random.choice([row for row in own if row not in exports[person]] or own or [person]).table
-            left = {row for row in own if row.table is forgotten}
-            # Other people's rows go too if they refer to the person, so that those do not lower the outcome.
-            related = rows_of(schema, person, "recipient", "partner") | {row for row in schema.rows if person in row.targets.values()}
-            gone = related - set(schema.people.rows) | {person}
-            outcomes = outcomes_of_deletion(engine, database, mirror, schema.delete_sql(gone - left))
-            markers = {row for row in left if row in exports[person] or schema.shows_owner(row, exports[person])}
-            print(f"seed {seed}: {person} gets {outcomes or 'no outcome'}; {len(left)} rows stay, {len(markers)} of them with a marker")
-            assert not ((markers or undeclared) and "checked" in outcomes), f"see {tmp_path}"
-            # A wrong mapping can give the person other people's rows, which keep the erasure pending.
-            gone |= exports[person]
-            engine.sql(schema.delete_sql(gone), database)
-            present -= gone
-        last = outcomes_of_deletion(engine, database, mirror, schema.delete_sql(present))
-        assert last == {"partly-checked" if undeclared else "checked"}, f"see {tmp_path}"
+            require_none(erase_with_a_flaw(app, mirror, person, exports[person]), tmp_path)
+        # A mirror that never says "checked" must not pass.
+        before = mirror.wait()["outcomes"]
+        app.sql(schema.delete_sql(set(schema.rows)))
+        assert await_outcome(mirror, before) == {"partly-checked" if app.unmapped else "checked"}, f"see {tmp_path}: {mirror.wait()['gaps']}"
