@@ -444,6 +444,8 @@ void Doctor::examine_host() {
   add_port(config_.listen, "the API");
   if (config_.evidence_listen) add_port(*config_.evidence_listen, "the audit log");
   if (config_.console) add_port(config_.console->listen, "the console");
+  // A copy of a file that a token wraps opens nothing.
+  if (root_keys_ && root_keys_->report().root_uri.empty()) host.disks["the root keys"] = describe_disk_of(config_.root_keys);
   add(check_host(host));
 }
 

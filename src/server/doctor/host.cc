@@ -8,6 +8,7 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <sstream>
 
 #include "base/file.h"
@@ -35,6 +36,13 @@ std::vector<std::string> split_words(std::string text, std::string_view separato
 std::optional<std::string> read_stream(const std::string& path) {
   std::ifstream file(path);
   return file ? std::optional(std::string(std::istreambuf_iterator<char>(file), {})) : std::nullopt;
+}
+
+std::vector<std::string> option_words(std::string_view options) {
+  std::string uncommented;
+  std::istringstream lines{std::string(options)};
+  for (std::string line; std::getline(lines, line);) uncommented += line.substr(0, line.find('#')) + ' ';
+  return split_words(uncommented, "\"'\\");
 }
 
 std::optional<std::uint16_t> parse_port(std::string_view text) {
@@ -68,8 +76,11 @@ void read_workload_facts(HostFacts& out) {
   for (const auto& file : std::filesystem::directory_iterator(kWorkloadOptionsFolder, absent)) {
     if (file.path().extension() != ".conf") continue;
     out.runs_workloads = true;
-    for (const std::uint16_t port : published_ports(read_file(file.path()).value_or("")))
-      out.ports.emplace(port, fmt::format("workload '{}'", file.path().stem().string()));
+    const std::string name = file.path().stem(), options = read_file(file.path()).value_or("");
+    for (const std::uint16_t port : published_ports(options))
+      out.ports.emplace(port, fmt::format("workload '{}'", name));
+    out.disks[fmt::format("the volumes of '{}'", name)] =
+        describe_disk_of(fmt::format("{}/workloads/{}/volumes", state_folder(options), name));
   }
   if (!out.runs_workloads) return;
   for (const auto& [program, package] :
@@ -151,16 +162,23 @@ bool is_public(const server::Endpoint& endpoint) {
 }
 
 std::set<std::uint16_t> published_ports(std::string_view options) {
-  std::string uncommented;
-  std::istringstream lines{std::string(options)};
-  for (std::string line; std::getline(lines, line);) uncommented += line.substr(0, line.find('#')) + ' ';
   std::set<std::uint16_t> out;
   bool is_value = false;
-  for (const std::string& word : split_words(uncommented, "\"'\\")) {
+  for (const std::string& word : option_words(options)) {
     const bool is_option = word.find("--publish") != std::string::npos;
     const auto address = server::Endpoint::parse(word.substr(word.rfind('=') + 1));
     if ((is_value || is_option) && address && is_public(*address)) out.insert(address->port);
     is_value = word.ends_with("--publish");
+  }
+  return out;
+}
+
+std::string state_folder(std::string_view options) {
+  std::string out = kWorkloadStateFolder;
+  bool is_value = false;
+  for (const std::string& word : option_words(options)) {
+    if (is_value || word.starts_with("--state=")) out = is_value ? word : word.substr(word.find('=') + 1);
+    is_value = word == "--state";
   }
   return out;
 }
@@ -212,6 +230,8 @@ std::vector<Check> check_host(const HostFacts& host) {
   check_namespaces(host, out);
   check_workload_host(host, out);
   check_firewall(host, out);
+  for (const auto& [contents, disk] : host.disks)
+    std::ranges::move(check_disk(contents, disk), std::back_inserter(out));
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/doctor/disks.h"
 #include "server/doctor/doctor.h"
 #include "workdir/config/config.h"
 
@@ -22,6 +23,7 @@ struct HostFacts {
   std::vector<std::string> missing_packages;
   std::optional<std::set<std::string>> controllers;  ///< of control groups; nothing if they cannot be read
   std::string noexec_folder;                         ///< the workloads' state folder, if its mount forbids programs
+  std::map<std::string, DiskFacts> disks;            ///< by what they hold, such as "the root keys"
 
   std::map<std::uint16_t, std::string> ports;  ///< that other machines should reach, each with its purpose
   std::optional<std::string> ruleset;          ///< as 'nft list ruleset' prints it; nothing if it cannot be read
@@ -36,6 +38,8 @@ std::vector<Check> check_host(const HostFacts& host);
 bool is_public(const server::Endpoint& endpoint);
 /// The ports of `--publish` in a unit's options, without those on loopback.
 std::set<std::uint16_t> published_ports(std::string_view options);
+/// The folder of `--state` in a unit's options, or its default.
+std::string state_folder(std::string_view options);
 /// True if a table drops incoming IPv4 connections by default, and none of its rules may accept this TCP port.
 bool is_port_closed(std::string_view ruleset, std::uint16_t port);
 

@@ -63,5 +63,11 @@ TEST(DoctorHost, NamesEachSettingWithItsRemedy) {
                           HasSubstr("port 443 of workload 'shop': ufw allow 443/tcp")));
 }
 
+TEST(DoctorHost, FindsTheStateFolderInAUnitsOptions) {
+  EXPECT_EQ(state_folder("#OPTIONS=\"--state /old\"\nOPTIONS=\"--as gateway\""), "/var/lib/holdfast-workloads");
+  EXPECT_EQ(state_folder("OPTIONS=\"--state /data\n  --as gateway\""), "/data");
+  EXPECT_EQ(state_folder("OPTIONS=\"--as gateway --state=/data\""), "/data");
+}
+
 }  // namespace
 }  // namespace holdfast::doctor
