@@ -2735,7 +2735,10 @@ paths:
                 required: [snapshots]
                 properties:
                   logged: {type: integer, description: 'The last snapshot in the log, which may have expired. 0 if there is none'}
-                  replaced: {type: object, additionalProperties: {type: integer}, description: 'By machine, the entry of the last restore that replaced its volumes, or 0'}
+                  replaced: {type: object, additionalProperties: {type: integer}, description: 'By machine, the entry of the last restore or move that replaced its volumes, or 0'}
+                  generation: {type: integer, description: 'The count of the writes of the caller''s mirror'}
+                  running: {type: array, items: {type: string}, description: The machines whose gateways are in contact}
+                  mounts: {type: object, additionalProperties: {type: string}, description: 'By machine, the mount point of its current volumes'}
                   machines:
                     type: array
                     items:

@@ -43,10 +43,12 @@ BOOST_DESCRIBE_STRUCT(SnapshotInfo, (),
 struct SnapshotList {
   std::vector<SnapshotInfo> snapshots;            ///< newest first
   std::uint64_t logged = 0;                       ///< the last one in the log, which may have expired
-  std::map<std::string, std::uint64_t> replaced;  ///< by machine, the last restore that replaced its volumes
+  std::map<std::string, std::uint64_t> replaced;  ///< by machine, the last restore or move that replaced its volumes
   std::uint64_t acknowledged = 0;                 ///< the highest notice that the mirror has acknowledged
+  std::vector<std::string> running;               ///< the machines whose gateways are in contact
+  std::map<std::string, std::string> mounts;      ///< by machine, the mount point of its current volumes
 };
-BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced, acknowledged))
+BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced, acknowledged, running, mounts))
 
 /// The positions in a batch whose bytes the server lacks. The batch is accepted only if there are none.
 struct NeededPieces {
@@ -82,7 +84,14 @@ struct SnapshotTest {
 };
 BOOST_DESCRIBE_STRUCT(SnapshotTest, (), (snapshot, result, untested, is_proven))
 
-using SnapshotReport = std::variant<SnapshotEnd, SnapshotRestored, SnapshotTest>;
+/// A gateway under runc sends it before its containers start.
+struct VolumeClaim {
+  std::string mount;                ///< the mount point of the volumes' file system
+  std::vector<std::string> former;  ///< the machines from which the volumes have come
+};
+BOOST_DESCRIBE_STRUCT(VolumeClaim, (), (mount, former))
+
+using SnapshotReport = std::variant<SnapshotEnd, SnapshotRestored, SnapshotTest, VolumeClaim>;
 
 /// Of the volumes of a final snapshot, after a handover.
 struct Deletion {

@@ -9,6 +9,7 @@
 #include "workload/instance_metrics.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/agent.h"
+#include "workload/snapshots/disk_move.h"
 #include "workload/snapshots/local_disk.h"
 
 namespace holdfast::workload {
@@ -50,6 +51,7 @@ class Instance {
   Result<void> run() {
     HF_TRY(Descriptor listener, listen_for_exec(launch_.output_folder));
     HF_CHECK(control_.start());
+    if (launch_.snapshots && !launch_.cluster) HF_CHECK(claim_volumes(*launch_.snapshots, launch_.pod.volumes_folder));
     commands_ = std::make_unique<ExecServer>(launch_, sandbox_.runtime(), control_, std::move(listener));
     start_snapshot_agent();
     end_ = apply_first_policy();

@@ -23,11 +23,11 @@ struct Launch {
   GatewayOptions gateway;
   PodEvents events;
   std::chrono::seconds stop_grace{10};
-  std::string output_folder;                 ///< of the OutputLog
-  const ClusterSetup* cluster = nullptr;     ///< set: the containers run there, and keep running when the instance ends
-  const SnapshotSetup* snapshots = nullptr;  ///< null for a trial, and for a cluster's second gateway
-  std::string machine;                       ///< its name in the log
-  std::string metrics_file;                  ///< empty for a trial
+  std::string output_folder;              ///< of the OutputLog
+  const ClusterSetup* cluster = nullptr;  ///< set: the containers run there, and keep running when the instance ends
+  SnapshotSetup* snapshots = nullptr;     ///< null for a trial, and for a cluster's second gateway
+  std::string machine;                    ///< its name in the log
+  std::string metrics_file;               ///< empty for a trial
 };
 
 /// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of

@@ -32,11 +32,11 @@ def tree(folder):
 
 
 class Machine(Instance):
-    def __init__(self, trustee, name, options, launcher=()):
+    def __init__(self, trustee, name, options, launcher=(), state=None):
         self.folder, self.trustee, self.launcher = trustee.folder, trustee, launcher
         if not (trustee.dir / "clients/gateway-site-us.key").exists():
             run("key", "certificate", "--gateway", "site-us", "--dir", trustee.dir)
-        super().__init__(self, name, options)
+        super().__init__(self, name, options, state)
         self.volumes = self.state / "workloads/site/volumes"
         trustee.others.append(self)
 

@@ -179,8 +179,8 @@ class Instance:
     """One `holdfast workload run`. Its methods open sockets inside its sandbox, as its containers would."""
     resolver = "127.0.0.53"
 
-    def __init__(self, site, machine, options):
-        self.state, self.output = site.folder / f"state-{machine}", site.folder / f"run-{machine}.log"
+    def __init__(self, site, machine, options, state=None):
+        self.state, self.output = state or site.folder / f"state-{machine}", site.folder / f"run-{machine}.log"
         with open(self.output, "wb") as output:
             self.process = subprocess.Popen(site.run_command(machine, options), stdout=output, stderr=output)
 

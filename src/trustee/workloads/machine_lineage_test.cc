@@ -17,5 +17,25 @@ TEST(MachineLineage, ARestoreReplacesTheStoppedMachinesWithTheSameOrigin) {
   EXPECT_EQ(lineage.machines["other-2"].replaced_at, 0U);
 }
 
+TEST(MachineLineage, AMoveReplacesWhatStaysBehindAndALaterRestoreReplacesTheDisk) {
+  MachineLineage lineage;
+  lineage.machines["one"].mount = lineage.machines["two"].mount = "/data";
+  lineage.note_move("one", "two", 10);
+  lineage = MachineLineage::decode(lineage.encode());
+  EXPECT_EQ(lineage.machines["one"].replaced_at, 10U);
+  EXPECT_EQ(lineage.machines["one"].mount, "");
+  EXPECT_EQ(lineage.machines["two"].mount, "/data");
+  lineage.note_restore("one", "three", 20, {});
+  EXPECT_EQ(lineage.machines["two"].replaced_at, 20U);
+  EXPECT_EQ(lineage.machines["two"].mount, "");
+}
+
+TEST(MachineLineage, ReadsFormat1) {
+  MachineLineage lineage = MachineLineage::decode("\3one\1x\5\3two\3one\7");
+  EXPECT_EQ(lineage.machines.size(), 2U);
+  EXPECT_EQ(lineage.machines["two"].origin, "one");
+  EXPECT_EQ(lineage.machines["two"].replaced_at, 7U);
+}
+
 }  // namespace
 }  // namespace holdfast::trustee

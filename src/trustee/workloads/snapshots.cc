@@ -407,8 +407,12 @@ Result<std::uint64_t> Snapshots::log_tested(const Caller& caller, const Running&
 
 Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, std::string request) {
   const auto work = [&]() -> Result<std::uint64_t> {
+    const auto decoded = protocol::decode<protocol::SnapshotReport>(request);
+    // A workload without snapshots has volumes too.
+    if (const auto* const claim = decoded ? std::get_if<protocol::VolumeClaim>(&*decoded) : nullptr)
+      return note_claim(caller, id, *claim);
     HF_TRY(const Running running, authorise(caller, id));
-    HF_TRY(const auto report, protocol::decode<protocol::SnapshotReport>(request));
+    HF_TRY(const auto report, decoded);
     HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
     if (const auto* const test = std::get_if<protocol::SnapshotTest>(&report)) {
@@ -478,9 +482,7 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
     });
     list.acknowledged = impl_->state->ledger(
         [&](const ledger::Ledger& ledger) { return ledger.notices().last_acknowledged(caller.name); });
-    HF_TRY(const Bytes stored, shelf_.lineage(workload));
-    const MachineLineage lineage = MachineLineage::decode(stored);
-    for (const auto& [name, machine] : lineage.machines) list.replaced[name] = machine.replaced_at;
+    HF_CHECK(describe_machines(workload, list));
     const std::lock_guard lock(mutex_);
     for (const vault::SnapshotHeader& each : headers_) {
       if (each.workload != workload) continue;

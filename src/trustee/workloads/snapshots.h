@@ -99,6 +99,10 @@ class Snapshots {
   SnapshotSchedule::LastTest last_test(const ledger::Ledger& ledger, const ledger::Workloads::Instance& instance) const;
   void expire_drafts(const agreement::Plan& plan);
   Result<void> remember_restores();
+  // disk_moves.cc
+  Result<std::uint64_t> note_claim(const Caller& caller, const Workloads::InstanceId& id,
+                                   const protocol::VolumeClaim& claim);
+  Result<void> describe_machines(const std::string& workload, protocol::SnapshotList& list) const;
 
   Trustee::Impl* impl_;
   const Workloads& workloads_;

@@ -205,13 +205,22 @@ Result<void> ServerSnapshots::log_tested(const SnapshotTest& test) {
   return {};
 }
 
+Result<void> ServerSnapshots::claim(const protocol::VolumeClaim& claim) {
+  HF_CHECK(report(claim));
+  return {};
+}
+
+Result<protocol::SnapshotList> ServerSnapshots::overview() {
+  return decode_response<protocol::SnapshotList>(call("GET", "/snapshots"));
+}
+
 Result<std::uint64_t> ServerSnapshots::replaced_at(const std::string& machine) {
-  HF_TRY(auto listed, decode_response<protocol::SnapshotList>(call("GET", "/snapshots")));
+  HF_TRY(auto listed, overview());
   return listed.replaced[machine];
 }
 
 Result<std::uint64_t> ServerSnapshots::last_acknowledged() {
-  HF_TRY(const auto listed, decode_response<protocol::SnapshotList>(call("GET", "/snapshots")));
+  HF_TRY(const auto listed, overview());
   return listed.acknowledged;
 }
 

@@ -65,7 +65,13 @@ class SnapshotStore {
   virtual Result<std::uint64_t> log_restored(std::uint64_t snapshot) = 0;
   virtual Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) = 0;
   virtual Result<void> log_tested(const SnapshotTest& test) = 0;
-  /// The entry of the last restore that replaced this machine's volumes, or 0.
+  /// The entry that has logged this instance's start.
+  virtual std::uint64_t instance() const = 0;
+  /// The server ends the instances of the former machines, and counts their volumes as replaced at instance().
+  virtual Result<void> claim(const protocol::VolumeClaim& claim) = 0;
+  /// All that the server knows of the workload's snapshots and machines.
+  virtual Result<protocol::SnapshotList> overview() = 0;
+  /// The entry of the last restore or move that replaced this machine's volumes, or 0.
   virtual Result<std::uint64_t> replaced_at(const std::string& machine) = 0;
   /// The highest notice that the workload's party has acknowledged.
   virtual Result<std::uint64_t> last_acknowledged() { return 0U; }

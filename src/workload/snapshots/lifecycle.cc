@@ -70,13 +70,16 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
                     "--restore none to start with those that exist");
   };
   if (wanted != 0 && wanted != state.restored) return refuse("this workload already has volumes here");
+  const std::string& machine = state.machine.empty() ? setup.machine : state.machine;
   // A gateway of 0.5.0 confirmed nothing.
-  const auto last = std::ranges::find(all, setup.machine, &SnapshotInfo::machine);
+  const auto last = std::ranges::find(all, machine, &SnapshotInfo::machine);
   const std::uint64_t confirmed =
       state.confirmed != 0 ? state.confirmed : std::max(state.restored + 1, last == all.end() ? 0 : last->snapshot);
-  const bool has_been_current =
-      state.is_restoring() ? state.confirmed != 0 && state.loaded.empty() : state.phase != VolumeState::Phase::unknown;
-  if (has_been_current && replaced_at > confirmed) return refuse("another machine has continued from the volumes here");
+  const bool has_been_current = state.is_restoring()
+                                    ? state.confirmed != 0 && state.loaded.empty()
+                                    : state.phase != VolumeState::Phase::unknown || !state.machine.empty();
+  if (has_been_current && replaced_at > std::max(confirmed, state.moved))
+    return refuse("another machine has continued from the volumes here");
   if (!has_volumes(all)) return {};
   if (state.phase == VolumeState::Phase::unknown)
     return refuse("the volumes here do not stem from " + describe(all.front()));
@@ -84,8 +87,11 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
   const auto is_later = [&](const SnapshotInfo& each) { return each.snapshot > state.last && !each.final; };
   if (awaits_deletion(state) && std::ranges::any_of(all, is_later))
     return refuse("the volumes here were handed over before " + describe(all.front()));
-  const auto own = std::ranges::find_if(
-      all, [&](const SnapshotInfo& each) { return each.machine == setup.machine || each.snapshot == state.restored; });
+  // Before a move, the machine may have saved other volumes.
+  const auto own = std::ranges::find_if(all, [&](const SnapshotInfo& each) {
+    return (each.snapshot < state.moved ? each.snapshot == state.confirmed : each.machine == machine) ||
+           each.snapshot == state.restored;
+  });
   // These volumes may have people whom the other machine has erased since.
   if (own != all.end() && own->restored && own->snapshot != state.restored)
     return refuse("another machine has continued from " + describe(*own));
@@ -246,8 +252,13 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   if (!listed && listed.error().slug != "workload.snapshot.expired") HF_CHECK(listed);
   const Snapshots all = listed.value_or(Snapshots());
   const ReplacedAt ask_store = [&setup](const std::string& machine) { return setup.store.replaced_at(machine); };
-  HF_TRY(const std::uint64_t replaced_at, ask_store(setup.machine));
-  if (request.is_declined) state.confirmed = std::max(state.confirmed, replaced_at);
+  HF_TRY(protocol::SnapshotList known, setup.store.overview());
+  const std::uint64_t replaced_at = known.replaced[setup.machine];
+  // The volumes may have come from another machine, whose fate they share.
+  std::uint64_t volumes_replaced_at = state.machine.empty() ? replaced_at : known.replaced[state.machine];
+  for (const std::string& each : state.former)
+    volumes_replaced_at = std::max(volumes_replaced_at, known.replaced[each]);
+  if (request.is_declined) state.confirmed = std::max({state.confirmed, replaced_at, volumes_replaced_at});
   if (state.is_restoring() && request.is_declined) {
     setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
     if (state.phase == Phase::loading) state.loaded.clear();
@@ -276,9 +287,10 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
     HF_CHECK(leave_out_provided(setup, spec, wanted, existing));
   const bool has_nothing_to_lose = wanted.empty() && state.phase != Phase::unknown && !has_volumes(all);
   if (!existing.empty() || has_nothing_to_lose) {
-    const bool has_data = !wanted.empty();
+    // A workload without snapshots does not say which volumes matter.
+    const bool has_data = !wanted.empty() || (all.empty() && state.phase == Phase::unknown);
     for (const std::string& name : existing) wanted.erase(name);
-    HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot, has_data ? replaced_at : 0));
+    HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot, has_data ? volumes_replaced_at : 0));
     if (state.phase == Phase::unknown && request.is_declined) state.phase = Phase::starting;
     return request.is_declined ? state : check_for_rollback(setup, spec, state);
   }

@@ -76,6 +76,9 @@ std::string VolumeState::encode() const {
                           {"restored", restored},
                           {"last", last},
                           {"confirmed", confirmed},
+                          {"machine", machine},
+                          {"former", boost::json::value_from(former)},
+                          {"moved", moved},
                           {"applied", encode_release(applied)},
                           {"replaced", encode_release(replaced)},
                           {"saved_before", saved_before},
@@ -98,6 +101,9 @@ Result<VolumeState> VolumeState::parse(const std::string& text) {
   VolumeState out{static_cast<Phase>(name - kPhaseNames.begin()), json_number(stored, "restored"),
                   json_number(stored, "last")};
   out.confirmed = json_number(stored, "confirmed");
+  out.machine = json_string(stored, "machine");
+  for (const auto& each : json_items(stored, "former")) out.former.insert(json_string(each));
+  out.moved = json_number(stored, "moved");
   out.applied = decode_release(json_member(stored, "applied"));
   out.replaced = decode_release(json_member(stored, "replaced"));
   out.is_rolled_back = json_member(stored, "rolled_back") == true;

@@ -31,6 +31,9 @@ struct VolumeState {
   /// The options of `--load` by their volumes, if the data stems from them and not from a snapshot.
   std::map<std::string, std::string> loaded{};
   bool is_rolled_back = false;  ///< `checking` has begun because the disk is older than an erasure, without a restore.
+  std::string machine{};        ///< the last one that has started on these volumes; empty before 0.8.0
+  std::set<std::string> former{};  ///< the machines before it, until the server knows of the move
+  std::uint64_t moved = 0;         ///< the entry at which the volumes came to `machine` from another one
   bool operator==(const VolumeState&) const = default;
 
   /// Those of `applied`, and the others of `replaced`.

@@ -34,6 +34,7 @@
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
 #include "workload/snapshots/ahead_copy.h"
+#include "workload/snapshots/disk_move.h"
 #include "workload/snapshots/lifecycle.h"
 #include "workload/snapshots/loader.h"
 #include "workload/snapshots/local_disk.h"
@@ -401,6 +402,9 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   const bool has_moved = !release && release.error().slug == "handover.moved" && !options.is_gateway_only;
   if (!must_remove_pods(release) && !has_moved) HF_CHECK(release);
   if (!has_moved) HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
+  // With --restore, the trustee has decided that the data is to be here.
+  if (release && !settings.is_cluster && options.restore.empty())
+    HF_CHECK(workload::require_mounted(control.snapshots(), settings.machine, launch.pod.volumes_folder));
   if (!lock) {
     HF_TRY(lock, lock_workload(folder, !settings.is_cluster));
   }
@@ -423,7 +427,8 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
-    HF_TRY(snapshots.state, workload::prepare_load(snapshots, spec, restore, loads));
+    const auto prepare = [&] { return workload::prepare_load(snapshots, spec, restore, loads); };
+    HF_TRY(snapshots.state, settings.is_cluster ? prepare() : workload::follow_move(snapshots, restore, prepare));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
     snapshots.schema_check = workload::schema_check_of;
     launch.snapshots = &snapshots;
