@@ -125,6 +125,13 @@ def read_file(path):
     return ""
 
 
+def write_file(path, text):
+    path.write_text(text)
+    for each in (path, path.parent, UPLOADS) if os.environ["SYNCS"] == "True" else ():
+        os.fsync(descriptor := os.open(each, os.O_RDONLY))
+        os.close(descriptor)
+
+
 def read_upload(user, item):
     return read_file(UPLOADS / user / item)
 
@@ -144,7 +151,7 @@ def move_scans(query, user):
     old = []
     for place, name in (row.split("/") for row in query(f"SELECT place || '/' || name FROM scans WHERE owner = {user} ORDER BY id DESC LIMIT 3")):
         other = "filed" if place == "inbox" else "inbox"
-        (PLACES[other] / name).write_text((PLACES[place] / name).read_text())
+        write_file(PLACES[other] / name, (PLACES[place] / name).read_text())
         query(f"UPDATE scans SET place = '{other}' WHERE name = '{name}'")
         old.append(PLACES[place] / name)
     return old
@@ -164,11 +171,11 @@ def act(query, action, user, item):
     elif action == "upload":
         query(f"INSERT INTO uploads (owner, name) VALUES ({user}, '{item}')")
         (UPLOADS / user).mkdir(exist_ok=True)
-        (UPLOADS / user / item).write_text(item)
+        write_file(UPLOADS / user / item, item)
     elif action == "scan":
         name = item.replace("item", "scan")
         query(f"INSERT INTO scans (owner, name, place) VALUES ({user}, '{name}', 'inbox')")
-        (PLACES["inbox"] / name).write_text(name)
+        write_file(PLACES["inbox"] / name, name)
     elif action == "rename":
         query(f"UPDATE users SET email = '{item}@example.org' WHERE id = {user}")
     elif action == "promote":

@@ -8,10 +8,10 @@ import time
 import mariadb_cluster
 from administrator import CONFIRM_ROLLBACK
 from custody.people import audit
-from model import Violation, items_in, people_in
+from model import DAY, Violation, items_in, people_in
 from workload_api import Gateway
 
-KEEP_SECONDS = 2 * 3600
+TESTED_KEPT = 2  # the last tested snapshot, and the last proven one
 POLL_GAP = "the app gave another owner new rows at that time, which may have their content"
 WAIVERS = {f"mirror confirm {pause}" for pause in ("strangers", "unchecked", "other-people", "returned")}
 
@@ -86,7 +86,12 @@ class Inspection:
         """Restoring each one would take too long, so it is read as a restore would."""
         logged = self.site.get("/v1/workloads/site/snapshots")["logged"]
         listed = {each["snapshot"]: each for each in self.site.snapshots()}
-        self.model.check_snapshots(listed, self.site.clock.now() - KEEP_SECONDS + 600)
+        now, keep, times = self.site.clock.now(), 3600 * self.site.setup.keep_hours, self.site.seen_snapshots
+        self.model.check_snapshots(listed, now - min(keep, DAY) + 600)
+        self.model.check_days(times, listed, now - keep + 600)
+        old = [(each["machine"], each["version"], times[number] // DAY) for number, each in listed.items()
+               if times[number] < now - DAY - 600 and not each["final"] and not each["restored"]]
+        assert len(old) <= len(set(old)) + TESTED_KEPT, f"old snapshots are not thinned: {old}"
         may_be_lost = self.model.vault_losses and logged < self.operations.surviving + 20  # A copy of the log is newer than its backup.
         is_lost = may_be_lost and any(each.get("lost") or each["expired"] for each in self.site.get("/v1/status")["snapshots"])
         assert logged in listed or is_lost, f"the log counts snapshot {logged} as saved, but the store has only {sorted(listed)}"

@@ -115,6 +115,7 @@ class Installation(contextlib.ExitStack):
             self.amendments.add("tests")
         if setup.has_staff:
             self.amendments.add("staff")
+        self.spare, self.seen_snapshots = "machine-0", {}
         self.clients = {}  # Each thread keeps its connections, because handshakes are most of a request's cost.
 
     def install(self):
@@ -125,6 +126,7 @@ class Installation(contextlib.ExitStack):
         self.start_server()
 
     def amended(self, text):
+        text = text.replace("KEEP_HOURS", f"{self.setup.keep_hours}h")
         return re.sub(r"#(\w+) ", lambda found: "" if found[1] in self.amendments else found[0], text)
 
     def prepare(self, trustee):
@@ -159,6 +161,7 @@ class Installation(contextlib.ExitStack):
     def start_first_gateway(self):
         self.new_machine()
         write_files(self.state, {"workloads/site/secrets/database": b"made-up"})
+        subprocess.run(["sync", "--file-system", self.state], check=True)
         self.start_gateway("--image", self.images / "migrate.tar")
 
     def start_gateway(self, *options):
@@ -200,7 +203,9 @@ class Installation(contextlib.ExitStack):
 
     def snapshots(self):
         """The good ones, newest first."""
-        return [each for each in self.get("/v1/workloads/site/snapshots")["snapshots"] if not each["marked"]]
+        good = [each for each in self.get("/v1/workloads/site/snapshots")["snapshots"] if not each["marked"]]
+        self.seen_snapshots |= {each["snapshot"]: datetime.datetime.fromisoformat(each["at"]).timestamp() for each in good}
+        return good
 
     def query(self, sql):
         """As the trustee would, in the first database."""

@@ -13,6 +13,7 @@ NAMING = ("sign-up", "rename")
 CONFIRM_WITHIN, LEASE = 60, 3
 #: A request without a response, or a report of the mirror, may take effect this much later.
 IN_FLIGHT = 10
+DAY = 86400
 
 
 class Violation(Exception):
@@ -260,6 +261,13 @@ class Model:
         for number, began in list(self.snapshots.items()):
             if began > kept_since and number not in listed:
                 raise Violation(4, f"snapshot {number} was saved and has not expired, but the store has only {sorted(listed)}")
+
+    def check_days(self, times, listed, kept_since):
+        """`times` has the start of each snapshot that was ever listed."""
+        days = {times[number] // DAY for number in listed}
+        for number in list(self.snapshots):
+            if times.get(number, 0) > kept_since and times[number] // DAY not in days:
+                raise Violation(4, f"no snapshot is left of the day of snapshot {number}, although it has not expired")
 
     def note_gap(self, first, last, surviving):
         if first < surviving:

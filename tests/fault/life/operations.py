@@ -12,10 +12,12 @@ import time
 from administrator import CONFIRM_ROLLBACK
 from custody.people import export_log
 from custody.test_rollback import sign_gap
+from disk_image import cut_power
 from holdfast import run
 from installation import GATEWAY, log
 from model import Loss, Violation
-from releases import write_workload
+from releases import CUTS_POWER, write_workload
+from schedule import OVER_A_DAY
 from short_certificates import expiry, shorten
 from workload_rig import descendants
 
@@ -23,7 +25,7 @@ from workload_rig import descendants
 LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"operator", "trustee"}, "test-snapshot": {"operator", "trustee"},
          "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
          "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"},
-         "roll-back-disk": {"trustee"}, "ticket:stall": {"trustee"}, "promote": {"staff"}}
+         "move-disk": {"trustee"}, "pass-day": {"trustee"}, "roll-back-disk": {"trustee"}, "ticket:stall": {"trustee"}, "promote": {"staff"}}
 COMMANDS = {"db": (b"postgres\0-D", b"mariadbd\0"), "web": b"python3\0", "mirror": b"holdfast\0mirror\0run"}
 MONTH = 30 * 86400
 UNAVAILABLE = 3  # an exit code
@@ -175,7 +177,7 @@ class Operations:
         self.model.rights.pass_time(60 * minutes, time.time())
 
     def pass_minutes(self, minutes):
-        """A snapshot is then due, and those of over two hours expire."""
+        """A snapshot is then due, and those that are older than `keep` expire."""
         def is_saved():
             if newer := [each["snapshot"] for each in self.site.snapshots() if self.site.clock.to_real(each["at"]) > began]:
                 return newer[-1]
@@ -186,6 +188,13 @@ class Operations:
         began = time.time()
         self.advance_clock(int(minutes))
         self.await_scheduled_test(self.until("the scheduled snapshot", is_saved, 4))
+
+    def pass_day(self):
+        """It leaves enough snapshots of one day to thin."""
+        for _ in range(4):
+            self.snapshot()
+        self.until("the snapshots", self.site.snapshots, 4)
+        self.pass_minutes(OVER_A_DAY)
 
     def end_certificate(self, whose):
         folder = self.site.trustee.dir
@@ -269,10 +278,22 @@ class Operations:
         self.site.services["gateway"].stop(0)
         self.site.keep_output()
         with self.room["machine"]:
+            if CUTS_POWER:
+                cut_power(disk)
             self.until("the containers to end", lambda: succeeds("umount", disk))
             change(disk.with_suffix(".image"))
             self.until("the disk", lambda: succeeds("mount", "-o", "loop", disk.with_suffix(".image"), disk))
         return began
+
+    def move_disk(self):
+        """Two machines take turns. The model allows for no loss."""
+        site = self.site
+        self.change_image(lambda image: None)
+        site.machine, site.spare = site.spare, site.machine
+        site.start_gateway()
+        self.until("the site on the other machine", lambda: site.visit("files").status == 200)
+        if site.services["gateway"].said("restoring snapshot"):
+            raise Violation(3, "a machine has restored a snapshot, although it had the disk")
 
     def roll_back_disk(self, erase_somebody):
         """Without an acknowledged erasure since the image, the manual says that a rollback looks like a crash."""

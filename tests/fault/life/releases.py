@@ -5,6 +5,7 @@ Their containers therefore have an almost empty image, which each machine gets a
 The migration's image is an ordinary one, which gateways import, save and restore.
 """
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -20,6 +21,8 @@ from postgres import INSTALLED
 from workload_rig import Image, digest, tar_of
 
 USER = 1000
+#: A crash of the machine then drops what was not synced. It needs ext4 and PostgreSQL, and the app's syncs slow a life down.
+CUTS_POWER = bool(os.environ.get("HOLDFAST_LIFE_POWER_CUTS"))
 SCHEMA = """
 CREATE TABLE users (id serial PRIMARY KEY, login text UNIQUE, email text, verified bool DEFAULT true, is_admin bool DEFAULT false)
 CREATE TABLE posts (id serial PRIMARY KEY, author int REFERENCES users ON DELETE CASCADE, body text)
@@ -31,8 +34,8 @@ ALTER DATABASE template1 IS_TEMPLATE false
 DROP DATABASE template1
 """
 WITHOUT_TEMPLATE = "ALTER DATABASE template0 IS_TEMPLATE false\nDROP DATABASE template0\nCHECKPOINT\n"
-SETTINGS = ("unix_socket_directories = ''\nfsync = off\njit = off\nautovacuum = off\nshared_buffers = 8MB\nmax_connections = 30\n"
-            "min_wal_size = 2MB\nmax_wal_size = 4MB\n")
+SETTINGS = ("unix_socket_directories = ''\njit = off\nautovacuum = off\nshared_buffers = 8MB\nmax_connections = 30\n"
+            "min_wal_size = 2MB\nmax_wal_size = 4MB\n" + "fsync = off\n" * (not CUTS_POWER))
 HOOKS = {"sql": {"sql": "DELETE FROM users WHERE id = $1"}, "url": {"url": "http://web:8000/erase/{login}"}}
 STAFF = {"when": "t.is_admin", "grant": "UPDATE users SET is_admin = true WHERE id = $1", "revoke": "UPDATE users SET is_admin = false WHERE id = $1"}
 
@@ -150,7 +153,7 @@ def write_workload(folder, images, setup, version, code, flaw=None):
                     "command": ["sh", "-c", "exit 1" if flaw == "migration" else migration(code)]},
         "web": {**stub, "command": ["absent" if flaw == "command" else "python3", "-S", "/app.py"],
                 "volumes": {"/uploads": "uploads", "/inbox": "inbox"}, "depends-on": {"migrate": "completed"},
-                "environment": {"CODE": str(code), "IDS": setup.ids, "ENGINE": mariadb_cluster.ENGINE}}}
+                "environment": {"CODE": str(code), "IDS": setup.ids, "ENGINE": mariadb_cluster.ENGINE, "SYNCS": str(CUTS_POWER)}}}
     if mariadb_cluster.IS_CHOSEN:
         containers["db"] = {**stub, "command": mariadb_cluster.command(data), "volumes": {data: "database"},
                             "environment": {**mariadb_cluster.ENVIRONMENT, "UNUSED": {"secret": "database"}}}

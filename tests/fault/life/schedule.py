@@ -15,14 +15,15 @@ EVENTS = {
     "end-certificate": (2.5, ["server", "gateway", "watcher"]),
     "kill": (8, ["server", "server", "gateway", "gateway", "mirror", "mirror", "db", "web", "watcher"]), "fill-disk": (3, ["server", "machine"]),
     "lose-machine": (1.5, ["newest", "newest", "oldest"]), "lose-store": (0.8, ["log", "gap"]),
-    "roll-back-disk": (1.5, [""]), "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
+    "move-disk": (3, [""]), "pass-day": (1.5, [""]), "roll-back-disk": (1.5, [""]), "hand-over": (0.8, [""]), "vanish": (0.8, ["log", "gap"]),
     "ticket": (8, ["keep", "keep", "end", "expire", "snapshot", "snapshot", "stall"]), "promote": (3, [""]),
 }
+OVER_A_DAY = 25 * 60  # minutes
 
 
 def minutes_of(name, variant):
     """How far the event moves the server's clock."""
-    return int(variant) if name == "pass-minutes" else 2 if (name, variant) == ("ticket", "stall") else 0
+    return int(variant) if name == "pass-minutes" else OVER_A_DAY if name == "pass-day" else 2 if (name, variant) == ("ticket", "stall") else 0
 
 
 @dataclasses.dataclass
@@ -33,13 +34,14 @@ class Setup:
     hook: str
     has_tests: bool  # The first agreement has `test-every`.
     has_staff: bool  # The first agreement has `staff`. The other lives adopt it in their first half.
+    keep_hours: int  # Snapshots are thinned only after a day.
 
     @classmethod
     def of(cls, seed):
-        """Any 32 seeds in a row have every combination, apart from `has_staff`."""
+        """Any 32 seeds in a row have every combination, apart from `has_staff` and `keep_hours`."""
         is_btrfs, dumped = seed % 2 == 1, "mysql" if mariadb_cluster.IS_CHOSEN else "postgresql"
         return cls("btrfs" if is_btrfs else "ext4", "files" if is_btrfs and not seed & 8 else dumped,
-                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16), seed % 3 != 2)
+                   "counter" if seed & 2 else "sequence", "url" if seed & 4 else "sql", bool(seed & 16), seed % 3 != 2, 72 if seed % 5 > 2 else 2)
 
 
 @dataclasses.dataclass
