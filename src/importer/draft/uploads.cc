@@ -186,6 +186,8 @@ std::vector<UploadColumn> upload_columns(const SourceTable& table) {
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     const SourceColumn& column = table.columns[at];
     if (column.sql_type != "text" || !column.unusable.empty() || (pair && at == pair->value)) continue;
+    const auto is_link = [at](const ForeignKey& key) { return key.declared && key.columns == Columns{at}; };
+    if (std::ranges::any_of(table.foreign_keys, is_link)) continue;
     Values values(column.sample.begin(), column.sample.end());
     std::erase(values, std::string_view());
     const Words words = split_words(column.name);

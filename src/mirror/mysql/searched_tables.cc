@@ -41,6 +41,10 @@ Result<std::vector<std::string>> MysqlEngine::searched_tables(Connection& source
   return out;
 }
 
+std::string MysqlEngine::searched_name(const Connection& source, const Table& table) const {
+  return bare_name(source, table);
+}
+
 Result<std::vector<SearchedColumn>> MysqlEngine::text_columns(Connection& source, const std::string& table) const {
   if (table == kHiddenTables) return std::vector<SearchedColumn>{{"", "tables that this user cannot list", "", false}};
   return columns_where(source, table, [](const Column& column, const SearchedColumn& searched) {

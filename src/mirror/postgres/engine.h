@@ -43,6 +43,7 @@ class PostgresEngine final : public SourceEngine {
   Result<void> rehearse(const SqlErasure& erasure, Preview& out) const override;
   Result<void> prepare_search(Connection& source) const override;
   Result<std::vector<std::string>> searched_tables(Connection& source) const override;
+  std::string searched_name(const Connection& source, const Table& table) const override;
   Result<std::vector<SearchedColumn>> text_columns(Connection& source, const std::string& table) const override;
   Result<std::vector<SearchedColumn>> id_columns(Connection& source, const std::string& table) const override;
   Result<void> scan(Connection& source, const std::string& table, std::span<const SearchedColumn> columns,

@@ -82,6 +82,10 @@ Result<std::vector<std::string>> PostgresEngine::searched_tables(Connection& sou
   return out;
 }
 
+std::string PostgresEngine::searched_name(const Connection& /*source*/, const Table& table) const {
+  return std::to_string(table.oid);
+}
+
 Result<std::vector<SearchedColumn>> PostgresEngine::text_columns(Connection& source, const std::string& table) const {
   HF_TRY(const auto rows, source.query(kResidueColumns, {table}));
   std::vector<SearchedColumn> out;

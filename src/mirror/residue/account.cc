@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "agreement/syntax/yaml.h"
 #include "base/plain.h"
 #include "importer/draft/uploads.h"
@@ -22,8 +24,12 @@ Result<std::vector<std::string>> suspected_uploads(Connection& source, const Tab
   constexpr std::size_t kRowsSampled = 200;
   importer::draft::SourceTable sampled{.name = table.name.substr(table.name.find('.') + 1), .engine = table.engine};
   std::vector<std::string> values;
+  const SourceEngine& engine = engine_of(source);
+  HF_TRY(const auto ids, engine.id_columns(source, engine.searched_name(source, table)));
   for (const Column& column : table.columns) {
     if (!column.is_text()) continue;
+    const auto is_link = [&](const SearchedColumn& each) { return each.name == column.name && !each.target.empty(); };
+    if (std::ranges::any_of(ids, is_link)) continue;
     sampled.columns.push_back({.name = column.name, .sql_type = "text"});
     values.push_back(fmt::format("left({}, 200)", as_text(table.engine, quote_identifier(column.name))));
   }

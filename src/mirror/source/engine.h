@@ -125,6 +125,7 @@ class SourceEngine {
   // ---- The search for residue. A table is named as searched_tables names it.
   virtual Result<void> prepare_search(Connection& source) const = 0;
   virtual Result<std::vector<std::string>> searched_tables(Connection& source) const = 0;
+  virtual std::string searched_name(const Connection& source, const Table& table) const = 0;
   /// Those with text or bytes.
   virtual Result<std::vector<SearchedColumn>> text_columns(Connection& source, const std::string& table) const = 0;
   /// Those that can hold an id.
