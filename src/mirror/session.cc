@@ -6,6 +6,7 @@
 
 #include "base/plain.h"
 #include "mirror/server_report.h"
+#include "mirror/sync/generation.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
@@ -63,7 +64,8 @@ Result<void> Session::check_vault() {
   if (basis.restored_at != state_.setting("restored at").number) return restart("the vault was restored");
   if (basis.acknowledged > state_.setting("last notice").number)
     return restart("the vault has an acknowledgement that this state lacks");
-  return basis.agreement == plan_->version ? Result<void>() : restart("another version of the agreement is in force");
+  if (basis.agreement != plan_->version) return restart("another version of the agreement is in force");
+  return check_generation(state_, mirror_.vault, mirror_.mapping.collections.front().name);
 }
 
 Result<void> Session::advance_checks() {

@@ -96,7 +96,7 @@ class Session {
   void check_hooks();
   Result<void> check_account();
   void check_retention();
-  void check_rollback(std::int64_t acknowledged);
+  void check_rollback(const char* counter, std::int64_t at_server);
   Result<void> check_vault();
   Result<void> advance_checks();
   Result<void> check_everything(bool is_asked);

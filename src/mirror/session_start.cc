@@ -11,6 +11,7 @@
 #include "mirror/source/mapped_sql.h"
 #include "mirror/state/checksums.h"
 #include "mirror/state_migration.h"
+#include "mirror/sync/generation.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/new_tables.h"
@@ -23,14 +24,14 @@ void Session::announce(std::string activity) {
   mirror_.health.activity = std::move(activity);
 }
 
-/// The state has each notice's number on disk before it acknowledges that notice. If it lacks one, the disk has gone
-/// back in time, and the app's database probably has too.
-void Session::check_rollback(std::int64_t acknowledged) {
-  const State::Value last = state_.setting("last notice");
-  if (!last.is_null && last.number >= acknowledged) return;
-  state_.set("last notice", acknowledged);
+/// The state has each notice's number and each generation on disk before the server hears of it. If it lacks one, the
+/// disk has gone back in time, and the app's database probably has too.
+void Session::check_rollback(const char* counter, std::int64_t at_server) {
+  const State::Value last = state_.setting(counter);
+  if (!last.is_null && last.number >= at_server) return;
+  state_.set(counter, at_server);
   if (last.is_null || state_.setting("position").is_null || Restoration(state_).is_saved_state()) return;
-  mirror_.log("the state is older than an erasure that has been acknowledged, so those erasures run again");
+  mirror_.log("the state is older than the vault, as after a rollback of its disk, so a restoration begins");
   Restoration(state_).mark_as_saved();
   state_.set("rolled back", 1);
 }
@@ -49,10 +50,15 @@ Result<void> Session::open_vault() {
     state_.set("repair", "asked");
     state_.set("saved at", {});
     state_.set("last notice", {});
+    state_.set("generation", {});
     state_.run("DELETE FROM notices");
   }
-  check_rollback(basis.acknowledged);
+  check_rollback("last notice", basis.acknowledged);
+  HF_TRY(const std::int64_t generation,
+         mirror_.vault.report_generation(people->name, state_.setting("generation").number));
+  check_rollback("generation", generation);
   HF_CHECK(state_.commit());
+  HF_CHECK(publish_generation(state_));
   if (state_.setting("first copy").text != "paused") return {};
   return fail(Code::unavailable, "mirror.pause", "", "the first copy waits for confirmation");
 }

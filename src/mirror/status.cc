@@ -38,7 +38,7 @@ constexpr std::array<Pause, 14> kPauses{{
      "AND subject NOT IN (SELECT subject FROM doubts)",
      [](State& state) { state.run("UPDATE checks SET due = 0"); }},
     {"rolled-back",
-     "this state was older than an acknowledged erasure, as after a rollback of its disk. The erasures since then run "
+     "this state was older than the vault, as after a rollback of its disk. Any erasures since then run "
      "again by themselves, but the app has lost its writes of that time. Confirming ends this notice",
      "SELECT count(*) FROM settings WHERE name = 'rolled back' AND value = 1",
      [](State& state) { state.set("rolled back", {}); }},

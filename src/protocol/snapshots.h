@@ -45,10 +45,11 @@ struct SnapshotList {
   std::uint64_t logged = 0;                       ///< the last one in the log, which may have expired
   std::map<std::string, std::uint64_t> replaced;  ///< by machine, the last restore or move that replaced its volumes
   std::uint64_t acknowledged = 0;                 ///< the highest notice that the mirror has acknowledged
+  std::uint64_t generation = 0;                   ///< counts the mirror's writes
   std::vector<std::string> running;               ///< the machines whose gateways are in contact
   std::map<std::string, std::string> mounts;      ///< by machine, the mount point of its current volumes
 };
-BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced, acknowledged, running, mounts))
+BOOST_DESCRIBE_STRUCT(SnapshotList, (), (snapshots, logged, replaced, acknowledged, generation, running, mounts))
 
 /// The positions in a batch whose bytes the server lacks. The batch is accepted only if there are none.
 struct NeededPieces {

@@ -77,7 +77,7 @@ Finding& add_mirror_condition(Collector& out, const Incident& each) {
   }
   if (each.name == ledger::conditions::kRolledBack) {
     return add("mirror.rolled-back",
-               "The disk of the app of {party} has gone back to before an erasure, so later writes are lost and the "
+               "The disk of the app of {party} has gone back in time, so later writes are lost and later "
                "erasures run again; then run 'holdfast mirror confirm rolled-back 1 --as {trustee}'.");
   }
   if (each.name == "returned") {

@@ -143,6 +143,7 @@ Key256 state_key(const Key256& key_from_server) { return derive_key(key_from_ser
 Result<State> State::open(const std::string& folder) {
   HF_TRY(Database database, Database::open(folder + "/state.db", kSchema));
   State out(std::move(database));
+  out.folder_ = folder;
   if (out.setting("format").is_null) {
     out.set("format", kFormat);
     HF_CHECK(out.commit());

@@ -62,6 +62,7 @@ class State : public Database {
   /// Errors: unavailable "mirror.state".
   static constexpr std::int64_t kFormat = 3;  ///< A session migrates an earlier one (state_migration.h).
   static Result<State> open(const std::string& folder);
+  const std::string& folder() const { return folder_; }
 
   /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.
   Result<void> use_key(const Key256& key);
@@ -94,6 +95,7 @@ class State : public Database {
 
  private:
   explicit State(Database database) : Database(std::move(database)) {}
+  std::string folder_;
   Key256 key_;
   StateCipher cipher_;
   std::unordered_map<std::string, Person> people_;

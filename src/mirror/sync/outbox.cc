@@ -6,6 +6,7 @@
 
 #include "mirror/state/people.h"
 #include "mirror/sync/file_copies.h"
+#include "mirror/sync/generation.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -142,7 +143,7 @@ Result<void> Outbox::send() {
   // The vault never has a record or a pseudonym that the state on disk does not know.
   state_.set("sent collection", sent_source_->tag());
   state_.set("sent rows", ids);
-  HF_CHECK(state_.commit());
+  HF_CHECK(advance_generation(state_, vault_, sent_source_->collection().name));
   response_ = std::async(std::launch::async, [this, csv = std::move(csv), count = sent_.size()]() mutable {
     return vault_.import(sent_source_->collection().name, std::move(csv), count);
   });

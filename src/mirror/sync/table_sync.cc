@@ -7,6 +7,7 @@
 #include "mirror/state/people.h"
 #include "mirror/state/traces.h"
 #include "mirror/sync/file_copies.h"
+#include "mirror/sync/generation.h"
 #include "mirror/sync/identities.h"
 #include "mirror/sync/leftovers.h"
 #include "mirror/sync/restoration.h"
@@ -428,7 +429,7 @@ Result<bool> TableSync::send_removals() {
   }
   // The server rewrites a person's records once for all their removals in one request.
   std::ranges::sort(records, {}, &RecordName::subject);
-  HF_CHECK(state_.commit());
+  HF_CHECK(advance_generation(state_, vault_, source_.collection().name));
   HF_CHECK(vault_.remove(source_.collection(), records,
                          source_.collection().key ? std::vector<std::string>() : source_.stored_fields()));
   for (const RecordName& record : records) {

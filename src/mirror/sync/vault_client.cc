@@ -203,6 +203,15 @@ Result<std::set<std::string>> VaultClient::written_since(const std::string& coll
   return out;
 }
 
+Result<std::int64_t> VaultClient::report_generation(const std::string& collection, std::int64_t own) {
+  auto response =
+      transport_({"POST", path_of(collection, "sync"), {{"Content-Type", "application/json"}}, std::to_string(own)});
+  std::int64_t out = 0;
+  HF_CHECK(parse_response(std::move(response),
+                          [&](const json::object& parsed) { out = parsed.at("generation").as_int64(); }));
+  return out;
+}
+
 Result<Rejections> VaultClient::import(const std::string& collection, std::string csv, std::size_t rows,
                                        bool declares) {
   constexpr std::size_t kFirstLine = 2;

@@ -63,6 +63,8 @@ class VaultClient {
                                                          const std::vector<std::string>& pseudonyms);
   /// The collections to which this party may have written since the server had this time.
   Result<std::set<std::string>> written_since(const std::string& collection, UnixMillis time);
+  /// Returns the server's generation (generation.h), which first grows by one if `own` is higher.
+  Result<std::int64_t> report_generation(const std::string& collection, std::int64_t own);
   /// With `declares`, the rows have only a subject, who can then be referenced.
   Result<Rejections> import(const std::string& collection, std::string csv, std::size_t rows, bool declares = false);
   Result<std::vector<Notice>> notices(std::int64_t after);

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <mutex>
 #include <set>
 #include <unordered_set>
+#include <utility>
 
 #include "trustee/write/erasure_check.h"
 #include "trustee/write/references.h"
 #include "trustee/write/writes.h"
 #include "vault/lifecycle/lifecycle.h"
+#include "vault/lifecycle/mirror_generation.h"
 #include "vault/records/answers.h"
 
 namespace holdfast::trustee {
@@ -90,6 +93,14 @@ Result<std::string> written_since(Trustee::Impl& self, const agreement::Plan& pl
   return boost::json::serialize(boost::json::object{{"written", boost::json::array(names.begin(), names.end())}});
 }
 
+/// It grows only by one, because a confined mirror must not choose a number that others can read.
+Result<std::string> follow_generation(Trustee::Impl& self, const std::string& mirror, std::int64_t reported) {
+  const std::lock_guard one_at_a_time(self.role.leader().mirror.reporting);
+  HF_TRY(std::uint64_t generation, vault::mirror_generation(self.store, mirror));
+  if (std::cmp_greater(reported, generation)) HF_CHECK(vault::set_mirror_generation(self.store, mirror, ++generation));
+  return boost::json::serialize(boost::json::object{{"generation", generation}});
+}
+
 /// The mirror asks for an erased id only once it has decided that the app gave it to a new account. It cannot have
 /// decided that while the erasure's notice waits. Returns true if any id may be used again.
 Result<bool> recreate_returned(Trustee::Impl& self, const std::string& mirror, const std::string& collection,
@@ -116,6 +127,7 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   HF_CHECK(require_mirror(self, *active, caller));
   boost::system::error_code wrong;
   boost::json::value parsed = boost::json::parse(request, wrong);
+  if (parsed.is_int64()) return follow_generation(self, caller.name, parsed.get_int64());
   boost::json::object* const people = parsed.if_object();
   const auto since = from_rfc3339(parsed.is_string() ? std::string_view(parsed.get_string()) : "");
   if (!people && !parsed.is_array() && !since)

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <cstdlib>
 #include <filesystem>
 
 #include "base/disk_space.h"
@@ -40,6 +41,15 @@ bool has_volumes(const Snapshots& all) {
   return std::ranges::any_of(all, [](const SnapshotInfo& each) { return !volumes_in(each).empty(); });
 }
 
+/// True if the vault has writes that the mirror's volume lacks (mirror/sync/generation.h).
+Result<bool> is_behind_vault(const SnapshotSetup& setup) {
+  const Descriptor file = setup.data.open_file("mirror", "generation", O_RDONLY);
+  if (!file) return false;
+  const std::string text = read_file(fmt::format("/proc/self/fd/{}", file.get()), 32).value_or("");
+  HF_TRY(const protocol::SnapshotList known, setup.store.overview());
+  return std::strtoull(text.c_str(), nullptr, 10) < known.generation;
+}
+
 /// The mirror decides for itself, but only once it runs, and the app would serve erased people until then. Its status
 /// can lag behind its state after a crash, which costs only that wait.
 Result<VolumeState> check_for_rollback(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
@@ -52,8 +62,12 @@ Result<VolumeState> check_for_rollback(const SnapshotSetup& setup, const sealed:
   HF_TRY(const std::uint64_t acknowledged, setup.store.last_acknowledged());
   // The status of 0.7.0 has no number.
   const bool has_number = torn || !json_member(status, "last_notice").is_null();
-  if (!has_number || json_number(status, "last_notice") >= acknowledged) return state;
-  setup.notify("the volumes may be older than an erasure, so the ports stay closed until the mirror has checked them");
+  const bool lacks_notice = has_number && json_number(status, "last_notice") < acknowledged;
+  HF_TRY(const bool lacks_writes, is_behind_vault(setup));
+  if (!lacks_notice && !lacks_writes) return state;
+  setup.notify(
+      "the volumes may be older than an erasure or a write, so the ports stay closed until the mirror has checked "
+      "them");
   state.phase = VolumeState::Phase::checking;
   state.is_rolled_back = true;
   HF_CHECK(setup.data.write_state(state));

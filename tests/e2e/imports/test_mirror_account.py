@@ -2,6 +2,7 @@
 import json
 import re
 import shutil
+import subprocess
 import uuid
 
 import pytest
@@ -56,6 +57,8 @@ def test_a_new_table_lowers_the_outcome_until_it_is_declared_and_is_still_search
 
 def test_a_new_mirror_waits_for_a_decision_about_uploads(shop):
     shop.edit("ignore-tables: [users.avatar]", "")
+    shop.sql("""CREATE TABLE clips (id char(36) PRIMARY KEY); ALTER TABLE users ADD last_video char(36);
+                ALTER TABLE users ADD FOREIGN KEY (last_video) REFERENCES clips (id)""")
     refused = shop.server.cli("mirror", "run", shop.mapping, check=False)
     assert refused.returncode == 2 and "ignore-tables: [users.avatar]" in refused.stderr and shop.read(1) == 404
 
@@ -143,6 +146,34 @@ def test_a_rolled_back_disk_repeats_the_erasures_and_raises_a_finding(shop, tmp_
     shop.server.wait_for(lambda: "mirror.rolled-back" in findings(shop))
     assert ask(shop, "confirm", "rolled-back", 1).returncode == 0
     shop.server.wait_for(lambda: "mirror.rolled-back" not in findings(shop))
+
+
+def test_a_rolled_back_disk_is_noticed_without_an_erasure_and_a_crash_is_not_taken_for_one(shop, tmp_path):
+    def copy_disk(sources, targets):
+        shop.kill()
+        shop.engine.stop()
+        for source, target in zip(sources, targets):
+            shutil.rmtree(target, ignore_errors=True)
+            subprocess.run(["cp", "-a", source, target], check=True)
+        shop.engine.start()
+
+    disk, image = (shop.engine.data, shop.state), (tmp_path / "earlier-database", tmp_path / "earlier-state")
+    shop.start().settle()
+    copy_disk(disk, image)
+    shop.sql("INSERT INTO users (email) VALUES ('former@example.org'); INSERT INTO orders (id, buyer) VALUES (11, 11), (12, 1)")
+    shop.start().settle()
+    shop.kill()
+    shop.start().settle()
+    copy_disk(image, disk)
+    shop.sql("INSERT INTO users (email) VALUES ('next@example.org')")
+    await_ready(shop.start())
+    assert shop.read(11) == 403
+    assert shop.pauses().keys() >= {"rolled-back", "other-people", "missing-rows"}
+    shop.server.wait_for(lambda: "mirror.rolled-back" in findings(shop))
+    shop.confirm("other-people", 1)
+    await_acknowledgements(shop)
+    shop.wait(lambda _: shop.read(11) not in (403, 404))
+    assert shop.read(11)["users"]["email"] == "next@example.org" and not shop.read(11).get("orders")
 
 
 def test_an_erasure_by_hand_is_reported_and_listed_for_the_trustee_alone(shop):

@@ -1,0 +1,28 @@
+#include "mirror/sync/generation.h"
+
+#include <cstdint>
+
+#include "base/file.h"
+
+namespace holdfast::mirror {
+
+Result<void> publish_generation(State& state) {
+  return write_file(state.folder() + "/generation", std::to_string(state.setting("generation").number));
+}
+
+Result<void> advance_generation(State& state, VaultClient& vault, const std::string& collection) {
+  state.set("generation", state.setting("generation").number + 1);
+  HF_CHECK(state.commit());
+  HF_CHECK(publish_generation(state));
+  return check_generation(state, vault, collection);
+}
+
+Result<void> check_generation(State& state, VaultClient& vault, const std::string& collection) {
+  const std::int64_t own = state.setting("generation").number;
+  HF_TRY(const std::int64_t counted, vault.report_generation(collection, own));
+  if (counted <= own) return {};
+  return fail(Code::unavailable, "mirror.restart", "",
+              "the vault has writes that this state lacks, so the mirror reconnects");
+}
+
+}  // namespace holdfast::mirror

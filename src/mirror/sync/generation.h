@@ -1,0 +1,21 @@
+// The state and the server both count the mirror's writes, and the state counts first. A crash can therefore leave it
+// ahead, but only a rollback leaves it behind.
+#pragma once
+
+#include <string>
+
+#include "mirror/state/state.h"
+#include "mirror/sync/vault_client.h"
+
+namespace holdfast::mirror {
+
+/// Copies the committed generation to a file, which the gateway can read before the mirror runs.
+Result<void> publish_generation(State& state);
+
+/// Commits the state, and must precede each write of rows. Errors: also those of check_generation.
+Result<void> advance_generation(State& state, VaultClient& vault, const std::string& collection);
+
+/// unavailable "mirror.restart" if the state is behind, as on a machine that resumes from a saved memory.
+Result<void> check_generation(State& state, VaultClient& vault, const std::string& collection);
+
+}  // namespace holdfast::mirror
