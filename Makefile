@@ -21,7 +21,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql84 test-bench test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-wordpress deps-wordpress test-wordpress demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb bundle image check test test-stock-host test-full test-packages test-systemd test-reproducible test-image test-release test-warnings test-sanitized test-debian13 test-postgres18 test-mysql test-bench test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-wordpress deps-wordpress test-wordpress demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster soak-life fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -135,7 +135,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  test-warnings 'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-wordpress test-postgres18 test-mysql84 test-bench test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
+	  'soak-life SEED=1' 'test-kubernetes HOLDFAST_FULL=1' test-gitea test-wordpress test-postgres18 test-mysql test-bench test-systemd test-stock-host test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -187,11 +187,14 @@ test-postgres18: quick deps-more
 	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=18; \
 	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror*.py
 
-test-mysql84: quick deps-more
-	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install MySQL 8.4 from conda-forge.' >&2; exit 1; }
-	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; micromamba create -q -y -p "$$prefix/env" -c conda-forge mysql-server=8.4 mysql-client=8.4; \
-	  HOLDFAST_FULL= HOLDFAST_MYSQL=$$prefix/env/bin tests/in_memory.sh $(PYTEST) -k mysql tests/e2e/imports; \
-	  HOLDFAST_FULL=1 HOLDFAST_MYSQL=$$prefix/env/bin $(PYTEST) tests/e2e/workloads/test_*mysql*.py
+# test-release has Debian 12's MariaDB 10.11, and test-debian13 has MariaDB 11.8.
+MYSQL_VERSIONS ?= 8.4 9.6
+test-mysql: quick deps-more
+	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install MySQL from conda-forge.' >&2; exit 1; }
+	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; for version in $(MYSQL_VERSIONS); do \
+	  micromamba create -q -y -p "$$prefix/$$version" -c conda-forge mysql-server=$$version mysql-client=$$version; \
+	  HOLDFAST_FULL= HOLDFAST_MYSQL=$$prefix/$$version/bin tests/in_memory.sh $(PYTEST) -k mysql tests/e2e/imports; \
+	  HOLDFAST_FULL=1 HOLDFAST_MYSQL=$$prefix/$$version/bin $(PYTEST) tests/e2e/workloads/test_*mysql*.py; done
 
 test-kubernetes: build deps-kubernetes
 	$(PYTEST) -x tests/kubernetes
@@ -240,7 +243,8 @@ test-reproducible: deps
 test-debian13:
 	@$(call INSTALL,debootstrap)
 	tests/packaging/in_debian.sh trixie build/debian13 'make deps-more everything; cmake --build --preset release --target unit_tests; \
-	  ctest --preset release -R "$(or $(ONLY),.)" -E "^(package|fault_campaign)$$" -j $(TEST_JOBS)'
+	  ctest --preset release -R "$(or $(ONLY),.)" -E "^(package|fault_campaign)$$" -j $(TEST_JOBS); \
+	  HOLDFAST_FULL=1 HOLDFAST_BINARY=$$PWD/build/release/bin/holdfast $(PYTEST) tests/e2e/workloads/test_*mysql*.py'
 
 # The system is new each time, because a package that an earlier run installed would hide one that the lists lack.
 test-readme:

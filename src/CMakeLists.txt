@@ -127,7 +127,7 @@ holdfast_room(importer_observe DIR importer/observe USES importer_draft importer
 # Confined workloads: the gateway's parsers and counters, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
-holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS Boost::json fmt::fmt)
+holdfast_room(workload_databases DIR workload/databases USES provenance base LIBS ZLIB::ZLIB Boost::json fmt::fmt)
 holdfast_headers(workload_host DIR workload/host USES protocol base)
 holdfast_room(workload_image DIR workload/image
   USES provenance base

@@ -6,7 +6,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast;
   const ByteView bytes(reinterpret_cast<const char*>(data), size);
-  workload::PostgresDumpReader whole, split;
+  workload::PostgresDumpReader whole(true), split(true);
   Bytes once, twice;
   whole.add(bytes, &once);
   split.add(bytes.substr(0, size / 2), &twice);

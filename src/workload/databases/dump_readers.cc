@@ -1,5 +1,6 @@
 #include "workload/databases/dump_readers.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -29,6 +30,13 @@ std::string name_in_backticks(ByteView line) {
   return to_plain(out);
 }
 
+/// The dump programs print six digits of a FLOAT, but all decimals of a FLOAT(M,D).
+bool defines_float(ByteView line) {
+  if (!line.starts_with("  `")) return false;
+  const ByteView type = line.substr(std::min(line.find("` "), line.size()));
+  return type.starts_with("` float") && !type.starts_with("` float(");
+}
+
 }  // namespace
 
 void LineSplitter::add(ByteView bytes, const OnPart& on_part) {
@@ -48,24 +56,37 @@ void LineSplitter::add(ByteView bytes, const OnPart& on_part) {
 void PostgresDumpReader::add(ByteView bytes, Bytes* adapted) {
   lines_.add(bytes, [this, adapted](ByteView part, bool is_start) {
     if (adapted) *adapted += part;
-    if (!is_start) return;
     if (!rows_) {
       // The statement has no line feed, so that psql's line numbers stay true.
-      if (take_statement(part) && adapted) *adapted += kSetSearchPath;
-    } else if (part == "\\.\n") {
+      if (is_start && take_statement(part) && adapted) *adapted += kSetSearchPath;
+    } else if (is_start && part == "\\.\n") {
       rows_ = nullptr;
       table_.clear();
     } else {
-      ++*rows_;
+      if (is_start) ++*rows_;
+      if (!summed_) return;
+      summed_->add_to_row(part);
+      if (part.back() == '\n') summed_->end_row();
     }
   });
 }
 
 bool PostgresDumpReader::take_statement(ByteView line) {
   if (line == "SELECT pg_catalog.set_config('search_path', '', false);\n") lacks_search_path_ = true;
-  if (!table_.empty() && line.starts_with("-- load via partition root ")) redistributed_.emplace(database_, table_);
-  if (!table_.empty() && !line.starts_with("--") && line.ends_with(" FROM stdin;\n"))
+  if (line.starts_with("-- Holdfast: ")) settings_ = line;
+  if (line.starts_with("-- Dumped from database version ")) version_ = line;
+  if (!table_.empty() && line.starts_with("-- load via partition root ")) {
+    redistributed_.emplace(database_, table_);
+    root_ = to_plain(text_between(line, " root ", "\n").value_or(""));
+  }
+  if (!table_.empty() && !line.starts_with("--") && line.ends_with(" FROM stdin;\n")) {
     rows_ = &tables_[database_][table_];
+    if (sums_values_) {
+      summed_ = &values_[database_ + ": " + (root_.empty() ? table_ : std::exchange(root_, {}))];
+      // A restore can change the order of inherited columns.
+      summed_->notation = settings_ + version_ + std::string(line);
+    }
+  }
   if (!line.starts_with("-- Name: ") && !line.starts_with("-- Data for Name: ")) return false;
   const auto name = text_between(line, "Name: ", "; Type: "), type = text_between(line, "; Type: ", "; Schema: ");
   const auto schema = text_between(line, "; Schema: ", "; Owner: ");
@@ -88,6 +109,7 @@ void MysqlDumpReader::add(ByteView bytes) {
     if (is_start) is_comment_ = part.starts_with("--");
     if (!is_comment_) digest_.add(part);
     if (is_start && part.starts_with("/*!40101 SET @OLD_CHARACTER_SET_CLIENT=")) ++headers_;
+    if (is_start && defines_float(part)) has_float_ = true;
     if (!is_start || !part.starts_with("CREATE ")) return;
     has_begun_ = true;
     if (const auto name = text_between(part, "`", "`"); name && part.starts_with("CREATE TABLE "))
@@ -105,26 +127,58 @@ void SavedMysqlReader::add(ByteView bytes) {
 void SavedMysqlReader::take_statement(ByteView line) {
   if (line.starts_with("DELIMITER ;")) is_in_routine_ = line.starts_with("DELIMITER ;;");
   if (is_in_routine_) return;
-  if (line == "-- Holdfast: MySQL 1 unlocked\n") is_unlocked_ = true;
+  if (line.starts_with("-- Holdfast: broken ")) {
+    broken_.insert(to_plain(text_between(line, "broken ", "\n").value_or("")));
+  } else if (line.starts_with("-- Holdfast: ") && line.ends_with(" unlocked\n")) {
+    is_unlocked_ = true;
+  }
+  if (line.starts_with("-- Server version")) version_ = line;
   if (line.starts_with("USE `")) tables_[database_ = name_in_backticks(line)];
-  if (line.starts_with("CREATE TABLE ")) rows_ = &tables_[database_][name_in_backticks(line)];
-  is_in_insert_ = counts_rows_ && rows_ != nullptr && line.starts_with("INSERT INTO `");
+  if (line.starts_with("CREATE TABLE ")) choose_table(line, "dump program");
+  if (line.starts_with("-- Holdfast: exact rows of ")) choose_table(line, "exact");
+  if (rows_ == nullptr) return;
+  if (defines_float(line)) has_float_ = true;
+  if (line.starts_with("  `") && line.find(" GENERATED ALWAYS AS ") != ByteView::npos) summed_->is_computed = true;
+  if (!line.starts_with("INSERT INTO `")) return;
+  summed_->is_rounded = has_float_;
+  is_in_insert_ = counts_rows_;
+}
+
+void SavedMysqlReader::choose_table(ByteView line, const char* writer) {
+  const std::string table = name_in_backticks(line);
+  rows_ = &tables_[database_][table];
+  summed_ = &values_[database_ + ": " + table];
+  summed_->notation = version_ + writer;
+  has_float_ = false;
 }
 
 /// A row follows VALUES or a comma. The list of columns follows the table's name.
 void SavedMysqlReader::count_rows(ByteView part) {
-  for (const char each : part) {
-    if (std::exchange(is_escaped_, false)) continue;
-    if (quote_ != 0) {
+  const char* row = part.data();
+  const char* const end = row + part.size();
+  for (const char* at = row; at != end; ++at) {
+    const char each = *at;
+    if (is_escaped_) {
+      is_escaped_ = false;
+    } else if (quote_ != 0) {
       is_escaped_ = each == '\\' && quote_ != '`';
       if (each == quote_) quote_ = 0;
     } else if (each != ' ' && each != '\n') {
       if (each == '\'' || each == '`') quote_ = each;
-      if (each == '(' && (last_ == 'S' || last_ == ',')) ++*rows_;
+      if (each == '(' && (last_ == 'S' || last_ == ',')) {
+        ++*rows_;
+        row = at;
+        is_in_row_ = true;
+      }
+      if (each == ')' && std::exchange(is_in_row_, false)) {
+        summed_->add_to_row({row, at});
+        summed_->end_row();
+      }
       if (each == ';') is_in_insert_ = false;
       last_ = each;
     }
   }
+  if (is_in_row_) summed_->add_to_row({row, end});
 }
 
 }  // namespace holdfast::workload

@@ -114,6 +114,43 @@ USE `other`;
   }
 }
 
+template <typename Reader>
+DumpedValues values_of(std::string_view dump, std::size_t step = 4096) {
+  Reader reader(true);
+  for (std::size_t at = 0; at < dump.size(); at += step) reader.add(dump.substr(at, step));
+  return reader.values();
+}
+
+TEST(DumpedValues, OfPostgresDependOnEachByteButNotOnOrderOrCuts) {
+  const std::string start(kDump.substr(0, kDump.find("stdin;\n") + 7)), large(600'000, 'x');
+  const auto saved = values_of<PostgresDumpReader>(start + "1\ta\n2\t" + large + "b\n\\.\n");
+  const auto compared = [&](const std::string& dump) {
+    return compare_values(saved, values_of<PostgresDumpReader>(dump + "\\.\n", 70'001));
+  };
+  const ValueComparison reordered = compared(start + "2\t" + large + "b\n1\ta\n");
+  EXPECT_EQ(reordered.different + reordered.uncompared, "");
+  EXPECT_EQ(compared(start + "1\ta\n2\t" + large + "c\n").different, "shop: public.Zoë's notes");
+  const ValueComparison upgraded = compared("-- Dumped from database version 18.0\n" + start + "1\tA\n");
+  EXPECT_TRUE(upgraded.different.empty() && !upgraded.uncompared.empty());
+}
+
+TEST(DumpedValues, OfMysqlAreUnknownIfRoundedOrComputed) {
+  const auto compared = [](const std::string& column, const std::string& between, const std::string& rows) {
+    const std::string start = "USE `shop`;\nCREATE TABLE `t` (\n  `n` " + column + "\n);\n" + between;
+    const ValueComparison found =
+        compare_values(values_of<SavedMysqlReader>(start + "INSERT INTO `t` VALUES (1,'a\n)'),(2,'b');\n"),
+                       values_of<SavedMysqlReader>(start + "INSERT INTO `t` VALUES\n" + rows + ";\n", 3));
+    return !found.different.empty() ? "different"s : found.uncompared.empty() ? "equal" : "unknown";
+  };
+  const std::string same = "(2,'b');\nINSERT INTO `t` VALUES (1,'a\n)')", other = "(2,'a\n)'),(1,'b')";
+  EXPECT_EQ(compared("int", "", same), "equal");
+  EXPECT_EQ(compared("int", "", other), "different");
+  EXPECT_EQ(compared("float(8,2)", "", same), "equal");
+  EXPECT_EQ(compared("float", "", same), "unknown");
+  EXPECT_EQ(compared("float", "-- Holdfast: exact rows of `t`\n", same), "equal");
+  EXPECT_EQ(compared("int GENERATED ALWAYS AS (rand()) VIRTUAL", "", other), "unknown");
+}
+
 TEST(MysqlDumpReader, OnlyCommentsMayDiffer) {
   const auto digest = [](const std::string& row, const std::string& time) {
     MysqlDumpReader reader;

@@ -36,9 +36,11 @@ connect() {
   "$program" -u "$user" -h localhost --protocol=socket ${socket:+"--socket=$socket"} \
     --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"
 }
+unlimited='sql_select_limit = 18446744073709551615, sql_big_selects = 1, wait_timeout = 86400, net_write_timeout = 86400'
+unlimited="$unlimited /*M!, max_statement_time = 0 */ /*!80000 , max_execution_time = 0 */"
 sql() {
-  connect "$client" -BNnr --binary-mode --comments --init-command="SET sql_mode = '', autocommit = 1
-    /*M!, max_statement_time = 0 */ /*!80000 , max_execution_time = 0, information_schema_stats_expiry = 0 */" "$@"
+  connect "$client" -BNnr --binary-mode --comments --init-command="SET sql_mode = '', autocommit = 1, $unlimited
+    /*!80000 , information_schema_stats_expiry = 0 */" "$@"
 }
 [ -n "$socket" ] || sql -e 'DO 0' 2>/dev/null || socket=$("$client" -u "$user" -h 127.0.0.1 -BNe 'SELECT @@socket') || :
 ask="SELECT concat(@@skip_networking + 0, ' ', @@version)"
@@ -59,7 +61,7 @@ fi
 /// written into the new volume. A role of MariaDB has no host, and MySQL needs a default role before its user.
 /// With skip-name-resolve, the server ignores accounts that have a host's name, and cannot show them.
 constexpr const char* kMysqlDefinitions = R"sh(
-header='-- Holdfast: MySQL 1' divider='-- Holdfast: databases'
+header='-- Holdfast: MySQL' divider='-- Holdfast: databases'
 system="('mysql', 'sys', 'information_schema', 'performance_schema')"
 schemas="FROM information_schema.schemata WHERE CAST(schema_name AS BINARY) NOT IN $system
   AND schema_name NOT IN ('lost+found', '#mysql50#lost+found') AND schema_name NOT LIKE '#mysql50#.%'"
@@ -78,14 +80,61 @@ offered() { case $("$1" --help) in *"$2"*) printf %s "$2${3-}" ;; esac; }
 dumper=$(command -v mariadb-dump || command -v mysqldump) || fail 'this container has neither mariadb-dump nor mysqldump'
 )sh";
 
-/// One transaction reads InnoDB's tables. Others have no versions, so all writes wait while those are dumped, and the
-/// transaction begins meanwhile. LOCK TABLES would not do: a waiting write would block the dump's own session. The lock
-/// ends by itself after a minute, so a successful KILL proves that it has lasted. If those tables are too large for
-/// that, or the lock is not granted, the header says `unlocked`.
+/// The dump programs print six digits of a FLOAT, so `exact_rows` prints the statements that select such tables' rows
+/// as SQL. Strings pass as bytes, which latin1 leaves unchanged. quote() returns NULL beyond max_allowed_packet, so a
+/// long value has two parts, and exp() raises an error if one is still too long. The parts do not depend on that
+/// setting, because a test compares the text. @size ends a statement after a megabyte.
+constexpr const char* kMysqlExactRows = R"sh(
+key="crc32(concat(table_schema, '.', table_name))"
+floats="table_type = 'BASE TABLE' AND engine IN ('InnoDB', 'MyISAM', 'Aria') AND $key IN ($(sql -e "SET group_concat_max_len = 16777216;
+  SELECT ifnull(group_concat(DISTINCT $key), -1) FROM information_schema.columns
+  WHERE CAST(table_schema AS BINARY) NOT IN $system AND data_type = 'float' AND numeric_scale IS NULL"))"
+exact_rows() {
+  name=$(quoted column_name) order='ORDER BY ordinal_position'
+  is_number="(numeric_precision IS NOT NULL OR data_type IN ('year', 'enum', 'set'))"
+  bytes="CAST(', $name, ' AS BINARY)"
+  value="CASE WHEN data_type = 'float' THEN concat($name, ' + 0e0')
+    WHEN data_type IN ('bit', 'enum', 'set') THEN concat('CAST(', $name, ' AS UNSIGNED)') WHEN $is_number THEN $name
+    ELSE concat(IF(data_type = 'json', '', concat('IF(', $name, ' IS NULL, '''', ''_binary''), ')),
+      'ifnull(quote(CONVERT(left($bytes, @half) USING latin1)), exp(length($bytes)))',
+      IF(data_type RLIKE 'char|date|time', '',
+      concat(', IF(length($bytes) > @half, ifnull(quote(CONVERT(substr($bytes, @half + 1) USING latin1)),
+        exp(length($bytes))), '''')'))) END"
+  echo "SET time_zone = '+00:00', character_set_results = binary, @half = 8388600;
+    SELECT 'SET NAMES utf8mb4, time_zone = ''+00:00'', sql_mode = ''NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'', foreign_key_checks = 0;';"
+  chosen=$(sql -e "SELECT concat('table_schema = ', quote(table_schema), ' AND table_name = ', quote(table_name),
+    ' AND hex(concat(table_schema, table_name)) = ', quote(hex(concat(table_schema, table_name)))) $tables AND $floats AND $1")
+  for condition in $chosen; do
+    printf '%s\n' "SET group_concat_max_len = 16777216; SELECT concat('SET @size = 1000000; SELECT ',
+      quote(concat('USE ', $(quoted 'min(table_schema)'), ';\n-- Holdfast: exact rows of ', $(quoted 'min(table_name)'), '\nDO 0')),
+      '; SELECT IF((@size := IF(@size > 1000000, 0, @size) + 100', group_concat(IF($is_number, '', concat(' + ifnull(length(', $name, '), 0)')) SEPARATOR ''),
+      ') > 1000000, ', quote(concat(';\nINSERT INTO ', $(quoted 'min(table_name)'), ' (',
+      group_concat($name $order), ') VALUES (')), ', '',(''), ', group_concat($value $order SEPARATOR ', '','', '),
+      ', '')'' FROM ', $(quoted 'min(table_schema)'), '.', $(quoted 'min(table_name)'), '; SELECT '';'';')
+      FROM information_schema.columns WHERE $condition AND coalesce(generation_expression, '') = '';"
+  done | sql
+}
+)sh";
+
+/// One transaction of the dump program reads most of InnoDB's tables. A second one reads those with a FLOAT, and other
+/// engines have no versions. A lock on both kinds lasts until the transactions have begun and the latter kind is
+/// dumped.
+///
+/// On MySQL, FLUSH TABLES would block a table's readers until its longest query ends, even after a timeout. On MariaDB,
+/// LOCK TABLES would let a waiting write to MyISAM block the dump itself. lock_wait_timeout applies to each table, so
+/// another session limits the whole wait. The lock ends by itself, so a successful KILL proves that it has lasted.
+/// The dump says `unlocked` if tables without versions could change.
+///
+/// The dump program stops at a table or view that cannot be opened, so those are left out.
 constexpr const char* kMysqlSave = R"sh(
 history=$(offered "$dumper" --dump-history) positions=$(offered "$dumper" --set-gtid-purged =OFF)
-dump() { connect "$dumper" --single-transaction --no-tablespaces $history $positions "$@"; }
-unversioned="$tables AND engine NOT IN ('InnoDB', 'MEMORY')"
+settings=$(offered "$dumper" --init-command "=SET $unlimited")
+dump() { connect "$dumper" --single-transaction --no-tablespaces $history $positions $settings "$@"; }
+unversioned="engine NOT IN ('InnoDB', 'MEMORY')" table="$(quoted table_schema), '.', $(quoted table_name)"
+ignore="concat('--ignore-table=', table_schema, '.', table_name)"
+broken=$(sql -e "SELECT concat(IF(table_type = 'VIEW', concat('SHOW FIELDS FROM ', $table), concat('SELECT 1 FROM ', $table, ' LIMIT 0')),
+    ';\nSELECT ', quote($ignore), ' FROM dual WHERE @@error_count > 0;') $tables" | sql --force 2>/dev/null |
+  while read -r line; do case $line in --ignore-table=*) printf '%s\n' "$line" ;; esac; done)
 save_accounts() {
   shows=$(sql -e "SELECT IF(is_role, concat('SELECT ', quote(concat('CREATE ROLE ', name)), ';'),
       concat('SHOW CREATE USER ', name, ';')) $accounts WHERE NOT $is_public ORDER BY place, name;
@@ -93,42 +142,75 @@ save_accounts() {
   statements=$(printf '%s\n' 'SET autocommit = 1 /*!80017 , print_identified_with_as_hex = ON */;' "$shows" | sql)
   for each in $statements; do printf '%s;\n' "$each"; done
 }
-save_locked() {
-  places=$(sql -e "SELECT DISTINCT hex(table_schema) $unversioned")
+dump_tables() {
+  chosen="$tables AND $1"; shift
+  places=$(sql -e "SELECT DISTINCT hex(table_schema) $chosen")
   for place in $places; do
-    name=$(sql -e "SELECT CONVERT(x'$place' USING utf8mb4)")
-    names=$(sql -e "SELECT table_name $unversioned AND hex(table_schema) = '$place'")
-    dump --no-data --no-create-info --skip-triggers --databases -- "$name"
-    dump -- "$name" $names
+    names=$(sql -e "SET @name = CONVERT(x'$place' USING utf8mb4); SELECT $(quoted @name); SELECT @name;
+      SELECT table_name $chosen AND hex(table_schema) = '$place'")
+    quoted_name=${names%%"$IFS"*} names=${names#*"$IFS"}
+    creation=$(sql -e "SHOW CREATE DATABASE IF NOT EXISTS $quoted_name")
+    printf '%s;\n' 'SET NAMES utf8mb4' "${creation#"${names%%"$IFS"*}"?}" "USE $quoted_name"
+    dump "$@" -- $names
   done
-  sql -e "KILL $holder" || fail 'the MyISAM or Aria tables took over a minute to dump; convert them to InnoDB'
+}
+save_locked() {
+  [ "$mode" = versioned ] || dump_tables "$unversioned AND NOT ($floats)"
+  [ "$exact" = 0 ] || dump_tables "$floats" --no-data --skip-triggers
+  [ "$exact" = 0 ] || [ "$mode" = versioned ] || { rows=$(exact_rows "$unversioned"); printf '%s\n' "$rows" | sql --quick; }
+  sql -e "KILL $holder" 2>/dev/null || [ "$mode" = versioned ] || echo '-- Holdfast: unlocked'
 }
 save() {
-  databases=$(sql -e "SELECT schema_name $schemas ORDER BY 1") locked=
-  [ "$1" != locked ] || locked=$(sql -e "SELECT concat('--ignore-table=', table_schema, '.', table_name) $unversioned")
-  { [ -z "$databases" ] || dump --routines --events $locked --databases -- $databases || echo failed >&4; } | {
+  { [ -z "$databases" ] || dump --routines --events $broken $apart --databases -- $databases || echo failed >&4; } | {
     start=
     while read -r line; do
       start=$start$line$IFS
       case $line in 'CREATE TABLE '*) break ;; esac
     done
-    echo "$header $1"
-    [ "$user" != root ] || save_accounts
+    [ "$exact" = 0 ] || [ "$(sql -e "SELECT is_used_lock('holdfast_locked_$holder')")" = "$holder" ] ||
+      fail 'the dump did not begin within ten seconds'
+    echo "$header 2 $mode"
+    printf %s "$users"
     echo "$divider"
-    [ "$1" != locked ] || save_locked
+    for each in $broken; do printf '%s\n' "-- Holdfast: broken ${each#*=}"; done
+    [ -z "$holder" ] || save_locked
     printf %s "$start"
     cat
   }
 }
+save_exact() {
+  rows=$(exact_rows "NOT $unversioned")
+  { printf '%s\n' 'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT 1;' \
+      "$rows" | sql --quick || echo failed >&4; } | {
+    read -r begun
+    save
+    cat
+  }
+  dump_tables "$floats" --no-data --no-create-info
+}
 choose() {
+  users= holder= apart= exact=0 locked="($unversioned OR $floats)"
+  databases=$(sql -e "SELECT schema_name $schemas ORDER BY 1")
+  [ "$user" != root ] || users=$(save_accounts)$IFS
   mode=$(sql -e "SELECT CASE WHEN count(*) = 0 THEN 'versioned' WHEN sum(data_length) > 134217728 THEN 'unlocked'
-    ELSE 'locked' END $unversioned")
-  [ "$mode" = locked ] || { save "$mode"; return; }
-  sql -e 'SET lock_wait_timeout = 3; FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK; SELECT connection_id(); DO sleep(60)' 2>/dev/null | {
-    read -r holder || { save unlocked; exit; }
-    trap 'sql -e "KILL $holder" 2>/dev/null || :' EXIT
+    ELSE 'locked' END $tables AND $unversioned")
+  lock=$(sql -e "SET group_concat_max_len = 16777216; SELECT concat('LOCK TABLES ', group_concat($table, ' READ')) $tables AND $locked")
+  [ "$lock" != NULL ] && [ "$mode" != unlocked ] || { save; return; }
+  apart=$(sql -e "SELECT $ignore $tables AND $locked")
+  exact=$(sql -e "SELECT count(*) $tables AND $floats")
+  case "$server $user $mode" in *MariaDB*' root '* | *MariaDB*' locked') lock='FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK' ;; esac
+  waiting="concat('holdfast_waiting_', connection_id())"
+  printf '%s\n' "SET lock_wait_timeout = 3; DO get_lock($waiting, 0); SELECT connection_id(); $lock;
+    DO get_lock(concat('holdfast_locked_', connection_id()), 0), release_lock($waiting); SELECT 1; DO sleep(10);" |
+    sql --skip-reconnect 2>/dev/null | {
+    trap '[ -z "$holder" ] || sql -e "KILL $holder" 2>/dev/null || :' EXIT
     trap 'exit 1' PIPE TERM
-    save locked
+    if ! { read -r holder && [ "$(sql -e "SELECT get_lock('holdfast_waiting_$holder', 2)")" = 1 ] && read -r granted; }; then
+      sql -e "KILL $holder" 2>/dev/null || :
+      holder= apart= exact=0
+      [ "$mode" = versioned ] || mode=unlocked
+    fi
+    if [ "$exact" = 0 ]; then save; else save_exact; fi
   }
 }
 exec 3>&1
@@ -137,10 +219,11 @@ failed=$(choose 4>&1 >&3)
 echo "SET @holdfast_dump = 'complete';"
 )sh";
 
-/// It first drops what the image's init scripts have created. Grants come last, because they need their tables. A
-/// server keeps the grants on a table, column or routine that was dropped, and those three errors are ignored.
+/// It first drops what the image's init scripts have created. Grants come before the data, because a view needs its
+/// definer's rights, and again after it, because some need their tables. A server keeps the grants on a table, column
+/// or routine that was dropped, and those three errors are ignored.
 constexpr const char* kMysqlRestore = R"sh(
-read -r line && [ "${line% *}" = "$header" ] ||
+read -r line && case ${line% *} in "$header "[12]) ;; *) false ;; esac ||
   fail "this snapshot was not saved by 'mysql'. Release the 'volumes' of its version again, or choose another one"
 users= grants=
 while read -r line && [ "$line" != "$divider" ]; do
@@ -151,6 +234,7 @@ drops=$(sql -e "SELECT concat('DROP DATABASE ', $(quoted schema_name), ';') $sch
 [ -z "$users" ] || drops=$drops$IFS$(sql -e "SELECT concat(IF(is_role, 'DROP ROLE ', 'DROP USER '), name, ';') $accounts
   WHERE NOT $is_public")
 printf '%s\n' 'SET foreign_key_checks = 0;' "$drops" "$users" | sql $quiet
+printf '%s\n' "$grants" | sql --force >/dev/null 2>&1 || :
 loaded=$({ cat; printf '\n%s\n' 'SELECT @holdfast_dump;'; } | sql $quiet)
 [ "${loaded##*"$IFS"}" = complete ] || fail 'the dump is incomplete'
 granted=$(printf '%s\n' "$grants" "SELECT 'granted';" | sql $quiet --force 2>&1) || :
@@ -188,7 +272,9 @@ std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::strin
   return out;
 }
 
-std::vector<std::string> mysql_save_command(const MysqlOwner& owner) { return mysql_command(owner, kMysqlSave); }
+std::vector<std::string> mysql_save_command(const MysqlOwner& owner) {
+  return mysql_command(owner, std::string(kMysqlExactRows) + kMysqlSave);
+}
 
 std::vector<std::string> mysql_restore_command(const MysqlOwner& owner) { return mysql_command(owner, kMysqlRestore); }
 
@@ -196,6 +282,16 @@ std::vector<std::string> mysql_load_command(const MysqlOwner& owner, const std::
   return mysql_command(owner, R"sh([ -z "$1" ] || sql -e "CREATE DATABASE IF NOT EXISTS \`$1\`"
 sql $(offered "$client" --print-query-on-error =0) >/dev/null)sh",
                        {database});
+}
+
+std::vector<std::string> mysql_definer_command(const MysqlOwner& owner, const std::string& definer,
+                                               const std::string& database) {
+  return mysql_command(owner, R"sh([ "$user" = root ] || { echo CURRENT_USER; exit; }
+sql -e "SELECT coalesce((SELECT min(name) FROM (SELECT concat($(quoted user), IF(host = '', '', concat('@', $(quoted host)))) AS name
+    FROM mysql.user) accounts WHERE hex(name) = upper('$1')),
+  (SELECT min(concat($(quoted user), '@', $(quoted host))) FROM mysql.db
+    WHERE user = '$(setting USER)' AND x'$2' LIKE CAST(db AS BINARY)), 'CURRENT_USER')")sh",
+                       {to_hex(definer), to_hex(database)});
 }
 
 /// A row's statement can be twice as long as the row. With a binary log, MySQL refuses some functions.

@@ -29,6 +29,10 @@ std::vector<std::string> mysql_save_command(const MysqlOwner& owner);
 std::vector<std::string> mysql_restore_command(const MysqlOwner& owner);
 /// Runs the SQL of its input, after it has created `database` if that is named and missing.
 std::vector<std::string> mysql_load_command(const MysqlOwner& owner, const std::string& database);
+/// Prints the account that stands for a dump's `definer`: itself if it exists and may be named, else the app's account
+/// if that has rights in `database`, else CURRENT_USER.
+std::vector<std::string> mysql_definer_command(const MysqlOwner& owner, const std::string& definer,
+                                               const std::string& database);
 
 /// Stops events, and lifts the limits that a dump can exceed. It prints a statement that undoes this, or nothing if
 /// the account may not do it.

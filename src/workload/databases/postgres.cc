@@ -46,14 +46,17 @@ header='-- Holdfast: PostgreSQL 1' divider='-- Holdfast: databases'
 /// postgresql.auto.conf is copied as a file, because ALTER SYSTEM would quote a list as one item.
 ///
 /// For each OID among the arguments, a psql keeps a transaction open for pg_dump to share. Its `cat` blocks on the full
-/// pipe, and ends with the reader.
+/// pipe, and ends with the reader. A value's text must not depend on the server's settings, because a test compares it.
 constexpr const char* kPostgresSave = R"sh(
+PGOPTIONS="$PGOPTIONS -c bytea_output=hex"
+export PGTZ=UTC
 names() { sql -c 'SELECT oid, rolname FROM pg_roles UNION SELECT oid, datname FROM pg_database ORDER BY 1, 2'; }
 save() {
   before=$(names)
   echo "$header"
   pg_dumpall -w --globals-only
   echo "$divider"
+  echo '-- Holdfast: times in UTC, bytes in hex'
   databases=$(sql -c "SELECT oid FROM pg_database
     WHERE datname <> 'template0' AND (datallowconn OR NOT datistemplate) AND datconnlimit <> -2 ORDER BY datname")
   for oid in $databases; do

@@ -36,6 +36,14 @@ Result<void> RestoreComparison::read(const sealed::VolumeSpec& volume, const std
   });
 }
 
+Result<void> RestoreComparison::dump_again(const sealed::VolumeSpec& volume, const std::vector<std::string>& words,
+                                           const std::function<void(ByteView)>& take) {
+  return copier_.run_save(volume, words, [&take](ByteView bytes) {
+    take(bytes);
+    return Result<void>();
+  });
+}
+
 Result<void> RestoreComparison::compare(const sealed::VolumeSpec& volume) {
   const bool is_listed = inventory_ && inventory_->volumes.contains(volume.name);
   const Inventory::Volume listed = is_listed ? inventory_->volumes.at(volume.name) : Inventory::Volume();
@@ -84,17 +92,41 @@ Result<void> RestoreComparison::compare_file(const sealed::VolumeSpec& volume) {
 Result<void> RestoreComparison::compare_postgres(const sealed::VolumeSpec& volume, const Inventory::Volume& listed) {
   HF_TRY(const PostgresOwner owner, copier_.await_postgres(volume, steady_now() + kComparedServerWithin));
   HF_TRY(const ListedServer restored, copier_.list_postgres(volume, owner, true));
-  PostgresDumpReader dump;
+  PostgresDumpReader dump(true), again(true);
   HF_CHECK(read(volume, [&dump](ByteView bytes) { dump.add(bytes); }));
-  return compare_tables(volume, listed, dump.counted_tables(), restored.server.tables);
+  HF_CHECK(compare_tables(volume, listed, dump.counted_tables(), restored.server.tables));
+  HF_CHECK(dump_again(volume, postgres_save_command(owner, {}), [&again](ByteView bytes) { again.add(bytes); }));
+  // The inventory omits the tables of extensions, whose background workers may already have changed them.
+  DumpedValues saved = dump.values();
+  for (const auto& [database, tables] : common_tables(dump.tables(), again.tables())) {
+    const auto found = restored.server.tables.find(database);
+    for (const auto& each : tables) {
+      if (found != restored.server.tables.end() && !found->second.contains(each.first))
+        saved.erase(database + ": " + each.first);
+    }
+  }
+  return compare_sums(volume, saved, again.values());
 }
 
 Result<void> RestoreComparison::compare_mysql(const sealed::VolumeSpec& volume, const Inventory::Volume& listed) {
   HF_TRY(const MysqlOwner owner, copier_.await_mysql(volume, steady_now() + kComparedServerWithin));
   HF_TRY(const ListedServer restored, copier_.list_mysql(volume, owner, true));
-  SavedMysqlReader dump(true);
+  SavedMysqlReader dump(true), again(true);
   HF_CHECK(read(volume, [&dump](ByteView bytes) { dump.add(bytes); }));
-  return compare_tables(volume, listed, dump.tables(), restored.server.tables);
+  HF_CHECK(compare_tables(volume, listed, dump.tables(), restored.server.tables));
+  HF_CHECK(dump_again(volume, mysql_save_command(owner), [&again](ByteView bytes) { again.add(bytes); }));
+  return compare_sums(volume, dump.values(), again.values());
+}
+
+Result<void> RestoreComparison::compare_sums(const sealed::VolumeSpec& volume, const DumpedValues& saved,
+                                             const DumpedValues& restored) {
+  const ValueComparison found = compare_values(saved, restored);
+  if (!found.different.empty()) return require_none(volume, found.different + " has other values than its dump");
+  if (found.uncompared.empty()) return {};
+  copier_.record(volume, "compare", fmt::format("{} was not compared, because {}", found.uncompared, found.reason));
+  uncompared_values_.push_back(
+      fmt::format("some values of volume '{}' were not compared, because {}", volume.name, found.reason));
+  return {};
 }
 
 Result<void> RestoreComparison::compare_tables(const sealed::VolumeSpec& volume, const Inventory::Volume& listed,
@@ -112,16 +144,13 @@ Result<bool> RestoreComparison::compare_own_mysql_dump(const sealed::VolumeSpec&
   HF_CHECK(require_none(volume, lack_of(find_missing_table(listed.tables, restored.server.tables))));
   MysqlDumpReader saved, again;
   HF_CHECK(read(volume, [&saved](ByteView bytes) { saved.add(bytes); }));
-  HF_CHECK(copier_.run_save(volume, volume.save, [&again](ByteView bytes) {
-    again.add(bytes);
-    return Result<void>();
-  }));
-  return saved.has_begun() && saved.digest() == again.digest();
+  HF_CHECK(dump_again(volume, volume.save, [&again](ByteView bytes) { again.add(bytes); }));
+  return saved.has_begun() && !saved.has_float() && saved.digest() == again.digest();
 }
 
 std::vector<std::string> RestoreComparison::unknowns() const {
   if (!inventory_) return {"it has no inventory, because an earlier release took it"};
-  std::vector<std::string> out;
+  std::vector<std::string> out = uncompared_values_;
   if (inventory_->gaps.contains(gaps::kInstant)) out.emplace_back("its parts are not of one instant");
   for (const auto& [name, volume] : inventory_->volumes) {
     if (inventory_->gaps.contains(gaps::kUnlisted + name)) {

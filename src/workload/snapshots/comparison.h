@@ -1,5 +1,6 @@
 #pragma once
 
+#include "workload/databases/dumped_values.h"
 #include "workload/snapshots/inventory.h"
 #include "workload/snapshots/volume_copier.h"
 
@@ -25,9 +26,12 @@ class RestoreComparison {
   Result<void> compare_mysql(const sealed::VolumeSpec& volume, const Inventory::Volume& listed);
   Result<void> compare_tables(const sealed::VolumeSpec& volume, const Inventory::Volume& listed, const Tables& dumped,
                               const Tables& restored);
+  Result<void> compare_sums(const sealed::VolumeSpec& volume, const DumpedValues& saved, const DumpedValues& restored);
   /// Returns false if the rows could not be compared.
   Result<bool> compare_own_mysql_dump(const sealed::VolumeSpec& volume, const ServerInventory& listed);
   Result<void> read(const sealed::VolumeSpec& volume, const std::function<void(ByteView)>& take);
+  Result<void> dump_again(const sealed::VolumeSpec& volume, const std::vector<std::string>& words,
+                          const std::function<void(ByteView)>& take);
   /// Succeeds if `difference` is empty.
   Result<void> require_none(const sealed::VolumeSpec& volume, const std::string& difference);
 
@@ -37,6 +41,7 @@ class RestoreComparison {
   std::optional<Inventory> inventory_;
   std::stop_token stop_;
   std::set<std::string> compared_;
+  std::vector<std::string> uncompared_values_;
 };
 
 }  // namespace holdfast::workload

@@ -177,6 +177,15 @@ Result<void> VolumeDump::check_mysql(const MysqlOwner& owner, ServerInventory& s
   HF_TRY(const ListedServer after, copier_.list_mysql(volume_, owner, false));
   server.tables = common_tables(server.tables, after.server.tables);
   require_dumped(server.tables, saved_mysql_.tables());
+  const auto warn = [this](const char* what, const std::string& name) {
+    copier_.record(volume_, "save", fmt::format("{}: {}", what, name));
+    setup_.notify(fmt::format("warning: in volume '{}', {} (see the workload's output file)", volume_.name, what));
+  };
+  if (!saved_mysql_.broken().empty())
+    warn("a broken view or table is not saved", fmt::to_string(fmt::join(saved_mysql_.broken(), ", ")));
+  const DumpedValues& values = saved_mysql_.values();
+  const auto rounded = std::ranges::find_if(values, [](const auto& each) { return each.second.is_rounded; });
+  if (rounded != values.end()) warn("a table's FLOAT values are saved with six digits", rounded->first);
   std::uint64_t stored = 0;
   for (const auto& each : files.server.tables) stored += each.second.size();
   const std::string remedy = ". Give the container root's password as MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD";
