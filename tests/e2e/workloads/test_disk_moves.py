@@ -45,6 +45,9 @@ class Pair:
         wait_until(lambda: subprocess.run(["umount", self.disk], capture_output=True).returncode == 0, lambda: "the containers to end")
 
     def attach(self):
+        # A mount namespace that began meanwhile keeps the former loop device, whose dead file system `mount` would reuse for the same file.
+        subprocess.run(["cp", "--sparse=always", self.image, moved := self.disk.with_suffix(".moved")], check=True)
+        moved.replace(self.image)
         subprocess.run(["mount", "-o", "loop", self.image, self.disk], check=True)
 
     def instances(self):

@@ -281,6 +281,7 @@ class Operations:
             if CUTS_POWER:
                 cut_power(disk)
             self.until("the containers to end", lambda: succeeds("umount", disk))
+            self.until("the loop device's end", lambda: not subprocess.check_output(["/sbin/losetup", "-j", disk.with_suffix(".image")]))
             change(disk.with_suffix(".image"))
             self.until("the disk", lambda: succeeds("mount", "-o", "loop", disk.with_suffix(".image"), disk))
         return began
