@@ -164,5 +164,22 @@ TEST_F(Load, SendsACompleteMysqlDumpToTheChosenDatabase) {
   EXPECT_FALSE(copy_mysql_dump(*input(dump), "", sink));
 }
 
+TEST_F(Load, AdaptsTheDefinitionsOfAMysqlDumpAndNoRow) {
+  const std::string start = "-- Host: db    Database: old\n";
+  const std::string rows = "INSERT INTO `t` VALUES\n('`old`.`t`\nCREATE DEFINER=`web`@`a b` ');\n";
+  const std::string dump = "/*!999999\\- enable the sandbox mode */\n/*M!999999\\- enable the sandbox mode */\n" +
+                           start + "CREATE TABLE `t` (n int DEFAULT nextval(`old`.`s`));\n" + rows +
+                           "ALTER DATABASE `old` CHARACTER SET latin1 ;\n"
+                           "/*!50003 SET sql_mode = 'NO_AUTO_CREATE_USER,ANSI' */ ;\nDELIMITER ;;\n"
+                           "CREATE DEFINER=`web`@`a b` PROCEDURE p()\nINSERT INTO `old`.t TABLE old.u ;;\n";
+  const MysqlDump found = copy_mysql_dump(*input(dump), "new", sink, {{"`web`@`a b`", "`shop`@`%`"}}).value();
+  EXPECT_THAT(found.definers, ElementsAre("`web`@`a b`"));
+  EXPECT_TRUE(found.names_database);
+  EXPECT_EQ(written, "USE `new`;\n\n\n" + start + "CREATE TABLE `t` (n int DEFAULT nextval(`new`.`s`));\n" + rows +
+                         "ALTER DATABASE `new` CHARACTER SET latin1 ;\n"
+                         "/*!50003 SET sql_mode = 'ANSI' */ ;\nDELIMITER ;;\n"
+                         "CREATE DEFINER=`shop`@`%` PROCEDURE p()\nINSERT INTO `new`.t TABLE old.u ;;\n");
+}
+
 }  // namespace
 }  // namespace holdfast::workload
