@@ -20,7 +20,7 @@ class Confined:
             terms += "    staff: {to: [oracle], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}\n"
         # The agreement of the tests ends with the section `changes`.
         ending = ("  suspend: {signed-by: overseer}\nauditors: [treasury]\n"
-                  f"workloads:\n  {name}:\n    runs-as: confined-us\n{terms}"
+                  f"workloads:\n  {name}:\n    runs-as: confined-us\n{terms}" + ("" if "snapshots:" in terms else "    snapshots: none\n") +
                   f"    ports: {{in: {{port: {inside_port}, to: subjects, limit: 100GiB per address and hour{https}}}}}\n")
         self.bench, self.name, self.port = bench, name, free_port()
         self.ours = bench.another(f"workload-{https_host or name}", 1000,

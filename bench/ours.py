@@ -21,7 +21,7 @@ def in_known_terms(text: str) -> str:
     """A program from before 0.8.0, as AGAINST can name, needs no decisions and rejects their terms."""
     if "waivers" in run("agreement", "check", "/dev/null", check=False).stdout:
         return text
-    return re.sub(r"(?m)^waivers:.*\n|sees: all, ", "", text)
+    return re.sub(r"(?m)^waivers:.*\n|^ +snapshots: none\n|sees: all, ", "", text)
 
 
 class Ours:

@@ -875,13 +875,16 @@ paths:
         A mirror with a restored state sends a list of pseudonyms instead. The response then has, by pseudonym, the time of each requested
         erasure of which the mirror was notified, also if that notice is acknowledged. If it sends a time as a string,
         `written` lists the collections to which it may have written since then.
+
+        Before each write, a mirror sends the count of its writes as a number. The server's own count grows by one if it is lower, and is returned
+        as `generation`. A higher one shows that the mirror's disk was rolled back. That request is not logged.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content:
           application/json:
             schema:
-              type: [object, array, string]
+              type: [object, array, string, integer]
               items: {type: string}
               description: By subject id, the last pseudonym that the mirror had. It is empty if the mirror has erased them itself, and null for a stranger
               additionalProperties: {type: [string, 'null']}
@@ -891,7 +894,7 @@ paths:
           description: By subject id, the pseudonym. It is null for an invalid id, and while a pending notice may be about this person.
           content:
             application/json:
-              schema: {type: object, additionalProperties: {type: [string, array, 'null']}}
+              schema: {type: object, additionalProperties: {type: [string, array, integer, 'null']}}
               example: {person-1: 3q2-7wAAAAAAAAAAAAAAAA}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -3210,6 +3213,15 @@ paths:
                   erased: {type: string, format: date, description: The day (UTC) on which the vault finished}
                   legal_hold: {type: boolean, description: True if the erasure kept records under a legal hold}
                   id_refused_until: {type: string, format: date, description: The last day on which a write under the erased id is refused}
+                  snapshots:
+                    type: array
+                    description: Each workload that has snapshots
+                    items:
+                      type: object
+                      required: [workload]
+                      properties:
+                        workload: {type: string}
+                        until: {type: string, format: date, description: The day by which its last snapshot with the person ends. Absent while that is not known}
                   unnotified: {type: array, items: {type: string}, description: 'The parties that received the person through a flow without `erase-within`'}
                   recipients:
                     type: array

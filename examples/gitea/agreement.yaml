@@ -94,7 +94,7 @@ workloads:
     runs-as: gitea-us
     dns: answer-all
     collects: [user]
-    snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
+    snapshots: {every: 1h, keep: 7d, keep-last: true}             # for backups, keyholders and a successor
     # The parties add `except: [ID]` once the trustee has created the mirror's account, and knows its id.
     staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
     ports:

@@ -92,7 +92,7 @@ workloads:
     runs-as: wordpress-us
     dns: answer-all
     collects: [user]
-    snapshots: {every: 1d, keep: 7d}                                  # for backups, keyholders and a successor
+    snapshots: {every: 1h, keep: 7d, keep-last: true}                 # for backups, keyholders and a successor
     staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
     ports:
       web:

@@ -31,6 +31,7 @@ collections:
 workloads:
   site:
     runs-as: site-us
+    snapshots: none
     dns: answer-all
     collects: [user.name, user.contact.email, user.account.username, user.authorization.password, user.device.ip_address]
     destinations:

@@ -481,6 +481,7 @@ struct SnapshotTerms {
   std::chrono::seconds keep{};  ///< A snapshot contains the people who were erased after it, for this long at most.
   std::uint32_t line = 0;
   std::chrono::seconds test_every{};  ///< 0: snapshots are tested only on request
+  bool keeps_last = false;            ///< The last good one outlasts `keep` until a newer one replaces it.
 };
 
 struct Datum;
@@ -498,6 +499,7 @@ struct Workload {
   std::optional<LogAccess> logs;
   std::optional<StaffAccess> staff;
   std::optional<SnapshotTerms> snapshots;
+  bool declines_snapshots = false;  ///< `snapshots: none`
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
   std::uint32_t line = 0;
 

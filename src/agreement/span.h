@@ -18,4 +18,9 @@ inline std::string span_text(std::chrono::seconds span) {
   return hours % 24 == 0 ? text(hours / 24, "day") : text(hours, "hour");
 }
 
+/// What follows the time for which snapshots have an erased person.
+inline const char* last_snapshot_text(bool keeps_last) {
+  return keeps_last ? ", or in the last good one until a newer one replaces it" : "";
+}
+
 }  // namespace holdfast::agreement

@@ -71,10 +71,11 @@ std::string test_times(const SnapshotTerms& terms) {
 
 std::string snapshot_terms_text(const Plan& plan, const std::string& workload, const SnapshotTerms& terms) {
   return fmt::format(
-      "workload '{}' has snapshots, taken every {}{}. Erased people stay in them for {}. Backups and a successor get "
+      "workload '{}' has snapshots, taken every {}{}. Erased people stay in them for {}{}. Backups and a successor get "
       "all that it holds{}",
       workload, agreement::span_text(terms.every),
       terms.test_every.count() == 0 ? "" : " and tested " + test_times(terms), agreement::span_text(terms.keep),
+      agreement::last_snapshot_text(terms.keeps_last),
       plan.escrow ? ", and so do a rehearser and " + describe_keyholders(plan) + " together" : "");
 }
 
@@ -101,6 +102,13 @@ void compare_snapshots(const Plan& before, const Plan& after, const Workload& wo
   };
   compare(now->keep > was->keep ? Kind::loosens : Kind::tightens, "keep erased people for", was->keep, now->keep);
   compare(Kind::alters, "are taken every", was->every, now->every);
+  if (was->keeps_last != now->keeps_last) {
+    out.push_back(term(now->keeps_last ? Kind::loosens : Kind::tightens,
+                       fmt::format("the last good snapshot of workload '{}' {}", workload.name,
+                                   now->keeps_last ? "keeps erased people until a newer one replaces it"
+                                                   : "is destroyed after 'keep', even without a newer one"),
+                       now->line, was->line));
+  }
   if (was->test_every == now->test_every) return;
   out.push_back(term(Kind::alters,
                      fmt::format("the snapshots of workload '{}' are tested {}; before: {}", workload.name,

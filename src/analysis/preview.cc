@@ -22,7 +22,8 @@ std::vector<std::string> list_stored(const agreement::Plan& plan) {
   for (const agreement::Workload& workload : plan.workloads) {
     out.push_back(fmt::format("workload '{}' collects {}, and {}", workload.name, collected_text(plan, workload),
                               workload.snapshots
-                                  ? "its snapshots are kept for " + agreement::span_text(workload.snapshots->keep)
+                                  ? "its snapshots are kept for " + agreement::span_text(workload.snapshots->keep) +
+                                        (workload.snapshots->keeps_last ? ", and the last until it is replaced" : "")
                                   : "has no snapshots"));
   }
   return out;

@@ -20,6 +20,7 @@ auditors: [watcher]
 workloads:
   site:
     runs-as: backend
+    snapshots: none
     collects: [user.name, user.device.ip_address]
     ports: {web: {port: 80, to: subjects, limit: 1MiB per address and hour, https: {hosts: [shop.example]}}}
 )";

@@ -292,9 +292,9 @@ class NeedFinder {
       if (each.method == sealed::VolumeSpec::Method::files) names.push_back(each.name);
     }
     if (names.empty()) return;
-    cannot_tell("disk",
-                fmt::format("Workload '{}' saves these volumes as files: {}", workload.name, fmt::join(names, ", ")),
-                fmt::format("If one has a database, put {} on Btrfs, or your snapshots will fail", site_.state));
+    cannot_tell(
+        "disk", fmt::format("Workload '{}' saves these volumes as files: {}", workload.name, fmt::join(names, ", ")),
+        fmt::format("If one has a database of over 1 GiB, put {} on Btrfs, or your snapshots will fail", site_.state));
   }
 
   const Site& site_;

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "ledger/governance/custody.h"
+#include "ledger/governance/deadlines.h"
 #include "ledger/modules/workloads.h"
 #include "storage/copy.h"
 #include "storage/rocksdb/store.h"
@@ -95,7 +96,8 @@ Result<void> check_snapshots(const vault::SnapshotShelf& shelf, const ledger::Le
     if (!workload.snapshots) continue;
     const ledger::Custody::Backup last = ledger.custody().snapshots.at(workload.name).saved;
     const bool is_expected = last.entry < out.backup &&
-                             ledger.time(0) - last.at < std::chrono::milliseconds(workload.snapshots->keep).count();
+                             (ledger::is_last_kept(*workload.snapshots, ledger.custody().snapshots.at(workload.name)) ||
+                              ledger.time(0) - last.at < std::chrono::milliseconds(workload.snapshots->keep).count());
     if (is_expected && std::ranges::count(stored, last.entry, &vault::SnapshotHeader::id) == 0) {
       return fail(Code::corrupt, "escrow.rehearsal.differs", workload.name,
                   fmt::format("the log has snapshot {} of this workload, but the backup lacks it", last.entry));

@@ -6,6 +6,7 @@ import copy
 import hashlib
 import http.client
 import json
+import re
 import threading
 
 from cryptography.hazmat.primitives import hashes, serialization
@@ -40,6 +41,8 @@ def with_workload(text, section=SECTION):
     `site-account` and mails through the party `mailer`. The overseer is the auditor, and the trustee can suspend."""
     if "staff:" not in section and "{of: staff" not in text:
         section = section.replace("    ports:", NO_ADMINISTRATORS + "    ports:")
+    if "snapshots:" not in section:
+        section = re.sub(r"(?m)^    runs-as: .*\n", r"\g<0>    snapshots: none\n", section)
     auditors = "" if "\nauditors:" in text else "auditors: [treasury]\n"
     text = text.replace("\nparties:\n", f"\n{auditors}parties:\n{PARTIES}", 1).replace("\nflows:\n", f"\nflows:\n{FLOW}", 1)
     text = text.replace("from: [app-us, oracle]", "from: [app-us, oracle, site-us]", 1)

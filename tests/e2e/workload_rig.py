@@ -256,7 +256,7 @@ class Site(Holdfast):
                                                         "auditors: [treasury]\ncollections:")
         destinations = "".join(f"      {name}: {{party: mailer, use: essential.service, {terms}}}\n"
                                for name, terms in self.destinations.items())
-        terms = self.terms + ("" if "staff:" in self.terms else NO_ADMINISTRATORS)
+        terms = self.terms + ("" if "staff:" in self.terms else NO_ADMINISTRATORS) + ("" if "snapshots:" in self.terms else "    snapshots: none\n")
         return (f"{text}  suspend: {{signed-by: overseer}}\nworkloads:\n  site:\n    runs-as: app-us\n{terms}"
                 f"    ports: {{web: {self.port}}}\n" + (f"    destinations:\n{destinations}" if destinations else ""))
 

@@ -60,6 +60,7 @@ flows:
 workloads:
   site:
     runs-as: app
+    snapshots: none
     staff: {to: [custodian], use: essential.service, approved-by: overseer, for-at-most: 1h, rights: none}
     ports: {web: {port: 8000, to: subjects, limit: 10MiB per address and hour}}
 changes: {agreement: {signed-by: [operator, trustee, overseer]}, workload: {signed-by: [operator, overseer]}}

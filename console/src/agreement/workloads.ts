@@ -44,7 +44,7 @@ export interface Workload {
   isCollectionDeclared: boolean;
   isKubernetes: boolean;
   hasReleaseStatus: boolean;
-  snapshots?: { everyHours: number; keepHours: number; testEveryHours: number };
+  snapshots?: { everyHours: number; keepHours: number; testEveryHours: number; keepsLast: boolean };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
   /** Set if its app is administered only under a ticket. `except` has the ids of service accounts, which need none. */
@@ -145,9 +145,10 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
           confirmSeconds: linkSecondsOf(textAt(value, "staff", "confirm-within")) || 60,
         },
       }),
-      ...(at(value, "snapshots") && {
+      ...(at(value, "snapshots", "keep") && {
         snapshots: {
-          everyHours: hoursOf(textAt(value, "snapshots", "every") || "1d"),
+          everyHours: linkSecondsOf(textAt(value, "snapshots", "every") || "1d") / 3600,
+          keepsLast: textAt(value, "snapshots", "keep-last") === "true",
           keepHours: hoursOf(textAt(value, "snapshots", "keep")),
           testEveryHours: hoursOf(textAt(value, "snapshots", "test-every") || "0h"),
         },

@@ -92,6 +92,7 @@ export const custody = {
     tested: (every: string) => `Restored and compared in a test at intervals of ${every}, and after each release.`,
     onRequest: "Tested only on request.",
     terms: (every: string, keep: string) => `Taken at intervals of ${every}. Erased people stay in them for ${keep}.`,
+    last: "The last good snapshot stays longer, until a newer one replaces it.",
     readers: "Anyone who can decrypt a backup can read all of the workload’s data.",
     off: "None. The workload’s own data is in no backup, and does not move to a new trustee.",
     volumes: "How volumes are saved and restored",

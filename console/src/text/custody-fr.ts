@@ -94,6 +94,7 @@ export const custody: typeof english.custody = {
     tested: (every) => `Restaurés et comparés lors d’un test à intervalles de ${every}, et après chaque version.`,
     onRequest: "Testés uniquement sur demande.",
     terms: (every, keep) => `Pris à intervalles de ${every}. Les personnes effacées y restent pendant ${keep}.`,
+    last: "Le dernier bon instantané reste plus longtemps, jusqu’à ce qu’un plus récent le remplace.",
     readers: "Toute personne capable de déchiffrer une sauvegarde peut lire toutes les données du service.",
     off: "Aucun. Les données propres au service ne sont ni sauvegardées, ni transmises à un successeur.",
     volumes: "Sauvegarde et restauration des volumes",

@@ -26,6 +26,9 @@ export const erasures = {
     kept: "Some records were kept under a legal hold, as you were told at that time.",
     remembered: (day: string): string =>
       `Until ${day}, the trustee keeps a mark computed from your id, only so that an old copy of your data cannot bring you back.`,
+    snapshotsEnd: (app: string, day: string): string =>
+      `The last snapshot of “${app}” that has your data ends by ${day}. A backup has it until it is replaced.`,
+    snapshotsOpen: (app: string): string => `Snapshots of “${app}” can still have your data. The day on which the last one ends is not known yet.`,
     unnotified: "Received your data, and was not told of this deletion. Ask it to delete its copy.",
     others: "Copies that others hold",
     looking: "Checking who has finished …",

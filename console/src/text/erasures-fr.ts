@@ -29,6 +29,9 @@ export const erasures: typeof english = {
     kept: "Certaines fiches ont fait l’objet d’une conservation légale, comme indiqué à ce moment-là.",
     remembered: (day) =>
       `Jusqu’au ${day}, le tiers de confiance garde une marque calculée à partir de votre identifiant, dans le seul but qu’une ancienne copie de vos données ne puisse pas vous rétablir.`,
+    snapshotsEnd: (app, day) =>
+      `Le dernier instantané de « ${app} » qui contient vos données prend fin au plus tard le ${day}. Une sauvegarde le garde jusqu’à son remplacement.`,
+    snapshotsOpen: (app) => `Des instantanés de « ${app} » peuvent encore contenir vos données. La date de fin du dernier n’est pas encore connue.`,
     unnotified: "A reçu vos données et n’a pas été avisé de cette suppression. Demandez-lui de supprimer sa copie.",
     others: "Copies détenues par d’autres",
     looking: "Vérification de l’avancement …",

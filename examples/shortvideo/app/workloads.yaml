@@ -4,6 +4,7 @@
 workloads:
   backend:
     runs-as: app-us
+    snapshots: none                  # Its data is in the vault.
     dns: answer-all
     ports:
       web: {port: 3000, to: subjects, limit: 1GiB per address and hour}

@@ -29,6 +29,7 @@ collections:
 workloads:
   site:
     runs-as: site-us
+    snapshots: none
     dns: answer-all
     runs-on: kubernetes
     collects: [user.name, user.contact.email, user.account.username, user.authorization.password]

@@ -145,6 +145,14 @@ std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs) {
                                  each.target.empty() ? "" : fmt::format("for: {}, ", each.target))});
     }
   }
+  for (const Workload& workload : plan.workloads) {
+    if (workload.snapshots || workload.declines_snapshots) continue;
+    out.push_back(
+        {kUndecided, workload.line, 1,
+         fmt::format("a lost machine would take the data of workload '{}' with it. Give it 'snapshots: {{every: "
+                     "1h, keep: 7d, keep-last: true}}', or write 'snapshots: none'",
+                     workload.name)});
+  }
   for (const Collection& collection : plan.collections) add_undecided_references(collection, out);
   std::ranges::stable_sort(out, {}, &Finding::line);
   return out;

@@ -173,9 +173,9 @@ std::string describe_snapshots(const Plan& plan) {
   std::string out;
   for (const Workload& workload : plan.workloads) {
     if (!workload.snapshots) continue;
-    out +=
-        fmt::format(". A backup also has snapshots of all that workload '{}' holds, which keep erased people {} longer",
-                    workload.name, span_text(workload.snapshots->keep));
+    out += fmt::format(
+        ". A backup also has snapshots of all that workload '{}' holds, which keep erased people {} longer{}",
+        workload.name, span_text(workload.snapshots->keep), last_snapshot_text(workload.snapshots->keeps_last));
   }
   return out;
 }

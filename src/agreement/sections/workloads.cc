@@ -207,7 +207,9 @@ void read_log_access(const Node& node, Workload& workload, Draft& draft) {
 
 void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
   const std::size_t findings_before = draft.findings.count();
-  const Terms terms(node, "snapshots", {"every", "keep", "test-every"}, draft.findings);
+  workload.declines_snapshots = node.kind != Node::Kind::map && node.text == "none";
+  if (workload.declines_snapshots) return;
+  const Terms terms(node, "snapshots", {"every", "keep", "keep-last", "test-every"}, draft.findings);
   SnapshotTerms& out = workload.snapshots.emplace();
   out.line = node.at.line;
   const auto read = [&](const Node* term, std::chrono::seconds& value) {
@@ -216,7 +218,17 @@ void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
     if (!parsed) add_expected("agreement.duration.malformed", *term, "a duration such as 6h or 7d", draft.findings);
     value = parsed.value_or(value);
   };
-  read(terms.optional("every"), out.every);
+  if (const Node* const every = terms.optional("every"); every && every->text.ends_with('m')) {
+    const auto minutes = parse_minutes(every->text, std::chrono::days(1));
+    if (!minutes || *minutes < std::chrono::minutes(5))
+      add_expected("agreement.duration.malformed", *every, "at least 5m, or a duration such as 1h or 1d",
+                   draft.findings);
+    out.every = minutes.value_or(std::chrono::minutes(5));
+  } else {
+    read(every, out.every);
+  }
+  if (const Node* const last = terms.optional("keep-last"))
+    out.keeps_last = boolean_of(*last, "agreement.term.type", draft.findings);
   read(terms.required("keep", "how long a snapshot may hold people who were erased after it, such as 7d"), out.keep);
   const Node* const test = terms.optional("test-every");
   read(test, out.test_every);

@@ -117,6 +117,8 @@ std::string snapshots_text(const boost::json::value& last) {
     out += ", but may be lost: the store has been restored from a backup since";
   if (const std::string gaps = snapshot_gaps_text(last); !gaps.empty()) out += " (" + gaps + ")";
   if (json_member(last, "overdue") == true) out += "; the next is OVERDUE";
+  if (const std::uint64_t age = json_number(last, "age-max-seconds"); age != 0)
+    out += fmt::format("; saving takes too long for 'every', so the newest can be {} minutes old", (age + 59) / 60);
   if (!failed.empty())
     out += (json_member(last, "failing") == true ? "; the last attempt FAILED at " : "; an earlier one failed at ") +
            failed;

@@ -21,7 +21,9 @@ void add_escrow(Collector& out) {
 /// It begins at half of `keep`, or when the next snapshot is overdue if that is later. At least a quarter is then left.
 void add_expiry(Collector& out, const std::string& name, const ledger::Custody::Snapshots& last) {
   const agreement::Workload* const workload = out.plan.find_workload(name);
-  if (!workload || !workload->snapshots || last.saved.entry == 0 || last.saved.at < last.since) return;
+  if (!workload || !workload->snapshots || last.saved.entry == 0 || last.saved.at < last.since ||
+      ledger::is_last_kept(*workload->snapshots, last))
+    return;
   const UnixMillis keep = ledger::snapshot_keep_ms(*workload->snapshots, last), expires = last.saved.at + keep;
   const UnixMillis from =
       std::clamp(ledger::snapshot_due(out.ledger, name, last), expires - keep / 2, expires - keep / 4);
@@ -148,7 +150,10 @@ void add_lost_snapshots(std::vector<Finding>& findings, const ledger::Ledger& le
   for (const auto& [name, last] : ledger.custody().snapshots) {
     const agreement::Workload* const workload = plan.find_workload(name);
     if (!workload || !workload->snapshots || last.saved.entry == 0 || last.saved.at < last.since ||
-        now - last.saved.at >= ledger::snapshot_keep_ms(*workload->snapshots, last) || !is_missing(last.saved.entry))
+        !is_missing(last.saved.entry))
+      continue;
+    if (!ledger::is_last_kept(*workload->snapshots, last) &&
+        now - last.saved.at >= ledger::snapshot_keep_ms(*workload->snapshots, last))
       continue;
     findings.push_back(make("snapshot.lost", Severity::critical, single(name, {last.saved.entry, last.saved.at}),
                             {plan.parties[plan.trustee()].name},

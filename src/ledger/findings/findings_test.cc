@@ -451,6 +451,20 @@ TEST_F(SnapshotFindingsTest, AnExpiryIsUrgentUntilTheNextGoodSnapshot) {
   EXPECT_EQ(kinds(), "snapshot.overdue");
 }
 
+TEST_F(SnapshotFindingsTest, KeepLastCoversOnlySnapshotsThatWereTakenUnderIt) {
+  release_and_start(1);
+  save("saved");
+  edit("keep: 7d}}", "keep: 7d, keep-last: true}}");
+  adopt_terms();
+  since = now += 200 * kHourMs;
+  EXPECT_EQ(first().kind, "snapshot.expiring");
+  save("saved");
+  edit("keep: 7d, keep-last", "keep: 8d, keep-last");
+  adopt_terms();
+  since = now += 300 * kHourMs;
+  EXPECT_EQ(kinds(), "snapshot.overdue");
+}
+
 TEST_F(FindingsTest, AFailedBorderCheckStaysUntilOnePasses) {
   edit("runs-as: site", "runs-as: site, runs-on: kubernetes");
   adopt_terms();

@@ -42,7 +42,8 @@ void adopt_snapshots(Custody::Snapshots& last, const agreement::Workload* was, c
   if (!was || !was->snapshots) {
     last.since = at;
     last.new_release = 0;
-  } else if (was->snapshots->keep < terms.keep) {
+  } else if (was->snapshots->keep < terms.keep || (terms.keeps_last && !was->snapshots->keeps_last)) {
+    if (terms.keeps_last && was->snapshots->keeps_last) return;  // `keep` has not limited `saved` so far.
     const UnixMillis former = std::chrono::milliseconds(was->snapshots->keep).count();
     if (last.former_keep_ms == 0 || former < last.former_keep_ms) last.former_keep_ms = former;
   }

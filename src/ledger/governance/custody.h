@@ -71,7 +71,8 @@ struct Custody {
     SnapshotTest test{};
     /// The version that was released since the last attempt, if the workload had run; otherwise 0.
     std::uint32_t new_release = 0;
-    /// The shortest `keep` since `saved`, if a version has raised it; otherwise 0. A longer one extends no snapshot.
+    /// The shortest `keep` since `saved`, if a version has raised it or added `keep-last`; otherwise 0.
+    /// A longer one extends no snapshot.
     UnixMillis former_keep_ms = 0;
     /// When the workload had both the term `test-every` and a good snapshot for the first time; otherwise 0.
     UnixMillis testable_since = 0;

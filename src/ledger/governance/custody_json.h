@@ -99,7 +99,8 @@ inline boost::json::object proof_json(const Custody::Snapshots& last, const agre
     out["saved"] = to_rfc3339(last.proven.at);
     out["age-seconds"] = age / 1000;
   }
-  out["expired"] = age >= snapshot_keep_ms(terms, last);
+  const bool is_kept = last.proven.entry == last.saved.entry && is_last_kept(terms, last);
+  out["expired"] = !is_kept && age >= snapshot_keep_ms(terms, last);
   return out;
 }
 
@@ -122,7 +123,8 @@ inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
     if (!terms) continue;
     boost::json::object row = last_snapshots_json(name, last);
     row["overdue"] = now > snapshot_due(ledger, name, last);
-    row["expired"] = last.saved.entry != 0 && now - last.saved.at >= snapshot_keep_ms(*terms, last);
+    row["expired"] =
+        last.saved.entry != 0 && !is_last_kept(*terms, last) && now - last.saved.at >= snapshot_keep_ms(*terms, last);
     if (may_have_lost_snapshot(ledger, last)) row["in-doubt"] = true;
     if (last.proven.entry != 0) row["proven"] = proof_json(last, *terms, now);
     if (workload->is_kubernetes) row["untestable"] = true;

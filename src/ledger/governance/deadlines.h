@@ -36,7 +36,12 @@ inline UnixMillis snapshot_test_due(const agreement::Plan& plan, std::string_vie
          std::chrono::milliseconds(workload->snapshots->test_every).count() * 3 / 2;
 }
 
-/// For how long the last good snapshot is kept.
+/// True if the last good snapshot stays until a newer one replaces it.
+inline bool is_last_kept(const agreement::SnapshotTerms& terms, const Custody::Snapshots& last) {
+  return terms.keeps_last && last.former_keep_ms == 0;
+}
+
+/// For how long the last good snapshot is kept otherwise.
 inline UnixMillis snapshot_keep_ms(const agreement::SnapshotTerms& terms, const Custody::Snapshots& last) {
   const UnixMillis keep = std::chrono::milliseconds(terms.keep).count();
   return last.former_keep_ms > 0 ? std::min(keep, last.former_keep_ms) : keep;

@@ -79,6 +79,7 @@ boost::json::object options_to_json(const ContainerSpec& container) {
   if (container.runs_once) out["once"] = true;
   if (container.has_writable_root) out["writable_root"] = true;
   if (container.has_init) out["init"] = true;
+  if (container.is_service) out["service"] = true;
   if (!container.hostname.empty()) out["hostname"] = container.hostname;
   if (!container.stop_signal.empty()) out["stop_signal"] = container.stop_signal;
   if (container.millicpus != 0) out["millicpus"] = container.millicpus;
@@ -109,6 +110,7 @@ bool options_from_json(const boost::json::value& object, StrictMembers& members,
   container.runs_once = members.has("once");
   container.has_writable_root = members.has("writable_root");
   container.has_init = members.has("init");
+  container.is_service = members.has("service");
   container.hostname = json_string(object, "hostname");
   container.stop_signal = json_string(object, "stop_signal");
   container.millicpus = json_count(object, "millicpus");

@@ -77,6 +77,7 @@ struct ContainerSpec {
   std::map<std::string, StartCondition> depends_on{};
   bool runs_once = false;  ///< After a success, it does not run again until the next release.
   bool has_writable_root = false, has_init = false;
+  bool is_service = false;                     ///< It is no task, although it restarts only after a failure.
   std::string hostname{};                      ///< empty: the workload's name
   std::string stop_signal{};                   ///< empty: the image's
   std::uint64_t millicpus = 0, shm_bytes = 0;  ///< 0: no limit of its own
@@ -88,7 +89,9 @@ struct ContainerSpec {
   /// True if `mirror:` has added it, so that it runs the trustee's program. Before 0.8.0, `image` was the submitter's.
   bool is_mirror() const;
   /// True if it is meant to end.
-  bool is_task() const { return runs_once || (restart == Restart::on_failure && health.command.empty()); }
+  bool is_task() const {
+    return runs_once || (restart == Restart::on_failure && health.command.empty() && !is_service);
+  }
   bool restarts_after(int exit_code) const {
     return restart == Restart::always || (restart == Restart::on_failure && exit_code != 0);
   }

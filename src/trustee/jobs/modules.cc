@@ -231,6 +231,7 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
   for (const agreement::PublishedPort& port : active->plan->find_workload(statement.name)->ports) {
     if (statement.workload) HF_CHECK(sealed::check_port_is_served(*statement.workload, port.name));
   }
+  if (statement.workload) HF_CHECK(check_volumes_listed(*active->plan->find_workload(statement.name), *statement.workload, manifests));
   const std::lock_guard together(module_documents);
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},

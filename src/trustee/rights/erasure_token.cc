@@ -13,6 +13,8 @@
 #include "ledger/governance/incidents.h"
 #include "trustee/impl.h"
 #include "trustee/rights/rights.h"
+#include "trustee/workloads/snapshots.h"
+#include "trustee/workloads/workloads.h"
 #include "vault/keys/cipher.h"
 #include "vault/lifecycle/lifecycle.h"
 
@@ -135,7 +137,48 @@ Result<void> add_recipients_without_notice(const Trustee::Impl& self, const Decl
   });
 }
 
-Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::vector<TokenContent>& tokens) {
+/// When a party that has finished the erasure.done `done` did so. If that is far down the log, it is now at the latest.
+Result<UnixMillis> finished_at(const Trustee::Impl& self, const std::string& party, std::uint64_t done) {
+  constexpr std::uint64_t kSearchedEntriesMax = 1'000'000;
+  UnixMillis out = self.clock.now();
+  const auto visit = [&](std::uint64_t index, ByteView bytes) -> Result<bool> {
+    if (bytes.find("\"notices.") == ByteView::npos) return true;
+    HF_TRY(const Bytes record, self.log().record(index));
+    HF_TRY(const evidence::Entry entry, evidence::Entry::decode(record));
+    const auto* const all = std::get_if<evidence::NoticesAcknowledged>(&entry.event);
+    const auto* const some = std::get_if<evidence::NoticesReported>(&entry.event);
+    const bool ends_it = (all && all->through >= done) ||
+                         (some && std::ranges::binary_search(some->erasures, done) &&
+                          some->outcome != ledger::kOutcomeWords[ledger::index_of(ledger::Outcome::incomplete)]);
+    if (entry.party != party || !ends_it) return true;
+    out = entry.at;
+    return false;
+  };
+  HF_CHECK(self.log().entries(done, std::min(self.log().size(), done + kSearchedEntriesMax), visit));
+  return out;
+}
+
+/// New snapshots have the person for as long as the workload does, so the end is known only after it has finished.
+Result<json::array> snapshot_ends_json(const Trustee::Impl& self, Snapshots& snapshots, std::uint64_t done,
+                                       const std::map<std::string, ledger::NoticeProgress>& by_party) {
+  json::array out;
+  HF_TRY(const auto active, self.active());
+  for (const agreement::Workload& workload : active->plan->workloads) {
+    if (!workload.snapshots) continue;
+    json::object& row = out.emplace_back(json::object{{"workload", workload.name}}).as_object();
+    const auto app = by_party.find(active->plan->parties[workload.party].name);
+    if (app == by_party.end() || app->second.due || app->second.outcome == ledger::Outcome::kept ||
+        app->second.outcome == ledger::Outcome::residue_found)
+      continue;
+    HF_TRY(const UnixMillis finished, finished_at(self, app->first, done));
+    HF_TRY(const std::optional<UnixMillis> end, snapshots.end_of_those_before(workload, finished));
+    if (end) row["until"] = receipt_day(*end);
+  }
+  return out;
+}
+
+Result<std::string> erasure_progress_json(const Trustee::Impl& self, Snapshots& snapshots,
+                                          const std::vector<TokenContent>& tokens) {
   const auto declared = self.declared();
   if (declared->unread) return tl::unexpected<Error>(*declared->unread);
   std::set<std::string> unnotified;
@@ -172,6 +215,9 @@ Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::
   std::erase_if(unnotified, [&](const std::string& party) { return by_party.contains(party); });
   if (!unnotified.empty()) out["unnotified"] = json::value_from(unnotified);
   if (refused_until != 0) out["id_refused_until"] = receipt_day(refused_until);
+  const std::uint64_t done = std::ranges::max(tokens, {}, &TokenContent::done).done;
+  HF_TRY(json::array ends, snapshot_ends_json(self, snapshots, done, by_party));
+  if (!ends.empty()) out["snapshots"] = std::move(ends);
   return json::serialize(out);
 }
 
@@ -200,7 +246,7 @@ Task<std::string> Rights::erasure_progress(std::string token) {
   HF_CO_TRY(const std::vector<TokenContent> tokens, open_tokens(*impl_->vault, token));
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
     HF_CHECK(trustee_.ready());  // after a failed write the ledger knows an acknowledgement that is not on disk
-    return erasure_progress_json(*impl_, tokens);
+    return erasure_progress_json(*impl_, trustee_.workloads().snapshots(), tokens);
   });
 }
 

@@ -164,10 +164,12 @@ void add_holdings(const Plan& plan, const agreement::Workload& workload, json::a
 void add_snapshot_terms(const agreement::Workload& workload, bool in_force, json::object& item) {
   if (!workload.snapshots || item.contains("snapshots-kept-seconds")) return;
   item["snapshots-kept-seconds"] = workload.snapshots->keep.count();
+  if (workload.snapshots->keeps_last) item["last-snapshot-kept"] = true;
   item["erasure"].as_string().append(
       std::string(in_force ? " The trustee keeps" : " Under an earlier version, the trustee kept") +
       " snapshots of this workload's data. An erased person stays in them for up to " +
-      agreement::span_text(workload.snapshots->keep) + ", and in a backup of them until it is replaced.");
+      agreement::span_text(workload.snapshots->keep) + agreement::last_snapshot_text(workload.snapshots->keeps_last) +
+      ", and in a backup of them until it is replaced.");
 }
 
 /// One item of `destinations`: a server that the workload or its pages connect to, a party that connects to the

@@ -1,10 +1,15 @@
 #include "trustee/workloads/releases.h"
 
+#include <fmt/format.h>
+
+#include <set>
+
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/checks.h"
+#include "workload/manifests/claims.h"
 #include "workload/manifests/immutable.h"
 #include "workload/manifests/job_history.h"
 #include "workload/manifests/services.h"
@@ -70,6 +75,26 @@ Result<void> check_manifests(const agreement::Workload& workload, const sealed::
   HF_TRY(const auto release, workload::ClusterRelease::parse(document, spec));
   HF_CHECK(workload::check_release(release, workload.name));
   return workload::check_services(release, agreed_ports(workload));
+}
+
+Result<void> check_volumes_listed(const agreement::Workload& workload, const sealed::WorkloadSpec& spec,
+                                  const std::string& manifests) {
+  if (!workload.snapshots) return {};
+  std::set<std::string> unlisted;
+  if (spec.cluster) {
+    HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *spec.cluster));
+    unlisted = workload::claim_names(release.objects);
+  }
+  for (const sealed::ContainerSpec& each : spec.containers) {
+    for (const auto& [path, name] : each.volumes) unlisted.insert(name);
+  }
+  for (const sealed::VolumeSpec& each : spec.volumes) unlisted.erase(each.name);
+  if (unlisted.empty()) return {};
+  return fail(
+      Code::invalid, "workload.spec.malformed", "volumes",
+      to_plain(fmt::format("no snapshot would have these volumes: {}. Under the workload file's top-level 'volumes', "
+                           "give each 'files', 'postgresql', 'mysql', a 'save' command, or 'none'",
+                           fmt::join(unlisted, ", "))));
 }
 
 Result<std::vector<std::string>> manifest_warnings(const Trustee::Impl& self, const agreement::Plan& plan,

@@ -1,6 +1,7 @@
 #include "trustee/workloads/snapshot_schedule.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace holdfast::trustee {
 namespace {
@@ -8,7 +9,11 @@ namespace {
 /// A workload gets this long to start before its first snapshot, and a failed snapshot is repeated after the second.
 constexpr UnixMillis kFirstSnapshotAfterMs = 60'000, kSnapshotRetryAfterMs = 900'000;
 constexpr std::chrono::seconds kFreezeLasts{15};
-constexpr std::size_t kSnapshotsPerMachineMax = 32, kMarkedPerMachineMax = 2;
+constexpr UnixMillis kDayMs = 86'400'000;
+/// A day has 288 at the shortest interval. Only a flood of requests is thinned sooner.
+constexpr std::size_t kUnthinnedPerMachineMax = 400, kMarkedPerMachineMax = 2;
+/// The database, the gateway and the server can keep two cores busy together.
+constexpr UnixMillis kIntervalPerDuration = 20;
 
 }  // namespace
 
@@ -25,11 +30,12 @@ protocol::SnapshotDemand SnapshotSchedule::demand(std::uint64_t index, const led
   const State state = state_of(index);
   if (moment < frozen_until_ && !has_failed_final(index)) return state.has_final ? frozen : final;
   if (test_of(index).result == "pending") return test;
-  const UnixMillis every = std::chrono::milliseconds(terms.every).count();
+  const UnixMillis every = interval_ms(index, terms);
+  const UnixMillis retry = std::min(every, kSnapshotRetryAfterMs);
   // A successor needs the images of the release that serves.
   const bool is_outdated = !newest || newest->at + every <= now || newest->version != instance.version;
   const UnixMillis earliest =
-      std::max(instance.started_at + kFirstSnapshotAfterMs, state.failed_at + kSnapshotRetryAfterMs);
+      std::max(instance.started_at + kFirstSnapshotAfterMs, state.failed_at == 0 ? 0 : state.failed_at + retry);
   return state.is_asked || (is_outdated && now >= earliest) ? due : none;
 }
 
@@ -43,8 +49,20 @@ bool SnapshotSchedule::is_test_due(std::uint64_t index, const ledger::Workloads:
          last.at + std::chrono::milliseconds(terms.test_every).count() <= now;
 }
 
-void SnapshotSchedule::note_begun(std::uint64_t instance, Moment moment) {
-  states_[instance] = {.is_saving = true, .began_frozen = moment < frozen_until_};
+UnixMillis SnapshotSchedule::interval_ms(std::uint64_t instance, const agreement::SnapshotTerms& terms) const {
+  const UnixMillis every = std::chrono::milliseconds(terms.every).count();
+  // The next one must end before this one expires.
+  const UnixMillis longest = std::max(every, std::chrono::milliseconds(terms.keep).count() / 2);
+  return std::clamp(kIntervalPerDuration * state_of(instance).took_ms, every, longest);
+}
+
+void SnapshotSchedule::note_begun(std::uint64_t instance, Moment moment, UnixMillis now) {
+  State& state = states_[instance];
+  state = {.is_saving = true,
+           .began_frozen = moment < frozen_until_,
+           .began_at = now,
+           .took_ms = state.took_ms,
+           .has_ended_before = state.has_ended_before};
 }
 
 bool SnapshotSchedule::may_be_final(std::uint64_t instance, Moment moment) const {
@@ -53,6 +71,9 @@ bool SnapshotSchedule::may_be_final(std::uint64_t instance, Moment moment) const
 
 void SnapshotSchedule::note_ended(std::uint64_t instance, std::string_view result, UnixMillis now) {
   State& state = states_[instance];
+  // An attempt that fails may have waited for its database, which costs nothing.
+  if (state.is_saving && result != evidence::WorkloadSaved::kFailed && std::exchange(state.has_ended_before, true))
+    state.took_ms = now - state.began_at;
   state.is_saving = false;
   state.has_final = state.began_frozen && result == evidence::WorkloadSaved::kFinal;
   state.failed_at = result == evidence::WorkloadSaved::kFailed ? now : 0;
@@ -85,21 +106,34 @@ bool SnapshotSchedule::has_failed_final(std::uint64_t instance) const {
   return state.began_frozen && state.failed_at != 0;
 }
 
+UnixMillis expiry_of(const vault::SnapshotHeader& snapshot, const agreement::SnapshotTerms& terms, bool is_newest,
+                     UnixMillis restored_at) {
+  const UnixMillis keep = std::min(snapshot.until - snapshot.at, std::chrono::milliseconds(terms.keep).count());
+  // A late recovery must not destroy the only copy of the app's data before anybody could restore it.
+  return (is_newest && snapshot.restored_at < restored_at ? std::max(snapshot.at, restored_at) : snapshot.at) + keep;
+}
+
 std::vector<vault::SnapshotHeader> snapshots_to_keep(const std::vector<vault::SnapshotHeader>& all,
                                                      const agreement::Plan& plan, UnixMillis now,
-                                                     UnixMillis restored_at) {
+                                                     const Retention& retention) {
   std::vector<vault::SnapshotHeader> out;
-  std::map<std::tuple<std::string, std::string, bool>, std::size_t> newer;
+  std::map<std::tuple<std::string_view, std::string_view, bool>, std::size_t> newer;
+  std::set<std::tuple<std::string_view, std::string_view, std::uint32_t, UnixMillis>> days;
+  std::set<std::string_view> with_good;
   for (const vault::SnapshotHeader& each : all) {
     const agreement::Workload* workload = plan.find_workload(each.workload);
     if (!workload || !workload->snapshots) continue;
-    const UnixMillis keep =
-        std::min(each.until - each.at, std::chrono::milliseconds(workload->snapshots->keep).count());
     const std::size_t position = newer[{each.workload, each.machine, each.is_marked}]++;
-    // A late recovery must not destroy the only copy of the app's data before anybody could restore it.
-    const UnixMillis since = position == 0 && each.restored_at < restored_at ? std::max(each.at, restored_at) : each.at;
-    if (position < (each.is_marked ? kMarkedPerMachineMax : kSnapshotsPerMachineMax) && now < since + keep)
-      out.push_back(each);
+    const bool is_current = now < expiry_of(each, *workload->snapshots, position == 0, retention.restored_at);
+    if (each.is_marked) {
+      if (is_current && position < kMarkedPerMachineMax) out.push_back(each);
+      continue;
+    }
+    const bool is_last = with_good.insert(each.workload).second && retention.keep_last.contains(each.workload);
+    const bool ends_day = days.emplace(each.workload, each.machine, each.version, each.at / kDayMs).second;
+    const bool is_recent = now < each.at + kDayMs && position < kUnthinnedPerMachineMax;
+    const bool is_named = each.is_final || each.restored_at != 0 || retention.tested.contains(each.id);
+    if (is_last || (is_current && (ends_day || is_recent || is_named))) out.push_back(each);
   }
   return out;
 }

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 
 #include "ledger/modules/workloads.h"
 #include "protocol/snapshots.h"
@@ -32,10 +33,16 @@ class SnapshotSchedule {
                                   UnixMillis now, Moment moment) const;
   /// Makes a snapshot due that begins after this call.
   void ask(std::uint64_t instance) { states_[instance].is_asked = true; }
-  void note_begun(std::uint64_t instance, Moment moment);
+  void note_begun(std::uint64_t instance, Moment moment, UnixMillis now);
   /// True if the snapshot in progress began in the present freeze.
   bool may_be_final(std::uint64_t instance, Moment moment) const;
   void note_ended(std::uint64_t instance, std::string_view result, UnixMillis now);
+  /// The time between the starts of two snapshots, so that saving takes at most a tenth of a core.
+  UnixMillis interval_ms(std::uint64_t instance, const agreement::SnapshotTerms& terms) const;
+  /// How old the newest snapshot gets before the next one ends.
+  UnixMillis age_max_ms(std::uint64_t instance, const agreement::SnapshotTerms& terms) const {
+    return interval_ms(instance, terms) + state_of(instance).took_ms;
+  }
   /// "pending", "saved" or "failed", of the snapshot that was asked for.
   std::string_view outcome(std::uint64_t instance) const;
 
@@ -63,7 +70,9 @@ class SnapshotSchedule {
  private:
   struct State {
     bool is_asked = false, is_saving = false, began_frozen = false, has_final = false;
-    UnixMillis failed_at = 0;
+    UnixMillis failed_at = 0, began_at = 0;
+    UnixMillis took_ms = 0;  ///< the last attempt that was not its instance's first, which reads everything
+    bool has_ended_before = false;
   };
   State state_of(std::uint64_t instance) const;
 
@@ -72,9 +81,21 @@ class SnapshotSchedule {
   Moment frozen_until_;
 };
 
-/// The snapshots that the agreement lets the trustee keep. `all` and the result are newest first.
+/// What the log says about keeping snapshots.
+struct Retention {
+  UnixMillis restored_at = 0;         ///< of the store, by a recovery
+  std::set<std::string> keep_last{};  ///< the workloads whose last good snapshot stays until it is replaced
+  std::set<std::uint64_t> tested{};   ///< The status names these, so they are not thinned.
+};
+
+/// When the snapshot is destroyed at the latest, unless it is the last good one under `keep-last`.
+UnixMillis expiry_of(const vault::SnapshotHeader& snapshot, const agreement::SnapshotTerms& terms, bool is_newest,
+                     UnixMillis restored_at);
+
+/// The snapshots that the agreement lets the trustee keep: all of the last day, and then the last one of each day and
+/// release. `all` and the result are newest first.
 std::vector<vault::SnapshotHeader> snapshots_to_keep(const std::vector<vault::SnapshotHeader>& all,
                                                      const agreement::Plan& plan, UnixMillis now,
-                                                     UnixMillis restored_at);
+                                                     const Retention& retention);
 
 }  // namespace holdfast::trustee

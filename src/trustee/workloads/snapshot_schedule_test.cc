@@ -22,11 +22,13 @@ struct SnapshotScheduleTest : testing::Test {
     return boost::describe::enum_to_string(schedule.demand(1, instance, terms, &newest, kStart + after, moment), "");
   }
   void save(std::string_view result) {
-    schedule.note_begun(1, moment);
+    schedule.note_begun(1, moment, kStart);
     schedule.note_ended(1, result, kStart + kDay);
   }
   std::size_t kept(UnixMillis after, UnixMillis restored_at = 0) const {
-    return snapshots_to_keep({newest, newest}, plan, kStart + after, restored_at).size();
+    vault::SnapshotHeader of_earlier_release = newest;
+    --of_earlier_release.version;
+    return snapshots_to_keep({newest, of_earlier_release}, plan, kStart + after, {restored_at}).size();
   }
 
   agreement::SnapshotTerms terms{24h, 7 * 24h};
@@ -72,7 +74,7 @@ TEST_F(SnapshotScheduleTest, ATestIsDueByAgeOrReleaseAndAfterAFailure) {
 }
 
 TEST_F(SnapshotScheduleTest, AFinalSnapshotCountsOnlyInItsOwnFreeze) {
-  schedule.note_begun(1, moment);
+  schedule.note_begun(1, moment, kStart);
   schedule.freeze(moment);
   EXPECT_FALSE(schedule.may_be_final(1, moment));
   EXPECT_EQ(demand(0), "final");
@@ -100,9 +102,45 @@ TEST_F(SnapshotScheduleTest, TheShorterTermApplies) {
 TEST_F(SnapshotScheduleTest, MarkedSnapshotsEvictNoGoodOne) {
   std::vector<vault::SnapshotHeader> all(40, newest);
   for (vault::SnapshotHeader& each : all) each.is_marked = &each != &all.back();
-  const auto left = snapshots_to_keep(all, plan, kStart, 0);
+  const auto left = snapshots_to_keep(all, plan, kStart, {});
   ASSERT_EQ(left.size(), 3U);
   EXPECT_FALSE(left.back().is_marked);
+}
+
+TEST_F(SnapshotScheduleTest, KeepsEachHourOfADayAndThenOneADay) {
+  constexpr UnixMillis kHour = kDay / 24;
+  std::vector<vault::SnapshotHeader> all;
+  UnixMillis now = kStart;
+  for (std::uint64_t id = 1; id <= 10 * 24; ++id, now += kHour) {
+    vault::SnapshotHeader next = newest;
+    next.id = id;
+    next.at = now;
+    next.until = now + 7 * kDay;
+    next.version = id <= 100 ? 1 : 2;
+    all.insert(all.begin(), next);
+    all = snapshots_to_keep(all, plan, now, {.tested = {200}});
+  }
+  EXPECT_EQ(all.at(23).id, 217U);
+  EXPECT_GE(all.front().at - all.back().at, 6 * kDay);
+  EXPECT_LE(all.size(), 24U + 7 + 2);
+  for (const std::uint64_t id : {100U, 200U})
+    EXPECT_EQ(std::ranges::count(all, id, &vault::SnapshotHeader::id), 1) << id;
+  all.front().is_marked = true;
+  const auto left = snapshots_to_keep(all, plan, now + 30 * kDay, {.keep_last = {newest.workload}});
+  ASSERT_EQ(left.size(), 1U);
+  EXPECT_EQ(left.front().id, 239U);
+  EXPECT_TRUE(snapshots_to_keep(all, plan, now + 30 * kDay, {}).empty());
+}
+
+TEST_F(SnapshotScheduleTest, ASlowSnapshotStretchesItsIntervalUnlessItIsTheFirst) {
+  terms.every = 5min;
+  for (const UnixMillis interval : {300'000, 1'200'000}) {
+    schedule.note_begun(1, moment, kStart);
+    schedule.note_ended(1, "saved", kStart + 60'000);
+    EXPECT_EQ(demand(interval - 1), "none");
+    EXPECT_EQ(demand(interval), "due");
+  }
+  EXPECT_EQ(schedule.age_max_ms(1, terms), 1'260'000);
 }
 
 TEST_F(SnapshotScheduleTest, ALateRecoveryKeepsTheNewestUntilItIsRestored) {

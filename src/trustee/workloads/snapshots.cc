@@ -8,10 +8,12 @@
 #include "base/pause.h"
 #include "base/plain.h"
 #include "ledger/governance/custody.h"
+#include "ledger/governance/deadlines.h"
 #include "protocol/message.h"
 #include "trustee/workloads/machine_lineage.h"
 #include "trustee/workloads/requests.h"
 #include "vault/lifecycle/lifecycle.h"
+#include "vault/lifecycle/mirror_generation.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -143,6 +145,40 @@ Result<void> Snapshots::remember_restores() {
   return {};
 }
 
+Retention Snapshots::retention() const {
+  Retention out{impl_->vault->lifecycle().restored_at().value_or(0)};
+  impl_->state->ledger([&out](const ledger::Ledger& ledger) {
+    for (const auto& [name, last] : ledger.custody().snapshots) {
+      const agreement::Workload* const workload = ledger.plan()->find_workload(name);
+      if (workload && workload->snapshots && ledger::is_last_kept(*workload->snapshots, last))
+        out.keep_last.insert(name);
+      out.tested.insert({last.proven.entry, last.test.snapshot});
+    }
+  });
+  return out;
+}
+
+Result<std::optional<UnixMillis>> Snapshots::end_of_those_before(const agreement::Workload& workload,
+                                                                 UnixMillis since) {
+  if (!workload.snapshots) return since;
+  HF_CHECK(load());
+  const Retention rules = retention();
+  const std::lock_guard lock(mutex_);
+  // This also covers one that is still being saved.
+  UnixMillis out = since + std::chrono::milliseconds(workload.snapshots->keep).count();
+  std::set<std::pair<std::string_view, bool>> machines;
+  std::optional<UnixMillis> replaced_at;
+  for (const vault::SnapshotHeader& each : headers_) {
+    if (each.workload != workload.name) continue;
+    const bool is_newest = machines.emplace(each.machine, each.is_marked).second;
+    if (each.at <= since) out = std::max(out, expiry_of(each, *workload.snapshots, is_newest, rules.restored_at));
+    if (each.at > since && !each.is_marked) replaced_at = each.at;
+  }
+  if (workload.snapshots->keeps_last && !replaced_at) return std::nullopt;
+  // After a long outage, the last one has lasted until its replacement. Thinning only makes this later.
+  return workload.snapshots->keeps_last ? std::max(out, *replaced_at) : out;
+}
+
 Result<void> Snapshots::expire() {
   if (!impl_->state->active() || impl_->is_frozen) return {};
   HF_CHECK(load());
@@ -152,9 +188,7 @@ Result<void> Snapshots::expire() {
   if (headers_.empty() && !has_garbage_) return {};
   // A clock that is in doubt lets nothing expire.
   const UnixMillis now = impl_->clock.known() ? impl_->clock.now() : 0;
-  const auto to_keep = [&] {
-    return snapshots_to_keep(headers_, *active->plan, now, impl_->vault->lifecycle().restored_at().value_or(0));
-  };
+  const auto to_keep = [&, rules = retention()] { return snapshots_to_keep(headers_, *active->plan, now, rules); };
   if (!has_garbage_ && to_keep().size() == headers_.size()) return {};
   HF_CHECK(reload());  // A commit that failed may have stored its header.
   has_garbage_ = true;
@@ -206,6 +240,8 @@ void Snapshots::add_to_status(boost::json::array& rows) {
     const std::lock_guard lock(mutex_);
     if (const auto header = find(json_string(row, "workload"), json_number(row, "snapshot")))
       row["gaps"] = boost::json::value_from(gaps_of(*header));
+    if (const UnixMillis age = stretched_ages_ms_[json_string(row, "workload")]; age != 0)
+      row["age-max-seconds"] = age / 1000;
   }
 }
 
@@ -258,7 +294,7 @@ void Snapshots::begin_draft(std::uint64_t index, const Running& running, bool is
   if (!previous && other != headers_.end()) previous = &*other;
   using enum vault::SnapshotDraft::Check;
   std::unique_lock lock(mutex_);
-  schedule_.note_begun(index, std::chrono::steady_clock::now());
+  schedule_.note_begun(index, std::chrono::steady_clock::now(), impl_->clock.now());
   stored_bytes_[running.key()] = 0;
   // A release or a closed app waits for an urgent snapshot. A successor checks every piece itself.
   const auto check = is_urgent ? none : suspect_workloads_.contains(running.instance.workload) ? all : in_turn;
@@ -355,6 +391,9 @@ Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& run
   const std::lock_guard lock(mutex_);
   stored_bytes_.erase(running.key());
   schedule_.note_ended(saved.instance, saved.result, impl_->clock.now());
+  const bool is_stretched =
+      schedule_.interval_ms(saved.instance, running.terms) > std::chrono::milliseconds(running.terms.every).count();
+  stretched_ages_ms_[saved.workload] = is_stretched ? schedule_.age_max_ms(saved.instance, running.terms) : 0;
   return logged.index;
 }
 
@@ -482,6 +521,7 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
     });
     list.acknowledged = impl_->state->ledger(
         [&](const ledger::Ledger& ledger) { return ledger.notices().last_acknowledged(caller.name); });
+    HF_TRY(list.generation, vault::mirror_generation(impl_->store, caller.name));
     HF_CHECK(describe_machines(workload, list));
     const std::lock_guard lock(mutex_);
     for (const vault::SnapshotHeader& each : headers_) {

@@ -50,6 +50,9 @@ class Snapshots {
   bool is_missing(std::uint64_t snapshot);
   /// Adds what only the store knows to the items of `snapshots` in the status. Only the first call can block.
   void add_to_status(boost::json::array& rows);
+  /// When the last snapshot ends that began until `since`, or a time in the past. Nothing if that depends on a newer
+  /// one, which has not been saved yet. It blocks.
+  Result<std::optional<UnixMillis>> end_of_those_before(const agreement::Workload& workload, UnixMillis since);
   /// Destroys the snapshots that the agreement in force does not allow. It blocks.
   Result<void> expire();
 
@@ -83,6 +86,7 @@ class Snapshots {
   Result<Running> authorise(const Caller& caller, const Workloads::InstanceId& id) const;
   /// The instances of the workload that run for the present trustee. conflict "workload.snapshot.unreachable".
   Result<std::map<std::uint64_t, std::string>> reachable_machines(const std::string& workload) const;
+  Retention retention() const;
   Result<void> load();
   void expire_until_stopped(const std::stop_token& stop);
   // The caller holds store_mutex_ for these.
@@ -123,6 +127,7 @@ class Snapshots {
   std::map<MachineKey, SnapshotSchedule::Test> results_;  ///< The ledger has only each workload's last test.
   std::set<std::string> suspect_workloads_;               ///< Their next snapshot decrypts every piece that it reuses.
   std::map<MachineKey, std::uint64_t> stored_bytes_;      ///< of the attempts in progress
+  std::map<std::string, UnixMillis> stretched_ages_ms_;   ///< by workload; 0 unless its snapshots take too long
   std::set<std::string> frozen_machines_;
   std::string successor_;
   std::map<std::uint64_t, bool> deletions_;  ///< by snapshot; true once its volumes are deleted

@@ -134,6 +134,18 @@ bool is_client(const Database& found, const std::vector<Database>& all, const se
   if (found.evidence == Database::Evidence::declared ||
       is_server_command(own.command.empty() ? image.command : own.command, {"postgres", "mysqld", "mariadbd"}))
     return false;
+  // An image that is built on the server's inherits its variables and its volume, but runs another program. A start
+  // script can hide a server, whose data somebody would have given a volume.
+  if (image.has_only_own_volumes && !image.command.empty()) return true;
+  // Without its image, the workload file's 'volumes' say which container is the server.
+  const auto is_declared = [&found](const Database& other) {
+    return other.engine == found.engine && other.evidence == Database::Evidence::declared;
+  };
+  if (image.command.empty() && own.command.empty() && std::ranges::any_of(all, is_declared) &&
+      std::ranges::any_of(spec.volumes, [&found](const sealed::VolumeSpec& each) {
+        return each.name == found.volume && each.method != sealed::VolumeSpec::Method::command;
+      }))
+    return true;
   if (contains_any(own.name + " " + image.name, {"backup", "dump", "backrest"})) return true;
   // If a server has its own name as a host too, that comes from an env_file that all services share.
   return std::ranges::any_of(all, [&](const Database& other) {

@@ -24,6 +24,7 @@ struct ImageHints {
   std::string name;  ///< without the registry, the owner and the tag
   std::map<std::string, std::string> environment;
   std::vector<std::string> command{};  ///< the entry point, then its default arguments
+  bool has_only_own_volumes = false;   ///< The container mounts nothing but what the image declares.
 };
 
 /// In the order of the containers, without backup tools and other clients. `images` is by container.

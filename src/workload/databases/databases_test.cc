@@ -70,6 +70,21 @@ TEST(Databases, AClientWithTheServersImageIsNoServer) {
   EXPECT_EQ(find_databases(spec, {{"nightly", {"postgres-backup-local", {}, {"/init.sh"}}}}).size(), 1U);
 }
 
+TEST(Databases, AnImageThatOnlyInheritsFromTheServersIsNoServer) {
+  const std::string data = "/var/lib/postgresql/data";
+  sealed::WorkloadSpec spec{{mounting("db", data), mounting("janitor", data)}};
+  spec.containers[1].volumes[data] = "inherited";
+  const ImageHints script{"own", {{"PG_MAJOR", "15"}}, {"docker-entrypoint.sh", "/start.sh"}};
+  ImageHints janitor = script;
+  janitor.has_only_own_volumes = true;
+  const std::vector<Database> found = find_databases(spec, {{"db", script}, {"janitor", janitor}});
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].container, "db");
+  spec.volumes = {sealed::VolumeSpec{"data", {}, "db"}.as_database(sealed::VolumeSpec::Engine::postgresql),
+                  {"inherited", sealed::VolumeSpec::Method::files}};
+  EXPECT_EQ(postgres_containers(spec), std::vector<std::string>{"db"});
+}
+
 TEST(Databases, PgdataAloneDoesNotProveAServer) {
   sealed::WorkloadSpec spec{{mounting("db", "/srv")}};
   EXPECT_TRUE(find_databases(spec).empty());

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/hash.h"
 #include "base/plain.h"
 #include "workload/databases/databases.h"
 #include "workload/databases/mysql_commands.h"
@@ -30,8 +31,10 @@ struct PathSurvey {
   void add(const std::string& path, const struct stat& facts) {
     files.add(path);
     size_bytes += static_cast<std::uint64_t>(facts.st_size);
-    fingerprint += std::hash<std::string>()(
-        fmt::format("{} {} {} {}", path, facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec));
+    // A gateway stores this, so it must be the same in each build.
+    const Hash hash =
+        sha256(fmt::format("{} {} {} {}", path, facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec));
+    fingerprint += ByteReader(hash.view()).u64();
   }
 };
 
@@ -287,6 +290,13 @@ Result<LoadPlan> plan_load(const sealed::WorkloadSpec& spec, const LoadOption& o
   if (!option.part.empty() && !uses_part(out))
     return wrong_input("no folder or database can be chosen here; remove ':" + option.part + "'");
   return out;
+}
+
+Result<std::optional<std::uint64_t>> fingerprint_of(const LoadOption& option) {
+  if (std::error_code unknown; !fs::exists(option.path, unknown)) return std::nullopt;
+  HF_TRY(const PathSurvey survey, survey_path(option.path));
+  // Deleting a folder's contents is as good as deleting it.
+  return survey.is_folder && survey.fingerprint == 0 ? std::nullopt : std::optional(survey.fingerprint);
 }
 
 Result<void> require_unchanged(const LoadPlan& plan) {

@@ -1,6 +1,8 @@
 // Decides how a file or folder of `--load` gets into its volume. It writes nothing.
 #pragma once
 
+#include <optional>
+
 #include "sealed/provenance/workload_spec.h"
 #include "workload/load/mysql_dump.h"
 #include "workload/load/postgres_dump.h"
@@ -42,6 +44,8 @@ struct LoadPlan {
 Result<LoadPlan> plan_load(const sealed::WorkloadSpec& spec, const LoadOption& option, ReadCount& count);
 /// Fails if a name, a size or a time of the input differs from the plan's.
 Result<void> require_unchanged(const LoadPlan& plan);
+/// Of the input's names, sizes and times. Nothing if it is gone.
+Result<std::optional<std::uint64_t>> fingerprint_of(const LoadOption& option);
 /// Those under `volumes`, and those that the containers mount.
 std::set<std::string> volume_names(const sealed::WorkloadSpec& spec);
 

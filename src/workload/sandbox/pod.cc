@@ -429,7 +429,7 @@ void Pod::end_task(const Container& container, std::optional<int> exit_code, std
       container, [&] { return exit_code == 0 ? history_.record_success(mark) : history_.record_failure(mark); }, lock);
 }
 
-/// Compose files often give `restart: on-failure` to a web server or a worker.
+/// A workload file can give `restart: on-failure` to a web server or a worker.
 void Pod::watch_for_service(Container& container, pid_t runtime, const std::stop_token& stop) {
   const Time until = std::chrono::steady_clock::now() + kImpliedTaskRunsMax;
   while (sleep_unless_stopped(stop, kRoomCheckEvery)) {

@@ -5,7 +5,9 @@
 #include <thread>
 
 #include "base/hash.h"
+#include "base/of_file.h"
 #include "base/pause.h"
+#include "base/plain.h"
 #include "base/size_text.h"
 #include "workload/load/postgres_commands.h"
 #include "workload/load/tar_input.h"
@@ -72,11 +74,15 @@ class VolumeLoader {
     if (is_mysql(volume_)) {
       HF_TRY(const MysqlOwner owner, copier_.await_mysql(volume_, until));
       HF_CHECK(choose_mysql_database());
+      HF_CHECK(choose_definers(owner));
       HF_CHECK(copier_.run_restore(volume_, mysql_load_command(owner, database_), source()));
       return copier_.sync(volume_);
     }
     if (!volume_.restore.empty()) HF_CHECK(copier_.repeat(volume_, "restore-when", volume_.restore_when, until));
     if (plan_.form == Form::mysql) HF_CHECK(choose_mysql_database());
+    for (const std::string& each : plan_.mysql.definers)
+      setup_.notify(fmt::format("warning: the dump's objects of the definer {} work only if that account exists",
+                                to_plain(each)));
     return copier_.write(volume_, source());
   }
 
@@ -98,7 +104,7 @@ class VolumeLoader {
       return sink(sql_after_dump(plan_.postgres));
     }
     if (plan_.form != Form::mysql) return in->copy_to(sink);
-    HF_CHECK(copy_mysql_dump(*in, database_, sink));
+    HF_CHECK(copy_mysql_dump(*in, database_, sink, definers_));
     return {};
   }
 
@@ -184,9 +190,30 @@ class VolumeLoader {
     }
     const std::set<std::string>& dumped = plan_.mysql.databases;
     if (database_.empty() && dumped.empty()) database_ = plan_.mysql.source;
-    if (dumped.size() <= 1) return check_mysql_name(database_);
-    HF_CHECK(require_among(dumped));
-    database_.clear();
+    if (dumped.size() > 1) {
+      HF_CHECK(require_among(dumped));
+      database_.clear();
+    }
+    const std::string& former = dumped.empty() ? plan_.mysql.source : *dumped.begin();
+    if (plan_.mysql.names_database && !database_.empty() && database_ != former) {
+      setup_.notify(
+          fmt::format("warning: a trigger, routine or event seems to name the former database '{}', and "
+                      "would then fail. Correct it, or give the container's database that name",
+                      to_plain(former)));
+    }
+    return check_mysql_name(database_);
+  }
+
+  /// A server accepts a trigger whose definer is missing, and then refuses each write to its table.
+  Result<void> choose_definers(const MysqlOwner& owner) {
+    for (const std::string& each : plan_.mysql.definers) {
+      HF_TRY(definers_[each], ask(mysql_definer_command(owner, each, database_)));
+      if (definers_[each] == each) continue;
+      copier_.record(volume_, "restore",
+                     fmt::format("the definer {} becomes {}", to_plain(each), to_plain(definers_[each])));
+      setup_.notify(
+          fmt::format("the objects of the dump's definer {} go to an account of the container", to_plain(each)));
+    }
     return {};
   }
 
@@ -198,6 +225,7 @@ class VolumeLoader {
   const sealed::VolumeSpec& volume_;
   ReadCount count_ = 0;
   std::string database_;
+  std::map<std::string, std::string> definers_;
 };
 
 /// A unit that still has --load must not bring back the first day's data on a new machine.
@@ -251,6 +279,18 @@ Result<void> add_load_plan(SnapshotSetup& setup, const sealed::WorkloadSpec& spe
   return {};
 }
 
+/// After a trial, the site must not open on the trial's data while the user believes that the newer files are loaded.
+/// `loaded` has the option's text, and from 0.8.0 on a second line with the input's fingerprint.
+Result<void> require_as_loaded(const LoadOption& option, const std::string& loaded) {
+  HF_TRY(const std::optional<std::uint64_t> now, of_file(fingerprint_of(option), option.path));
+  if (!now || loaded == option.text() || loaded == fmt::format("{}\n{}", option.text(), *now)) return {};
+  return fail(
+      Code::conflict, "workload.load.input", option.path,
+      fmt::format("this has changed since it was loaded into volume '{}'. To load it again, move the workload's "
+                  "volumes away. To keep their present data, omit --load",
+                  option.volume));
+}
+
 }  // namespace
 
 Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
@@ -261,9 +301,11 @@ Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpe
   HF_TRY(std::set<std::string> existing, setup.data.volumes());
   const auto is_loaded = [&](const LoadOption& each) {
     const auto found = state.loaded.find(each.volume);
-    return existing.contains(each.volume) && found != state.loaded.end() && found->second == each.text();
+    return existing.contains(each.volume) && found != state.loaded.end() &&
+           found->second.substr(0, found->second.find('\n')) == each.text();
   };
   if (state.phase != Phase::loading && std::ranges::all_of(options, is_loaded)) {
+    for (const LoadOption& each : options) HF_CHECK(require_as_loaded(each, state.loaded.at(each.volume)));
     setup.notify("ignoring --load, because these volumes were loaded earlier; they keep their present data");
     if (state.phase == Phase::checking) return state;
     return prepare_volumes(setup, spec, request);
@@ -272,7 +314,10 @@ Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpe
   for (const LoadOption& each : options) next.loaded[each.volume] = each.text();
   HF_CHECK(require_new_volumes(setup, spec, state, existing, next));
   if (!request.is_declined) HF_CHECK(require_no_snapshots(setup));
-  for (const LoadOption& each : options) HF_CHECK(add_load_plan(setup, spec, each));
+  for (const LoadOption& each : options) {
+    HF_CHECK(add_load_plan(setup, spec, each));
+    next.loaded[each.volume] += fmt::format("\n{}", setup.loads.back()->fingerprint);
+  }
   HF_TRY(next.confirmed, setup.store.replaced_at(setup.machine));
   if (state.phase == Phase::loading) {
     HF_CHECK(discard_unfinished(setup, state));

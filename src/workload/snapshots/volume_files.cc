@@ -14,6 +14,8 @@ constexpr int kCalmRounds = 3;
 /// After a round that reads less, the pause follows at once.
 constexpr std::uint64_t kSmallRoundBytes = 8U << 20;
 constexpr std::uint64_t kPauseBudgetBytes = 32U << 20, kPatientPauseBudgetBytes = 256U << 20;
+/// A database that changes can be read only within the pause.
+constexpr std::uint64_t kDatabasePauseBudgetBytes = 1U << 30;
 constexpr std::chrono::milliseconds kQuickListing{100}, kPausedListingMax{5000};
 /// An app renames a file and changes its row in two steps, and the pause should not come between them.
 constexpr std::chrono::seconds kRowFollowsMoveWithin{3};
@@ -30,11 +32,10 @@ Result<void> refuse_database(const VolumeSource& source, const FoundDatabase& fo
     if (end.exit_code != 0) return {};
   }
   source.record("a database's file: " + found.file);
-  return fail(
-      Code::refused, "workload.snapshot.database", source.volume,
-      fmt::format("this volume has a {} database that is in use, and a copy of its files would be torn. Save it as "
-                  "'postgresql', as 'mysql' or with a 'save' command, or under runc keep the volumes on Btrfs",
-                  found.kind));
+  return fail(Code::refused, "workload.snapshot.database", source.volume,
+              fmt::format("this volume has a {} database that is in use, and no pause could copy its files. Save it as "
+                          "'postgresql', as 'mysql' or with a 'save' command, or under runc keep the volumes on Btrfs",
+                          found.kind));
 }
 
 }  // namespace
@@ -92,7 +93,11 @@ Result<void> VolumeFiles::refuse_databases(const VolumeSource& source, const Lis
                 "this volume has a mirror's state, and a copy of its files would repeat no erasures. Save it with "
                 "'holdfast mirror save'");
   }
-  return is_copy ? Result<void>() : refuse_database(source, find_database(listing, is_open));
+  if (is_copy) return {};
+  const FoundDatabase database = find_database(listing, is_open);
+  has_database_ = has_database_ || !database.kind.empty();
+  // It recovers from a copy of one instant as from a power failure. settle() refuses it if it gets no such copy.
+  return can_pause_ && !is_final_ ? Result<void>() : refuse_database(source, database);
 }
 
 Result<void> VolumeFiles::read_ahead(bool notes_places) {
@@ -147,7 +152,8 @@ Result<bool> VolumeFiles::capture(const Pause& pause, const std::set<std::string
   if (is_atomic_) return capture_copy(pause);
   bool is_captured = false;
   HF_TRY(const bool has_lasted, pause([&]() -> Result<void> {
-           HF_TRY(is_captured, capture_listed(unpaused, is_patient ? kPatientPauseBudgetBytes : kPauseBudgetBytes));
+           const std::uint64_t patient = has_database_ ? kDatabasePauseBudgetBytes : kPatientPauseBudgetBytes;
+           HF_TRY(is_captured, capture_listed(unpaused, is_patient ? patient : kPauseBudgetBytes));
            return {};
          }));
   listed_at_ = steady_now();

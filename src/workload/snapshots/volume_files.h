@@ -80,7 +80,7 @@ class VolumeFiles {
   std::unique_ptr<DisposableFolder> copy_;
   std::list<Volume> volumes_;
   Moment listed_at_;
-  bool is_final_ = false, is_atomic_ = false, can_pause_ = false;
+  bool is_final_ = false, is_atomic_ = false, can_pause_ = false, has_database_ = false;
 };
 
 }  // namespace holdfast::workload

@@ -92,7 +92,7 @@ def test_a_workloads_snapshot_outlasts_a_failover_and_ends_with_its_term(on_ceph
         gateway.start(approve(first))
         leader, follower = servers.settle()
         leader.deposit(leader.client("app-us"), "ana")
-        snapshot, signed = gateway.save(b"rows"), first.signed(2, edit=lambda text: text.replace(SNAPSHOTS, ""))
+        snapshot, signed = gateway.save(b"rows"), first.signed(2, edit=lambda text: text.replace(SNAPSHOTS, "    snapshots: none\n"))
         gateway.client = Client(follower.url, first.context(gateway.profile))
         assert gateway.read_snapshot(gateway.save(b"rows", b" and more")).body == b"rows and more"
         read_after_kill(leader, follower, "/v1/flows/account/subjects/ana")

@@ -2,12 +2,13 @@
 import json
 import os
 import shutil
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from custody.rig import Incumbent
 from custody.snapshot_routes import with_snapshots
-from holdfast import run
+from holdfast import disclose, run
 from workload_api import JSON, SNAPSHOTS, Gateway, approve
 
 ROWS, PICTURE = b"a row about ida" * 100, os.urandom(100_000)
@@ -65,13 +66,42 @@ def test_intact_pieces_are_reused_and_a_failure_keeps_the_previous_snapshot(gate
 def test_a_snapshot_that_has_ended_is_unreadable_in_backups_of_the_records(gateway):
     server, snapshot = gateway.server, gateway.save(ROWS)
     server.cli("backup", server.folder / "monday", "--keys", server.folder / "monday-keys", profile="oracle")
-    server.adopt(2, "--yes", edit=lambda text: text.replace(SNAPSHOTS, ""))
+    server.adopt(2, "--yes", edit=lambda text: text.replace(SNAPSHOTS, "    snapshots: none\n"))
     server.wait_for(lambda: not stored_files(server))
     server.cli("backup", server.folder / "friday", "--keys", server.folder / "friday-keys", profile="oracle")
     restore(gateway, "monday", "friday")
     assert gateway.read_snapshot(snapshot).status == 404
     restore(gateway, "monday", "monday")
     assert gateway.read_snapshot(snapshot).body == ROWS
+
+
+def test_a_receipt_says_when_the_last_snapshot_with_the_person_ends(gateway):
+    def until():
+        [row] = server.client().call("GET", f"/v1/erasures/{erased['token']}").json()["snapshots"]
+        return row.get("until")
+
+    server = gateway.server
+    server.adopt(2, edit=lambda text: text.replace("{keep: 7d}", "{every: 5m, keep: 7d, keep-last: true}")
+                 .replace("site-account: {", "site-account: {erase-within: 30d, "))
+    gateway.policy()
+    server.put("ida", name="Ida")
+    assert disclose(gateway.client, "site-account", "ida").status == 200
+    gateway.save(ROWS)
+    erased = json.loads(server.cli("erase", "ida", "--yes", "--json").stdout)
+    gateway.save(ROWS)
+    assert until() is None, "the app still has her"
+    days = {str((datetime.now(UTC) + timedelta(7)).date())}
+    assert gateway.client.call("POST", f"/v1/notices/{erased['done']}/acknowledgement").json()["acknowledged"] == 1
+    assert until() is None and "not known yet" in server.cli("notices", "progress", erased["token"]).stdout
+    gateway.save(PICTURE)
+    assert until() in days | {str((datetime.now(UTC) + timedelta(7)).date())}
+
+
+def test_a_new_version_decides_about_snapshots(gateway):
+    for term, advice in (("", "snapshots: none"), ("    snapshots: {every: 4m, keep: 7d}\n", "at least 5m")):
+        (gateway.server.folder / "next.yaml").write_text(gateway.server.agreement(2).replace(SNAPSHOTS, term))
+        checked = run("agreement", "check", gateway.server.folder / "next.yaml", check=False)
+        assert checked.returncode != 0 and advice in checked.stdout + checked.stderr
 
 
 def test_the_backup_timer_decrypts_snapshots(gateway):

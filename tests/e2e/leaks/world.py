@@ -108,7 +108,7 @@ class World:
         mail = {"host": "mail.example.com", "port": 465, "party": "mailer", "use": USE, "limit": "1000GiB per day"}
         # In some seeds the trustee operates the reader of the logs, and cannot approve its tickets.
         logs = {"to": [LOG_READER], "use": USE, "approved-by": "overseer", "for-at-most": "4h"}
-        document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "runs-on": "kubernetes", "collects": [COLLECTED],
+        document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "runs-on": "kubernetes", "collects": [COLLECTED], "snapshots": "none",
                                             "destinations": {"mail": mail}, "logs": logs, "staff": {**logs, "to": LOG_READER, "rights": "mirror"}}}
         # The trustee has custody anyway, so as the mirror it hides no gap in another channel.
         subjects = document["subjects"]

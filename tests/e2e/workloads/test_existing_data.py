@@ -55,6 +55,7 @@ def test_the_app_serves_only_a_complete_load_and_no_later_one_overwrites_it(tmp_
         assert tree(one.volumes / "repositories") == tree(tmp_path / "git")
         assert trustee.snapshot() and one.stop() == 0
 
+        assert "has changed since it was loaded" in load(DUMP.format("newer")).fails("workload.load.input")
         (tmp_path / "dump.gz").unlink()
         again = start(*loads).says("ignoring --load").says("the gateway is open")
         assert again.stop() == 0 and (again.volumes / "database/rows").read_text() == rows

@@ -1,6 +1,7 @@
 """Snapshots are of one instant without Btrfs, and a test proves one only if it has compared everything."""
 import filecmp
 import os
+import re
 import sys
 import tarfile
 
@@ -94,7 +95,9 @@ def test_holes_and_links_come_back_on_a_small_disk(trustee):
 
 
 def test_an_unlisted_volume_is_named_and_prevents_a_proof(trustee):
+    trustee.adopt(2, "--yes", edit=lambda text: re.sub("snapshots: .*", "snapshots: none", text))
     start(trustee, {"web": service(SERVE, **BOTH)}, {"uploads": "files"})
+    trustee.adopt(3)
     assert trustee.snapshot() and "never tested" in status_line(trustee)
     tested = trustee.test()
     assert tested.returncode == 0 and "NOT PROVEN" in tested.stdout and "volume 'inbox' is NOT SAVED" in tested.stdout
@@ -147,6 +150,9 @@ SCHEMA = """CREATE SCHEMA text; SET search_path = public, text;
 CREATE FUNCTION text.tidy(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower(t)';
 CREATE FUNCTION slug(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT tidy(t)';
 CREATE TABLE "Zoë's\nusers" (name text, handle text GENERATED ALWAYS AS (slug(name)) STORED); INSERT INTO "Zoë's\nusers" VALUES ('Ida');"""
+# A test's server has these settings only after the comparison.
+NOTATIONS = """ALTER SYSTEM SET timezone = 'XYZ-9'; ALTER SYSTEM SET bytea_output = 'escape'; SELECT pg_reload_conf();
+CREATE TABLE visits AS SELECT now() AS at, 'a'::bytea AS token, 12345.67::real AS balance;"""
 # Building this index deletes the invoices, as a restore does after it has loaded them.
 LOSES_ROWS = """CREATE FUNCTION lose() RETURNS int LANGUAGE sql AS 'DELETE FROM public.invoices; SELECT 1';
 CREATE FUNCTION key(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN public.lose(); END';
@@ -171,8 +177,12 @@ def test_two_postgresql_servers_are_saved_compared_and_restored(trustee):
                 "--image", trustee.folder / "image")
     sql(one, "db", SCHEMA)
     sql(one, "billing", "CREATE TABLE invoices AS SELECT 500 AS cents")
+    sql(one, "db", NOTATIONS)
     good = trustee.snapshot()
     assert "and is proven" in trustee.test().stdout, one.printed() + one.logged()
+    sql(one, "billing", LOSES_ROWS.replace("DELETE FROM public.invoices", "UPDATE public.invoices SET cents = cents + 1"))
+    assert trustee.snapshot() and "[workload.snapshot.test]" in trustee.test().stderr and one.says("public.invoices has other values than its dump")
+    sql(one, "billing", "DROP TABLE other; DROP FUNCTION key, lose")
     sql(one, "billing", LOSES_ROWS)
     assert trustee.snapshot() and "[workload.snapshot.test]" in trustee.test().stderr and one.says("public.invoices has 0 rows, but its dump has 1")
     sql(one, "db", "CREATE DATABASE customers IS_TEMPLATE true ALLOW_CONNECTIONS false")

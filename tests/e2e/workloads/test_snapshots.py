@@ -118,11 +118,26 @@ def test_commands_are_confined_and_a_failed_snapshot_disturbs_nothing(old):
         assert old.snapshot() is None and one.says(cause)
     assert "/bin/usleep" not in map(program_of, descendants(one.process.pid))
     (one.volumes / "cache/script").unlink()
-    with contextlib.closing(sqlite3.connect(one.volumes / "uploads/mira.db")) as database:
-        database.execute("create table people (name)")
-        assert old.snapshot() is None and one.says("[workload.snapshot.database]")
-    assert "mira" not in one.printed() and "mira@example.org" in one.logged() and "mira.db" in one.logged()
+    assert "mira" not in one.printed() and "mira@example.org" in one.logged()
     assert [each["snapshot"] for each in old.snapshots()] == [good] and one.page() == "Zoë" and one.logged().count(": up") == 4
+
+
+@pytest.mark.parametrize("journal", ["wal", "delete"])
+def test_a_sqlite_database_in_use_is_saved_with_its_committed_rows(old, journal):
+    old.release(containers={"web": service("httpd -p 8000 -h /www", volumes={"/www": "uploads"})}, volumes={"uploads": "files"})
+    one = Machine(old, "one", ("--image", old.folder / "web.tar")).says("web: up")
+    with contextlib.closing(sqlite3.connect(one.volumes / "uploads/app.db")) as live:
+        live.executescript(f"PRAGMA journal_mode = {journal}; PRAGMA cache_size = 1; CREATE TABLE notes (body); INSERT INTO notes VALUES ('kept')")
+        live.executemany("INSERT INTO notes VALUES (?)", [("uncommitted" * 999,)] * 99)
+        assert old.snapshot() and one.stop() == 0
+    two = Machine(old, "two", ()).says("restored snapshot")
+    with contextlib.closing(sqlite3.connect(two.volumes / "uploads/app.db")) as restored:
+        assert restored.execute("SELECT body FROM notes").fetchall() == [("kept",)]
+
+
+def test_a_release_must_say_how_each_volume_is_saved(old):
+    refused = old.submit(check=False, containers={"web": CONTAINERS["web"]}, volumes={"uploads": "files", "cache": "none"})
+    assert refused.returncode != 0 and "these volumes: database." in refused.stderr
 
 
 @pytest.mark.parametrize("restarts", [pytest.param(False, marks=pytest.mark.full), True])
@@ -167,7 +182,7 @@ def test_a_failed_restore_starts_no_app_and_can_be_declined(old):
 
 
 @pytest.mark.full
-def test_postgresql_is_refused_as_files_and_saved_on_schedule_by_its_dump(tmp_path):
+def test_postgresql_is_saved_as_files_in_a_pause_and_on_schedule_by_its_dump(tmp_path):
     sys.path.append(str(ROOT / "examples/workload"))
     import oci_image
     layer = oci_image.package_layer(["postgresql", "dash", "coreutils"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
@@ -182,11 +197,12 @@ def test_postgresql_is_refused_as_files_and_saved_on_schedule_by_its_dump(tmp_pa
     with SnapshotTrustee(tmp_path) as old:
         old.release(containers=containers, volumes={"database": "files"})
         one = Machine(old, "one", ("--image", tmp_path / "image")).says("app: 1\n")
-        assert old.snapshot() is None and one.says("has a PostgreSQL database")
+        assert old.snapshot() and "is proven" in old.test().stdout and one.says("[test] 2\n")
         old.release(containers=containers, volumes={"database": {
             "container": "db", "save": tool("pg_dump --clean --if-exists"), "restore-when": tool("pg_isready"),
             "restore": tool("psql -q -v ON_ERROR_STOP=1 --single-transaction -f -")}})
         with pytest.raises(subprocess.TimeoutExpired):
             one.process.wait(55)  # The first snapshot is due a minute after the start.
-        assert one.says("saved snapshot").stop() == 0
+        wait_until(lambda: old.snapshots()[0]["version"] == 2)
+        assert one.stop() == 0
         Machine(old, "two", ()).says("app: 2\n")

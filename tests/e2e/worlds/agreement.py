@@ -167,7 +167,7 @@ def add_staff(versions):
         document.setdefault("auditors", [OVERSEER])
         document["subjects"].setdefault("mirrored-by", {"party": TRUSTEE, "erase-within": "7d"})
         staff = {"to": PARTY, "use": USE, "approved-by": OVERSEER, "for-at-most": "4h", "rights": "mirror"}
-        document["workloads"] = {WORKLOAD: {"runs-as": "site-us", "collects": ["user.biometric"], "staff": staff}}
+        document["workloads"] = {WORKLOAD: {"runs-as": "site-us", "collects": ["user.biometric"], "staff": staff, "snapshots": "none"}}
 
 
 def text_of(document):

@@ -19,7 +19,12 @@ export function AppCopy({ workloads, isMirrored }: { workloads: HeldWorkload[]; 
         </p>
       )}
       {workloads.map(
-        ({ name, "snapshots-kept-seconds": kept }) => kept && <p key={name}>{all.custody.snapshots.mine(plain(name), duration(kept))}</p>,
+        ({ name, "snapshots-kept-seconds": kept, "last-snapshot-kept": keepsLast }) =>
+          kept && (
+            <p key={name}>
+              {all.custody.snapshots.mine(plain(name), duration(kept))} {keepsLast && all.custody.snapshots.last}
+            </p>
+          ),
       )}
     </Fold>
   );

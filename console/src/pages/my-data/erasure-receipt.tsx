@@ -23,6 +23,7 @@ interface Progress {
   recipients: Recipient[];
   unnotified?: string[];
   id_refused_until?: string;
+  snapshots?: { workload: string; until?: string }[];
 }
 
 function RecipientRow({ party, app, finished, due, overdue, by_hand, outcome }: Recipient): VNode {
@@ -55,6 +56,9 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
         </p>
       )}
       {value?.id_refused_until && <p>{t.remembered(day(`${value.id_refused_until}T12:00`))}</p>}
+      {value?.snapshots?.map(({ workload, until }) => (
+        <p key={workload}>{until ? t.snapshotsEnd(plain(workload), day(`${until}T12:00`)) : t.snapshotsOpen(plain(workload))}</p>
+      ))}
       <h2>{t.others}</h2>
       {refusal && <RefusalPanel refusal={refusal} />}
       {!value && !refusal && <p role="status">{t.looking}</p>}

@@ -89,6 +89,7 @@ export interface Standing {
 export interface HeldWorkload {
   name: string;
   "snapshots-kept-seconds"?: number;
+  "last-snapshot-kept"?: boolean;
   destinations: { channel: string; to: string; "legal-name"?: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
 }
 

@@ -86,6 +86,7 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
           <dt>{custody.snapshots.title}</dt>
           <dd>
             {snapshots ? custody.snapshots.terms(duration(snapshots.everyHours * 3600), duration(snapshots.keepHours * 3600)) : custody.snapshots.off}
+            {snapshots?.keepsLast && ` ${custody.snapshots.last}`}
             {snapshots &&
               ` ${snapshots.testEveryHours ? custody.snapshots.tested(duration(snapshots.testEveryHours * 3600)) : custody.snapshots.onRequest}`}
             {snapshots && <small>{custody.snapshots.readers}</small>}

@@ -78,6 +78,7 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
   if (workload.has_release_status && !workload.is_kubernetes) out["release_status"] = "operator";
   if (const auto& terms = workload.snapshots) {
     json::object snapshots{{"every_s", terms->every.count()}, {"keep_s", terms->keep.count()}};
+    if (terms->keeps_last) snapshots["keep_last"] = true;
     if (terms->test_every.count() != 0) snapshots["test_every_s"] = terms->test_every.count();
     out["snapshots"] = std::move(snapshots);
   }

@@ -65,6 +65,11 @@ void print_progress(const json::object& told) {
     if (outcome == "kept") print_line("    It keeps some content by design, or has handed it to another user.");
     if (!outcome.empty()) caveat = json_text(each, "caveat");
   }
+  for (const json::value& each : json_items(told, "snapshots")) {
+    const std::string until = json_text(each, "until");
+    print_line(fmt::format("the last snapshot of workload {} with this person ends {}", json_text(each, "workload"),
+                           until.empty() ? "on a day that is not known yet" : "by " + until));
+  }
   if (!caveat.empty()) print_line(caveat);
   print_line("An app or a recipient that is not listed was not notified, and may still have a copy.");
 }

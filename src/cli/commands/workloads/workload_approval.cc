@@ -77,22 +77,13 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
 }
 
 /// A cluster's manifests are private, so a statement that lists some claims also lists the others.
-void note_unlisted_volume(sealed::WorkloadSpec& spec, const std::string& name) {
-  if (std::ranges::count(spec.volumes, name, &sealed::VolumeSpec::name) > 0) return;
-  print_warning(
-      fmt::format("volume '{}' is in no backup, escrow copy or handover. Under the file's top-level "
-                  "'volumes', give it 'files', 'postgresql', 'mysql', a 'save' command, or 'none'",
-                  to_plain(name)));
-  if (spec.cluster && !spec.volumes.empty()) spec.volumes.push_back({name});
-}
-
 Result<void> complete_claims(sealed::WorkloadSpec& spec, const boost::json::array& objects) {
   for (sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.container != workload::kMountingContainer) continue;
     HF_TRY(volume.container, workload::container_of_claim(objects, volume.name));
   }
   HF_CHECK(workload::check_saved_claims(objects, spec.volumes));
-  for (const std::string& name : workload::claim_names(objects)) note_unlisted_volume(spec, name);
+
   return {};
 }
 
@@ -116,6 +107,7 @@ void print_container_options(const sealed::ContainerSpec& container) {
   if (container.restart != sealed::Restart::always)
     row("restart", std::string(sealed::kRestartNames.at(static_cast<std::size_t>(container.restart))));
   if (container.runs_once) row("runs", "once for each release");
+  if (container.is_service) row("runs", "as a service, for whose end nothing waits");
   for (const auto& [name, condition] : container.depends_on)
     row("depends on", fmt::format("{} ({})", name, sealed::kConditionNames.at(static_cast<std::size_t>(condition))));
   if (const sealed::HealthCheck& health = container.health; !health.command.empty()) {
@@ -244,7 +236,6 @@ Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions
     file.spec.cluster = release.spec(manifests);
     HF_CHECK(complete_claims(file.spec, release.objects));
   } else {
-    for (const std::string& name : file.spec.unsaved_volumes()) note_unlisted_volume(file.spec, name);
     settings = sealed::hide_settings(file.spec, file.name, key);
   }
   return WorkloadSubmission{sealed::workload_statement(file.name, file.version, std::move(file.spec)),

@@ -45,7 +45,7 @@ workloads:
     runs-as: app
     dns: answer-all
     collects: [user]
-    snapshots: {{every: 1d, keep: 7d, test-every: 1d}}
+    snapshots: {{every: 1h, keep: 7d, keep-last: true, test-every: 1d}}
     # Who administers the app, by ticket. 'holdfast agreement new DATABASE --into' this file fills it in if a mirror can
     # grant the rights. Otherwise give staff a port of their own, or waive the term; see move-in/staff.md.
     staff: ""

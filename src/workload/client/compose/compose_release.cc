@@ -196,21 +196,8 @@ class ServiceTranslator {
     if (is_awaited || policy.starts_with("on-failure")) out_.restart = sealed::Restart::on_failure;
     if (is_awaited && !policy.starts_with("on-failure"))
       note("it is not restarted after a success, because another service waits for its end");
-    if (is_awaited || !out_.is_task()) return;
-    // Snapshots wait for a task to end, so a server must not pass for one.
-    const std::vector<std::string> arguments = words_under(service_, "command"), usual = words_under(image_, "Cmd");
-    const bool runs_usual_program =
-        out_.command.empty() ||
-        (json_member(service_, "entrypoint").is_null() && !arguments.empty() &&
-         (arguments.front().starts_with('-') || (usual.size() == 1 && arguments.front() == usual.front())));
-    if (!json_items(service_, "ports").empty() || !json_items(service_, "expose").empty() ||
-        (runs_usual_program && !json_object(image_, "ExposedPorts").empty())) {
-      out_.restart = sealed::Restart::always;
-      return note("it seems to be a server, so it also restarts after an exit with 0");
-    }
-    note(
-        "'restart: on-failure' makes it a task, and snapshots wait for its end; if it keeps running, write 'restart: "
-        "always'");
+    // Snapshots wait for a task to end, and Compose files often give this policy to a server or a worker.
+    out_.is_service = !is_awaited && out_.is_task();
   }
 
   const Services& services_;

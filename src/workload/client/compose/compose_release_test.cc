@@ -52,11 +52,12 @@ TEST(Compose, AHealthCheckInheritsFromTheImage) {
   EXPECT_TRUE(all[1].health.command.empty());
 }
 
-TEST(Compose, AServerIsNoTask) {
-  const auto all =
-      translated("'a': {'restart': 'on-failure'}, 'b': {'restart': 'on-failure:3', 'command': ['migrate']}", {},
-                 "{'ExposedPorts': {'80/tcp': {}}}")
-          .spec.containers;
+TEST(Compose, OnlyAnAwaitedServiceIsATask) {
+  const auto all = translated(
+                       "'a': {'restart': 'on-failure', 'command': ['work'], 'depends_on': {'b': {'condition': "
+                       "'service_completed_successfully'}}}, 'b': {'restart': 'on-failure:3', 'command': ['migrate']}")
+                       .spec.containers;
+  EXPECT_EQ(all[0].restart, sealed::Restart::on_failure);
   EXPECT_FALSE(all[0].is_task());
   EXPECT_TRUE(all[1].is_task());
 }

@@ -12,7 +12,7 @@ namespace holdfast::workload {
 namespace {
 
 constexpr std::string_view kNeedsBtrfs =
-    "It is saved as files, which needs the state folder on Btrfs; otherwise give it 'save' and 'restore' commands";
+    "It is saved as files while the app is paused. Above 1 GiB, it needs Btrfs, or 'save' and 'restore' commands";
 
 struct VolumeAdvice {
   std::string volume{}, saving = " files", note{};
@@ -114,8 +114,12 @@ std::string draft_saved_volumes(const ComposeProject& project, const ComposeRele
   std::string out;
   std::vector<std::string> others = release.spec.unsaved_volumes();
   std::map<std::string, ImageHints> images;
-  for (const sealed::ContainerSpec& each : release.spec.containers)
+  for (const sealed::ContainerSpec& each : release.spec.containers) {
     images[each.name] = image_hints(short_image_name(project, each.name), release.images.at(each.name).config);
+    const boost::json::value& service = json_member(json_member(project.model, "services"), each.name);
+    images[each.name].has_only_own_volumes = std::ranges::none_of(
+        json_items(service, "volumes"), [](const auto& mount) { return json_member(mount, "read_only") != true; });
+  }
   const std::vector<Database> databases = find_databases(release.spec, images);
   for (const sealed::ContainerSpec& each : release.spec.containers) {
     VolumeAdvice found = advise(databases, each, images.at(each.name));
@@ -131,12 +135,9 @@ std::string draft_saved_volumes(const ComposeProject& project, const ComposeRele
   }
   if (release.spec.unsaved_volumes().empty()) return "";
   if (!others.empty()) {
-    notes.push_back(
-        fmt::format("saved as files: {}. A database among them, such as SQLite, needs Btrfs or 'save' commands, and "
-                    "erasure does not reach it",
-                    fmt::join(others, ", ")));
-    out +=
-        "  # A database among these files, such as SQLite, needs Btrfs or commands, and erasure does not reach it.\n";
+    notes.push_back(fmt::format("saved as files: {}. Erasure does not reach a database among them, such as SQLite",
+                                fmt::join(others, ", ")));
+    out += "  # Erasure does not reach a database among these files, such as SQLite.\n";
   }
   for (const std::string& name : others) out += fmt::format("  {}: files\n", drafted_scalar(name));
   return "volumes:\n" + out;
