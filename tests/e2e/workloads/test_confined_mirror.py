@@ -150,7 +150,8 @@ def test_clean_up_runs_in_a_container_of_the_app_and_an_unmapped_volume_lowers_t
 
 
 @pytest.mark.full
-def test_a_rolled_back_disk_keeps_the_ports_closed_until_the_erasure_has_run_again(trustee):
+@pytest.mark.parametrize("lost", ["erasure", "sign-up"])
+def test_a_rolled_back_disk_keeps_the_ports_closed_until_the_mirror_has_checked_it(trustee, lost):
     def restarted():
         return Machine(trustee, "one", ("--secrets", trustee.folder / "secrets")).says("starting site")
 
@@ -160,14 +161,21 @@ def test_a_rolled_back_disk_keeps_the_ports_closed_until_the_erasure_has_run_aga
     execute(one.says("following postgres://"), "mirror", "holdfast", "mirror", "status", "--wait")
     assert one.stop() == 0
     subprocess.run(["cp", "-a", one.volumes, earlier], check=True)
+    sessions = one.logged().count("following postgres://")
     one = restarted()
-    trustee.client("oracle").call("DELETE", "/v1/subjects/2")
-    wait_until(lambda: not trustee.client("oracle").call("GET", "/v1/status").json().get("notices"), one.logged)
+    if lost == "erasure":
+        trustee.client("oracle").call("DELETE", "/v1/subjects/2")
+        wait_until(lambda: not trustee.client("oracle").call("GET", "/v1/status").json().get("notices"), one.logged)
+    else:
+        wait_until(lambda: one.logged().count("following postgres://") > sessions, one.logged)
+        sql(one, "INSERT INTO users (id, email) VALUES (5, 'u5@example.org')")
+        execute(one, "mirror", "holdfast", "mirror", "status", "--wait")
     assert "may be older" not in one.printed() and one.stop() == 0
     shutil.rmtree(one.volumes)
     earlier.rename(one.volumes)
     one = restarted().says("the volumes may be older than an erasure").says("port 'web' is open again")
-    assert sql(one, "SELECT id FROM users ORDER BY 1") == ["1", "3", "4"] and "port 'web' is closed" in one.printed()
+    assert ("2" in sql(one, "SELECT id FROM users")) == (lost == "sign-up") and "port 'web' is closed" in one.printed()
+    assert trustee.client("oracle").call("GET", "/v1/status").json()["mirror"]["withheld"] == (lost == "sign-up")
     Site.assert_good(trustee)
 
 

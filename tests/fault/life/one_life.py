@@ -107,7 +107,7 @@ class Life:
         if event.name == "snapshot" and variant:
             self.take_busy_snapshot(event.variant)
         elif event.name == "roll-back-disk":
-            self.operations.roll_back_disk(lambda: self.erase_somebody(chance))
+            self.operations.roll_back_disk(chance.choice([lambda: self.erase_somebody(chance), self.admit_somebody]))
         elif event.name in ("ticket", "promote"):
             getattr(self.staff, event.name)(*variant)
         elif operation := getattr(self.operations, event.name.replace("-", "_"), None):
@@ -150,6 +150,12 @@ class Life:
         began = time.time()
         self.administrator.until("somebody's erasure", lambda: receipts() or self.people.act(chance, "erase", "my-data"))
         self.administrator.until("the end of that erasure", lambda: any(map(self.people.read_receipt, receipts())))
+
+    def admit_somebody(self):
+        """Returns once the vault has a person who has signed up meanwhile."""
+        self.administrator.until("a sign-up", self.people.sign_up)
+        person = self.people.all[-1]
+        self.administrator.until("the newcomer in the vault", lambda: self.people.read_flow(person).status in (200, 403) or not person.is_active)
 
     def rest(self, chance):
         """The crowd is busiest just after an event, so that a long wait on a slow machine costs little. True once it is to stop."""

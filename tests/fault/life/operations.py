@@ -296,12 +296,12 @@ class Operations:
         if site.services["gateway"].said("restoring snapshot"):
             raise Violation(3, "a machine has restored a snapshot, although it had the disk")
 
-    def roll_back_disk(self, erase_somebody):
-        """Without an acknowledged erasure since the image, the manual says that a rollback looks like a crash."""
+    def roll_back_disk(self, change_vault):
+        """Only a change that has reached the vault since the image shows a rollback."""
         earlier, remedies = self.site.folder / "earlier.image", self.administrator.remedies
         since = self.change_image(lambda image: subprocess.run(["cp", "--sparse=always", image, earlier], check=True))
         self.site.start_gateway()
-        erase_somebody()
+        change_vault()
         self.last(0, 3)
         self.change_image(earlier.replace)
         log("  the app goes back to the image of its disk")
