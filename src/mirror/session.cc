@@ -65,7 +65,7 @@ Result<void> Session::check_vault() {
   if (basis.acknowledged > state_.setting("last notice").number)
     return restart("the vault has an acknowledgement that this state lacks");
   if (basis.agreement != plan_->version) return restart("another version of the agreement is in force");
-  return check_generation(state_, mirror_.vault, mirror_.mapping.collections.front().name);
+  return check_generation(state_.setting("generation").number, mirror_.vault, mirror_.mapping.collections.front().name);
 }
 
 Result<void> Session::advance_checks() {

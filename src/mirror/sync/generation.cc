@@ -10,15 +10,14 @@ Result<void> publish_generation(State& state) {
   return write_file(state.folder() + "/generation", std::to_string(state.setting("generation").number));
 }
 
-Result<void> advance_generation(State& state, VaultClient& vault, const std::string& collection) {
+Result<std::int64_t> advance_generation(State& state) {
   state.set("generation", state.setting("generation").number + 1);
   HF_CHECK(state.commit());
   HF_CHECK(publish_generation(state));
-  return check_generation(state, vault, collection);
+  return state.setting("generation").number;
 }
 
-Result<void> check_generation(State& state, VaultClient& vault, const std::string& collection) {
-  const std::int64_t own = state.setting("generation").number;
+Result<void> check_generation(std::int64_t own, VaultClient& vault, const std::string& collection) {
   HF_TRY(const std::int64_t counted, vault.report_generation(collection, own));
   if (counted <= own) return {};
   return fail(Code::unavailable, "mirror.restart", "",

@@ -2,6 +2,7 @@
 // ahead, but only a rollback leaves it behind.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "mirror/state/state.h"
@@ -12,10 +13,10 @@ namespace holdfast::mirror {
 /// Copies the committed generation to a file, which the gateway can read before the mirror runs.
 Result<void> publish_generation(State& state);
 
-/// Commits the state, and must precede each write of rows. Errors: also those of check_generation.
-Result<void> advance_generation(State& state, VaultClient& vault, const std::string& collection);
+/// Commits the state. Pass the result to check_generation before each write of rows.
+Result<std::int64_t> advance_generation(State& state);
 
 /// unavailable "mirror.restart" if the state is behind, as on a machine that resumes from a saved memory.
-Result<void> check_generation(State& state, VaultClient& vault, const std::string& collection);
+Result<void> check_generation(std::int64_t own, VaultClient& vault, const std::string& collection);
 
 }  // namespace holdfast::mirror

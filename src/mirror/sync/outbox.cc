@@ -143,10 +143,12 @@ Result<void> Outbox::send() {
   // The vault never has a record or a pseudonym that the state on disk does not know.
   state_.set("sent collection", sent_source_->tag());
   state_.set("sent rows", ids);
-  HF_CHECK(advance_generation(state_, vault_, sent_source_->collection().name));
-  response_ = std::async(std::launch::async, [this, csv = std::move(csv), count = sent_.size()]() mutable {
+  HF_TRY(const std::int64_t generation, advance_generation(state_));
+  auto request = [this, generation, csv = std::move(csv), count = sent_.size()]() mutable -> Result<Rejections> {
+    HF_CHECK(check_generation(generation, vault_, sent_source_->collection().name));
     return vault_.import(sent_source_->collection().name, std::move(csv), count);
-  });
+  };
+  response_ = std::async(std::launch::async, std::move(request));
   return {};
 }
 

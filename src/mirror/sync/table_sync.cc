@@ -429,7 +429,8 @@ Result<bool> TableSync::send_removals() {
   }
   // The server rewrites a person's records once for all their removals in one request.
   std::ranges::sort(records, {}, &RecordName::subject);
-  HF_CHECK(advance_generation(state_, vault_, source_.collection().name));
+  HF_TRY(const std::int64_t generation, advance_generation(state_));
+  HF_CHECK(check_generation(generation, vault_, source_.collection().name));
   HF_CHECK(vault_.remove(source_.collection(), records,
                          source_.collection().key ? std::vector<std::string>() : source_.stored_fields()));
   for (const RecordName& record : records) {
