@@ -7,6 +7,7 @@
 #include "mirror/server_report.h"
 #include "mirror/session.h"
 #include "mirror/state/withheld.h"
+#include "mirror/sync/generation.h"
 #include "mirror/sync/restoration.h"
 
 namespace holdfast::mirror {
@@ -84,8 +85,9 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
   HF_CHECK(write_rights_status(folder, mapping.has_staff() ? &unchecked : nullptr));
   HF_CHECK(mirror.report());
   Restoration restoration(mirror.state);
-  const RightsSetup rights{mapping, folder, rights_vault, log,
-                           restoration.is_saved_state() || restoration.is_from_snapshot()};
+  const bool is_restored = restoration.is_saved_state() || restoration.is_from_snapshot() ||
+                           (mapping.has_staff() && is_behind(mirror.state, vault, mapping.collections.front().name));
+  const RightsSetup rights{mapping, folder, rights_vault, log, is_restored};
   std::jthread rights_thread;
   if (mapping.has_staff())
     rights_thread = std::jthread([&](const std::stop_token& stop) { keep_rights(rights, stop); });

@@ -158,7 +158,7 @@ export const findings = {
     "erasure.manual": ["An erasure waits for a person", "Somebody must delete an erased person in the app of {party} by hand."],
     "mirror.rolled-back": [
       "The app’s disk went back in time",
-      "The disk of the app of {party} went back to before an erasure. Later writes are lost, and the erasures run again.",
+      "The disk of the app of {party} went back in time. Later writes are lost, and the erasures run again.",
     ],
     "erasure.returned": [
       "Erased accounts are back",

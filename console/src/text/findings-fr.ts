@@ -167,7 +167,7 @@ export const findings: typeof english = {
     ],
     "mirror.rolled-back": [
       "Le disque de l’application est revenu en arrière",
-      "Le disque de l’application de {party} est revenu à un état antérieur à un effacement. Les écritures suivantes sont perdues, et les effacements sont refaits.",
+      "Le disque de l’application de {party} est revenu à un état antérieur. Les écritures suivantes sont perdues, et les effacements sont refaits.",
     ],
     "erasure.returned": [
       "Des comptes effacés sont revenus",

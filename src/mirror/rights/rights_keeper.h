@@ -15,7 +15,7 @@ struct RightsSetup {
   const std::string& folder;
   VaultClient& vault;  ///< No other thread may use it.
   const std::function<void(const std::string&)>& log;
-  bool is_restored = false;  ///< The database has come from a snapshot, perhaps with the rights of a ticket.
+  bool is_restored = false;  ///< The database is from an earlier time, perhaps with the rights of a ticket.
 };
 
 /// It needs a thread of its own, because a copy or an erasure can keep the mirror's session busy for minutes.

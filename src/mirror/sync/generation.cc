@@ -17,6 +17,11 @@ Result<std::int64_t> advance_generation(State& state) {
   return state.setting("generation").number;
 }
 
+bool is_behind(State& state, VaultClient& vault, const std::string& collection) {
+  const State::Value own = state.setting("generation");
+  return !own.is_null && vault.report_generation(collection, 0).value_or(0) > own.number;
+}
+
 Result<void> check_generation(std::int64_t own, VaultClient& vault, const std::string& collection) {
   HF_TRY(const std::int64_t counted, vault.report_generation(collection, own));
   if (counted <= own) return {};

@@ -13,6 +13,9 @@ namespace holdfast::mirror {
 /// Copies the committed generation to a file, which the gateway can read before the mirror runs.
 Result<void> publish_generation(State& state);
 
+/// True if the server confirms that the state's disk has gone back in time.
+bool is_behind(State& state, VaultClient& vault, const std::string& collection);
+
 /// Commits the state. Pass the result to check_generation before each write of rows.
 Result<std::int64_t> advance_generation(State& state);
 

@@ -17,7 +17,7 @@ struct RightsObservation {
   std::map<std::string, std::optional<Pseudonym>> holders;
   /// Set if the list is complete, and was read after this time and after all that the server had demanded by then.
   std::optional<UnixMillis> complete_after;
-  bool is_restored = false;  ///< The mirror has come from a snapshot, which the log does not show yet.
+  bool is_restored = false;  ///< The mirror is from an earlier time, which the log does not show yet.
 };
 
 /// What earlier reports have shown. Its loss in a restart can repeat an entry, but keeps no rights.
