@@ -21,6 +21,7 @@ MARKUP = "<img src=x onerror=alert(1)>"
 PUBLIC = """workloads:
   site:
     runs-as: site-us
+    snapshots: none
     ports:
       web: {port: 8000, to: subjects, limit: 100MiB per address and hour, https: {hosts: [app.example], isolated: true, staff-paths: [/Admin/]}}
 """

@@ -13,6 +13,7 @@ WORKLOADS = f"""auditors: [treasury]
 workloads:
   site:
     runs-as: app-us
+    snapshots: none
     collects: [user.contact.phone_number]
     destinations:
 {MAIL}    ports:
