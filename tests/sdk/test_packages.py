@@ -57,7 +57,7 @@ def check_typescript_example(server, tmp_path):
 
 
 def test_commonjs_programs_have_it_too(installed, server, tmp_path):
-    """With require(), which Node 18 and 20 allow for CommonJS alone, and compiled in a package that is CommonJS."""
+    """The client is built as CommonJS, because with `--module node16` the compiler refuses to require() an ES module."""
     (tmp_path / "node_modules").symlink_to(installed / "node_modules")
     (tmp_path / "package.json").write_text('{"name": "backend", "private": true}')
     (tmp_path / "use.ts").write_text(f"""import {{ Holdfast, NotFound }} from "holdfast";

@@ -1,8 +1,6 @@
 import { Invalid, noAnswer } from "./errors.js";
 import { fieldsOf } from "./fields.js";
 
-/** A half of a character that UTF-16 writes in two, such as an emoji that was cut. */
-const HALF_CHARACTER = /\p{Surrogate}/u;
 /** Where JSON may have another value than was given: null, a half of a character, a whole number of more than 15 digits. */
 const SUSPECT = /null|\\ud|\d{16}|\de\+/;
 /** Only a float or json field takes a number this large, so it cannot be stored as a rounded integer. */
@@ -17,7 +15,7 @@ function invalid(where: string, what: string, row?: number): Invalid {
 function whyChanged(given: unknown, made: unknown): string | undefined {
   const removed = "which JSON cannot represent: use null to remove the stored value";
   if (made === null && given !== null) return `this is ${given instanceof Date ? "an invalid date" : "a value"}, ${removed}`;
-  if (typeof made === "string" && HALF_CHARACTER.test(made)) {
+  if (typeof made === "string" && !made.isWellFormed()) {
     return "the string has an unpaired surrogate, such as half of an emoji: use Array.from(text) to split it into whole characters";
   }
   if (typeof made !== "number" || Number.isSafeInteger(made)) return undefined;
@@ -83,7 +81,7 @@ export function selectionText(values: unknown): string {
 export function itemTexts(text: string): string[] {
   const items: string[] = [];
   let [depth, start] = [0, 0];
-  for (const { 0: token, index = 0 } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]/g)) {
+  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]/g)) {
     if ((token === "{" || token === "[") && ++depth === 3) start = index;
     if ((token === "}" || token === "]") && depth-- === 3) items.push(text.slice(start, index + 1));
   }
@@ -103,7 +101,7 @@ export function whyNoText(name: string, value: unknown): string | undefined {
   if (value instanceof Promise) return `the ${name} is a promise: await it`;
   if (typeof value === "object") return `the ${name} is an object, not a string: pass String(id)`;
   if (typeof value !== "string") return `the ${name} is a ${typeof value}, not a string: pass String(id)`;
-  return HALF_CHARACTER.test(value) ? `the ${name} has an unpaired surrogate, such as half of an emoji` : undefined;
+  return value.isWellFormed() ? undefined : `the ${name} has an unpaired surrogate, such as half of an emoji`;
 }
 
 export function requireText(name: string, value: unknown): asserts value is string {
@@ -111,19 +109,18 @@ export function requireText(name: string, value: unknown): asserts value is stri
   if (detail) throw new Invalid({ status: 0, code: "client.path", detail });
 }
 
+function keepDigits(_name: string, value: unknown, { source = "" } = {}): unknown {
+  return /^-?\d{16,}$/.test(source) && !Number.isSafeInteger(value) ? source : value;
+}
+
 /**
  * What came, with all its values: JSON.parse rounds whole numbers beyond Number.MAX_SAFE_INTEGER. Those come as texts of
  * their digits. Holdfast answers with objects only.
  */
 export function parsed<Value>(text: string): Value {
-  const exact = /\d{16}/.test(text)
-    ? text.replace(/"(?:[^"\\]+|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g, (token) =>
-        /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token)) ? `"${token}"` : token,
-      )
-    : text;
   let value: unknown;
   try {
-    value = JSON.parse(exact);
+    value = JSON.parse(text, /\d{16}/.test(text) ? keepDigits : undefined);
   } catch {
     // Told below.
   }

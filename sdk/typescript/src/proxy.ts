@@ -24,8 +24,8 @@ const unbracketed = (host: string) => host.replace(/^\[|\]$/g, "");
 
 function proxyOf(given: string): Proxy | undefined {
   const text = given.includes("://") ? given : `http://${given}`;
-  if (!URL.canParse(text)) return undefined;
-  const url = new URL(text);
+  const url = URL.parse(text);
+  if (!url) return undefined;
   // An @ after the host is part of a password with an unescaped / or #, and the "host" is then the user's name.
   if (url.protocol !== "http:" || url.port === "0" || (url.pathname + url.search + url.hash).includes("@")) return undefined;
   const port = Number(url.port || (/:0*80(?:[/?#][^@]*)?$/.test(text) ? 80 : DEFAULT_PORT)); // URL drops a port 80.

@@ -222,7 +222,7 @@ export class Transport {
   }
 
   #connect(server: URL): Pool {
-    const open = buildConnector({ ...this.#identity, minVersion: "TLSv1.3" });
+    const open = buildConnector({ ...this.#identity, minVersion: "TLSv1.3", allowH2: false });
     const secure = (options: buildConnector.Options, tunnel?: Socket) =>
       new Promise<Socket>((resolve, reject) => {
         open({ ...options, ...(tunnel && { httpSocket: tunnel }) }, (error, socket) => {
@@ -232,6 +232,8 @@ export class Transport {
         });
       });
     return new Pool(server.origin, {
+      // The server speaks HTTP/1.1. While HTTP/2 is possible, undici holds all requests back until one connection is open.
+      allowH2: false,
       connections: CONNECTIONS,
       keepAliveTimeout: IDLE_MS,
       connect: (options, callback) =>
@@ -269,7 +271,7 @@ export class Transport {
       const { signal } = options;
       const answer: Answer = { status: 0, headers: {}, body: Buffer.alloc(0) };
       const pieces: Buffer[] = [];
-      let abort: ((error: Error) => void) | undefined;
+      let request: Dispatcher.DispatchController | undefined;
       let ended: Error | undefined;
       let complete = false;
       // Only streams get one: aborting makes an exception, which takes half as long as a whole read.
@@ -287,8 +289,15 @@ export class Transport {
       /** Also of a request that waits for a connection: it is not sent then. */
       const end = (error: Error) => {
         ended = error;
-        abort?.(error);
+        request?.abort(error);
         fail(error);
+      };
+      const finish = () => {
+        settle();
+        complete = true;
+        answer.stream?.push(null);
+        answer.body = pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
+        resolve(answer);
       };
       const cancel = () => end(signal?.reason as Error);
       const route = this.#route;
@@ -297,7 +306,7 @@ export class Transport {
       signal?.addEventListener("abort", cancel);
       pool.dispatch(
         {
-          method: call.method as Dispatcher.HttpMethod,
+          method: call.method,
           path: server.pathname.replace(/\/$/, "") + call.path,
           headers: headersOf(call, options),
           body: typeof call.body === "function" ? streamOf(call.body((over = new AbortController()).signal)) : (call.body ?? null),
@@ -305,15 +314,13 @@ export class Transport {
           bodyTimeout: call.streamed ? timeoutMs : idleMs, // It does not count while the reader holds the stream back.
         },
         {
-          onConnect(how) {
-            if (ended) how(ended);
-            else abort = how;
+          onRequestStart(controller) {
+            if (ended) controller.abort(ended);
+            else request = controller;
           },
-          onHeaders(status, raw, resume) {
+          onResponseStart(controller, status, headers) {
             answer.status = status;
-            for (let at = 0; at + 1 < raw.length; at += 2) {
-              answer.headers[(raw[at] as Buffer).toString("latin1").toLowerCase()] = (raw[at + 1] as Buffer).toString("latin1");
-            }
+            for (const [name, value] of Object.entries(headers)) answer.headers[name] = Array.isArray(value) ? value.at(-1) : value;
             if (call.streamed && status >= 200 && status < 300 && answer.headers["holdfast-receipt"] !== undefined) {
               clearTimeout(timer);
               const destroy = (error: Error | null, callback: (error: Error | null) => void) => {
@@ -321,26 +328,18 @@ export class Transport {
                 callback(error);
               };
               // An error before the first read is thrown by that read.
-              answer.stream = new Readable({ read: resume, destroy, highWaterMark: STREAM_BUFFER_BYTES }).on("error", () => undefined);
+              answer.stream = new Readable({ read: () => controller.resume(), destroy, highWaterMark: STREAM_BUFFER_BYTES }).on("error", () => undefined);
               resolve(answer);
             }
-            return true;
           },
-          onData(piece) {
-            if (answer.stream) return answer.stream.push(piece);
-            pieces.push(piece);
-            return true;
+          onResponseData(controller, piece) {
+            if (!answer.stream) pieces.push(piece);
+            else if (!answer.stream.push(piece)) controller.pause();
           },
-          onComplete() {
-            settle();
-            complete = true;
-            answer.stream?.push(null);
-            answer.body = pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
-            resolve(answer);
-          },
-          onError(error) {
+          onResponseEnd: finish,
+          onResponseError(_, error) {
             if (ended) return;
-            if (call.partly && pieces.some((piece) => piece.includes("\n"))) this.onComplete?.(null);
+            if (call.partly && pieces.some((piece) => piece.includes("\n"))) finish();
             else fail(error instanceof SourceFailed ? error : connectionError(error, server, hasAuthority, route.note));
           },
         },
