@@ -2116,7 +2116,16 @@ paths:
                   ways:
                     type: array
                     description: Each way in which the data reaches the parties in question. docs/oversee/ask.md describes the members.
-                    items: {type: object, required: [to, flow, needs_ticket, line, text, carries]}
+                    items:
+                      type: object
+                      required: [to, flow, needs_ticket, line, text, carries]
+                      properties:
+                        to: {type: [string, 'null']}
+                        flow: {type: [string, 'null']}
+                        needs_ticket: {type: boolean}
+                        line: {type: integer}
+                        text: {type: string}
+                        carries: {type: array, items: {type: object, additionalProperties: true}}
                   notes: {type: array, items: {type: string}}
                   detail_notes:
                     type: array
@@ -4228,7 +4237,7 @@ components:
       type: object
       required: [url, until]
       properties: {url: {type: string, format: uri}, until: {type: string, format: date-time}}
-      example: {url: 'https://console.example/#/enter/q7mP…', until: '2026-11-23T22:52:00.000Z'}
+      example: {url: 'https://console.example/#/enter/q7mP...', until: '2026-11-23T22:52:00.000Z'}
     Envelope:
       type: object
       description: A DSSE envelope that contains an in-toto statement v1. See docs/develop/sealed-modules.md and docs/move-in/workloads.md

@@ -1,3 +1,4 @@
+import { defineConfig } from "eslint/config";
 import tseslint from "typescript-eslint";
 
-export default tseslint.config(tseslint.configs.recommended);
+export default defineConfig(tseslint.configs.recommended);

@@ -1,6 +1,5 @@
 // An OpenID Connect issuer on loopback, for tests: anybody is whoever they say, with any password. It prints its address, takes one line
 // {"redirect": …, "algorithm": …}, and says "ready".
-// oidc-provider stays at version 8, because version 9 does not run on Node 18, which Debian 12 has.
 import { generateKeyPairSync } from "node:crypto";
 import http from "node:http";
 import { createInterface } from "node:readline";

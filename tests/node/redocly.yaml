@@ -1,4 +1,5 @@
 extends: [recommended]
+telemetry: 'off'
 rules:
   # Each trustee runs a server of its own: there is no address that all share.
   no-server-example.com: off

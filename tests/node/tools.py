@@ -12,22 +12,24 @@ from collections.abc import Callable
 HERE = pathlib.Path(__file__).resolve().parent
 FOLDER = HERE.parents[1] / "build/node"
 FILES = ("package.json", "package-lock.json", "redocly.yaml", "eslint.config.mjs")
-OLDEST = 18
+OLDEST = 26
 
 
 class Missing(Exception):
     """What is to be installed or reached first."""
 
 
-def install() -> pathlib.Path:
-    """The folder with node_modules, installed when the lock file has changed since."""
+def require_node() -> None:
     node = shutil.which("node")
     if not node or not shutil.which("npm"):
-        raise Missing("node and npm are missing: make deps-test installs them")
+        raise Missing(f"node and npm are missing: install Node {OLDEST} or newer from https://nodejs.org")
     version = subprocess.run([node, "--version"], check=True, capture_output=True, text=True).stdout.strip()
     if int(version.lstrip("v").split(".")[0]) < OLDEST:
         raise Missing(f"Node {OLDEST} or newer is needed, and this is {version}")
 
+
+def install() -> pathlib.Path:
+    """The folder with node_modules, installed when the lock file has changed since."""
     def copy() -> None:
         for name in FILES:
             shutil.copy(HERE / name, FOLDER)
@@ -37,6 +39,7 @@ def install() -> pathlib.Path:
 
 def install_into(folder: pathlib.Path, copy: Callable[[], None]) -> pathlib.Path:
     """Has `copy` put the sources there, and installs node_modules when the lock file has changed since; one process at a time."""
+    require_node()
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)

@@ -57,10 +57,10 @@ def test_python(first):
 
 
 def test_typescript(first):
-    """The compiler checks the types and removes them, because Node 18 cannot run TypeScript."""
+    """Node ignores the types, so the compiler checks them first."""
     modules = tools.install() / "node_modules"
     (code,) = blocks("ts")
     (first.folder / "account.mts").write_text(code)
-    play(first, modules / ".bin/tsc", "--strict", "--skipLibCheck", "--target", "ES2022", "--module", "NodeNext", "--types", "node",
+    play(first, modules / ".bin/tsc", "--strict", "--noEmit", "--skipLibCheck", "--target", "ES2022", "--module", "NodeNext", "--types", "node",
          "--typeRoots", modules / "@types", "account.mts")
-    assert CHECKED.replace("True", "true") in play(first, "node", "account.mjs")
+    assert CHECKED.replace("True", "true") in play(first, "node", "account.mts")
