@@ -1,6 +1,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { build, defineConfig, type Plugin } from "vite";
 
+import { CSS_TARGET, KEEP_LICENCES } from "./vite.config.ts";
+
 /** dist/verifier.html: the public pages as one file, which `holdfast console --save` writes and a browser opens from disk. */
 
 const WORKER = "./worker?worker&url";
@@ -52,7 +54,7 @@ const allInside: Plugin = {
 export default defineConfig({
   plugins: [workerInside, allInside],
   build: {
-    target: "es2022", emptyOutDir: false, assetsInlineLimit: 0, modulePreload: false, cssCodeSplit: false, chunkSizeWarningLimit: 1000,
-    rollupOptions: { input: "verifier.html", output: { inlineDynamicImports: true } },
+    target: "es2022", cssTarget: CSS_TARGET, emptyOutDir: false, assetsInlineLimit: 0, modulePreload: false, cssCodeSplit: false, chunkSizeWarningLimit: 1000,
+    rolldownOptions: { input: "verifier.html", output: { ...KEEP_LICENCES, codeSplitting: false } },
   },
 });

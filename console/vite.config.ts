@@ -16,17 +16,24 @@ const mainAhead: Plugin = {
   },
 };
 
+/** The first browsers with `light-dark()`. For older ones, Vite would rewrite the style sheet's colours. */
+export const CSS_TARGET = ["chrome123", "firefox120", "safari17.5"];
+/** The minifier would drop the libraries' licence comments. */
+export const KEEP_LICENCES = { comments: { legal: true, annotation: false, jsdoc: false } };
+
 export default defineConfig({
   plugins: [mainAhead],
   // Relative, so that the same files serve a mirror of the log from any folder of any static server.
   base: "./",
   build: {
     target: "es2022",
+    cssTarget: CSS_TARGET,
     assetsDir: "console",
     assetsInlineLimit: 0, // the page's policy takes no data: URLs
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 600,
+    rolldownOptions: { output: KEEP_LICENCES },
   },
-  worker: { format: "es" },
+  worker: { format: "es", rolldownOptions: { output: KEEP_LICENCES } },
   server: { host: "127.0.0.1", port: 5173, strictPort: true, proxy: { "/log": evidence, "/console-api": signIn, "/v1": signIn, "/metrics": signIn } },
 });

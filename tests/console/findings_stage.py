@@ -16,7 +16,7 @@ def run_in_browser(script, server, **more):
 
 
 def check(stage):
-    if stage.kinds and CHROMIUM and packages.version() >= packages.OLDEST:
+    if stage.kinds and CHROMIUM:
         overseer = stage.server.client("treasury")
         run_in_browser("finding-kinds.test.mjs", stage.server, kinds=sorted(stage.kinds),
                        link=overseer.call("POST", "/v1/console/links").json()["url"], status=overseer.call("GET", "/v1/status").json())

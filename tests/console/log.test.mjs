@@ -1,6 +1,5 @@
 // How the console reads a log that is longer than any that a test would write: its tree, paths, proofs and signatures.
 import assert from "node:assert/strict";
-import { webcrypto } from "node:crypto";
 import { after, before, test } from "node:test";
 
 import { makeLog } from "./long-log.mjs";
@@ -101,7 +100,6 @@ test("a checkpoint needs the log's own signature, by the browser and by the libr
   const key = notes.parseKey("log.example/ev+eba61471+AQOhB7/zzhC+HXDdGOdLwJln5NYwm6UNXx3chmQSVTG4");
   const signed = "log.example/ev\n3\nLpVHl4uNpWDsqvB6sYnWeZ7MU80vVsLwGGbQH3C3ik8=\n\n" +
     "— log.example/ev 66YUcW2mE83IaFfSo4Q+P3Ff1sr3N+6gnhTPj7HNkq7V0LWIFrldM3Ri0PD18YkU72bQ55qCwD03gCk//HEuaMGecQQ=\n";
-  globalThis.crypto ??= webcrypto; // Node 18 has no such global.
   const { subtle } = crypto;
   for (const own of [subtle, undefined]) {
     Object.defineProperty(crypto, "subtle", { value: own, configurable: true });

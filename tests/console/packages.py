@@ -3,10 +3,7 @@ from __future__ import annotations
 
 import pathlib
 import shutil
-import subprocess
 import sys
-
-import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/node"))
@@ -17,18 +14,6 @@ FOLDER = ROOT / "build/console"
 #: The console imports the client's signed-note code by a relative path, so the copy needs this folder beside it.
 CLIENT = "sdk/typescript"
 LEFT_OUT = ("node_modules", "dist")
-OLDEST = (18, 20)
-
-
-def version() -> tuple[int, ...]:
-    """Of Node; nothing where there is none."""
-    node = shutil.which("node")
-    told = subprocess.run([node, "--version"], capture_output=True, text=True).stdout if node else ""
-    return tuple(int(part) for part in told.strip().lstrip("v").split(".") if part)
-
-
-#: Debian 12 has Node 18.20. Vite and Playwright are pinned to their last releases that run on it.
-needs_node = pytest.mark.skipif(() < version() < OLDEST, reason="the console's tools need Node 18.20 or newer")
 
 
 def copy() -> None:

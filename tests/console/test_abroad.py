@@ -19,7 +19,6 @@ TABLE = yaml.load((ROOT / "tests/cases/abroad.yaml").read_text(), yaml.SafeLoade
 #: The first of these that a sentence of the program's report contains names its reason.
 REASONS = {"UTC, the administrators": "former administrators", "the administrators": "administrators", "lacks 'isolated'": "pages",
            "has 'external-links'": "links", "administers workload": "staff", "had a ticket": "ticket", "without a ticket": "unticketed"}
-pytestmark = packages.needs_node
 
 
 def case_text(log):

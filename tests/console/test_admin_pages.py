@@ -10,7 +10,6 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import needs_browser  # noqa: E402
 from findings_stage import run_in_browser  # noqa: E402
 from holdfast import SIGNERS, Holdfast, run  # noqa: E402
@@ -114,7 +113,6 @@ def test_the_commands_state_the_gap_and_then_who_had_rights(server, tmp_path):
     assert [metrics[f"open_staff_findings staff.{kind}"] for kind in ("admitted", "unticketed", "unconfirmed", "unwatched")] == [1, 1, 0, 0]
 
 
-@packages.needs_node
 @needs_browser
 def test_in_a_browser(server):
     run_in_browser("admin-gap.test.mjs", server)

@@ -29,7 +29,6 @@ def make_mirrors(holdfast, folder):
             bundle.rename(folder / name / "private/other")
 
 
-@packages.needs_node
 @needs_browser
 def test_split_entries_in_a_browser(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)

@@ -56,7 +56,6 @@ def forge(mirror):
     raise AssertionError("nothing to forge")
 
 
-@packages.needs_node
 @needs_browser
 def test_the_console_in_a_browser(tmp_path, publish):
     (tmp_path / "used").mkdir()

@@ -20,7 +20,6 @@ def files_of(folder):
     return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@packages.needs_node
 def test_the_built_files_are_what_the_sources_make():
     home = packages.install()
     done = subprocess.run(["npm", "run", "build"], cwd=home, capture_output=True, text=True, timeout=600)
@@ -52,12 +51,11 @@ def test_a_first_visit_is_light():
     # is opened.
     parts = re.compile(r"/(worker|fr|border|agreement|evidence)-")
     first = [text for name, text in files.items() if name == "index.html" or name.encode() in files["index.html"] or parts.search(name)]
-    assert len(first) == 10
+    assert len(first) == 11
     compressed = subprocess.run(["gzip", "-9c"], input=b"".join(first), capture_output=True, check=True)
     assert len(compressed.stdout) <= FIRST_LOAD_BYTES_MAX
 
 
-@packages.needs_node
 @pytest.mark.parametrize("part", ["log", "border", "asked", "text"])
 def test_its_parts(part):
     done = subprocess.run(["node", "--test", "--test-reporter=spec", ROOT / f"tests/console/{part}.test.mjs"], cwd=packages.install(),

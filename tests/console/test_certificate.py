@@ -64,7 +64,6 @@ def test_trustee_and_overseer_are_told_when_the_console_s_own_certificate_ends(t
         holdfast.stop()
 
 
-@packages.needs_node
 @needs_browser
 @needs_tools
 def test_a_certificate_is_enough(tmp_path):

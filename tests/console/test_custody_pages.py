@@ -28,7 +28,6 @@ def recover_with_gap(old, copy):
     return new.start()
 
 
-@packages.needs_node
 @needs_browser
 def test_pages_follow_the_trustees(tmp_path):
     with Incumbent(tmp_path) as first:

@@ -95,7 +95,6 @@ def node(*arguments, **environment):
     return done.stdout
 
 
-@packages.needs_node
 def test_the_report_is_that_of_the_program(server):
     since, until = "2000-01-01T00:00:00Z", "2100-01-01T00:00:00Z"
     program = told_by_program(server, "--from", since, "--to", until)
@@ -106,7 +105,6 @@ def test_the_report_is_that_of_the_program(server):
     check(console, program)
 
 
-@packages.needs_node
 def test_the_matrix_is_that_of_the_analysis(tmp_path):
     """Each variant leaves one way to a category, so that no other way hides it."""
     flows = ["gives: {comments: {id: token}}", "gives: {comments: {reply-to: clear}}", "gives: {comments: {reply-to: token}}",
@@ -125,7 +123,6 @@ def test_the_matrix_is_that_of_the_analysis(tmp_path):
         assert json.loads(line) == matrix_of(run("agreement", "show", file, "--md").stdout), flow
 
 
-@packages.needs_node
 @needs_browser
 def test_in_a_browser(server):
     parties = [word for key in server.vkeys.values() for word in ("--party", key)]

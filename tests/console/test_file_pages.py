@@ -11,7 +11,6 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from holdfast import run  # noqa: E402
 from media import Media, start_media  # noqa: E402
@@ -92,7 +91,6 @@ def server(folder):
         holdfast.stop()
 
 
-@packages.needs_node
 def test_the_report_is_that_of_the_program(server):
     since, until = "2000-01-01T00:00:00Z", "2100-01-01T00:00:00Z"
     program = told_by_program(server, "--from", since, "--to", until)
@@ -111,7 +109,6 @@ def test_the_printable_export_describes_files_and_links(server, folder):
     assert MARKUP in text and MARKUP not in page and '"sha256"' not in text
 
 
-@packages.needs_node
 @needs_browser
 def test_in_a_browser(server, folder):
     given = {"chromium": CHROMIUM, "url": server.url, "console": server.ready["console_url"], "dir": str(server.dir),

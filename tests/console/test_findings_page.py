@@ -4,7 +4,6 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import needs_browser  # noqa: E402
 from findings_stage import run_in_browser  # noqa: E402
 from holdfast import BINARY, Holdfast  # noqa: E402
@@ -17,7 +16,6 @@ FLOWS = """flows:
 ORDERS = "\n  emergency: {signed-by: trustee, for-at-most: 4h}\n  suspend: {signed-by: overseer}\n"
 
 
-@packages.needs_node
 @needs_browser
 def test_findings_in_a_browser(tmp_path):
     server = Holdfast(tmp_path).start(adopt=False)

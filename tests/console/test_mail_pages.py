@@ -6,13 +6,11 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from mailed_codes import serving, set_address  # noqa: E402
 from test_data_model import node  # noqa: E402
 
 
-@packages.needs_node
 @needs_browser
 def test_a_person_signs_in_on_a_phone_in_both_languages(tmp_path):
     with serving(tmp_path) as server, concurrent.futures.ThreadPoolExecutor() as pool:

@@ -40,7 +40,6 @@ def matrix_of(markdown):
     return {"columns": columns, "rows": [[row[0], *map(read, row[1:])] for row in cells[2:]]}
 
 
-@packages.needs_node
 def test_the_matrix_is_that_of_the_analysis(tmp_path):
     files, expected = [], []
     for case in sorted(CASES.glob("*.case")):

@@ -5,14 +5,12 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from holdfast import Holdfast  # noqa: E402
 from mirroring import with_mirror  # noqa: E402
 from test_data_model import node  # noqa: E402
 
 
-@packages.needs_node
 @needs_browser
 def test_the_pages_say_what_a_mirror_leaves_out(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)

@@ -7,7 +7,6 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
-import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from holdfast import Holdfast, bring_in, disclose, run  # noqa: E402
 from test_data_model import MARKUP, node  # noqa: E402
@@ -74,7 +73,6 @@ def test_signers_see_each_display_name_beside_the_declared_name(server):
     assert "geo is shown to people as" in page and "<img" not in page
 
 
-@packages.needs_node
 @needs_browser
 def test_in_a_browser(server):
     given = {"chromium": CHROMIUM, "url": server.url, "console": server.ready["console_url"], "dir": str(server.dir),

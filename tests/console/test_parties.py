@@ -25,7 +25,6 @@ def with_work_for_the_trustee(text):
     return text.replace("flows:\n", FLOWS, 1).rstrip() + "\n  emergency: {signed-by: overseer, for-at-most: 4h}\n"
 
 
-@packages.needs_node
 @needs_browser
 def test_parties_in_a_browser(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)

@@ -155,7 +155,6 @@ def milliseconds(moment):
     return int(datetime.datetime.fromisoformat(moment.replace("Z", "+00:00")).timestamp() * 1000 + 0.5)
 
 
-@packages.needs_node
 def test_it_says_what_the_program_says(used):
     whole = told_by_program(used)
     second = next(row["at"] for row in whole["changes"] if row.get("version") == 2 and row["kind"] == "agreement.adopted")
@@ -177,7 +176,6 @@ def test_it_says_what_the_program_says(used):
         check(console, told_by_program(used, "--from", since, "--to", until))
 
 
-@packages.needs_node
 @needs_browser
 def test_pages_show_ends_and_replaced_keys(used):
     given = {"chromium": CHROMIUM, "url": used.url, "console": used.ready["console_url"], "dir": str(used.dir), "dist": str(ROOT / "console/dist"),

@@ -59,7 +59,6 @@ def given(tmp_path_factory):
         holdfast.stop()
 
 
-@packages.needs_node
 @needs_browser
 @pytest.mark.parametrize("part", ["sign-in", "live", "orders", "my-data", "health", "report-page", "modules", "proposals"])
 def test_in_a_browser(given, part):

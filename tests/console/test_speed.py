@@ -13,7 +13,6 @@ import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 
 
-@packages.needs_node
 @needs_browser
 @pytest.mark.parametrize("short, long", [(2_000, 30_000), pytest.param(100_000, 1_000_000, marks=pytest.mark.full)])
 def test_it_is_quick(short, long):

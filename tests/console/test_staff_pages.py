@@ -13,7 +13,6 @@ from scenario import Scenario  # noqa: E402
 from test_staff import order, with_staff  # noqa: E402
 
 
-@packages.needs_node
 @needs_browser
 def test_staff_in_a_browser(tmp_path):
     one = Scenario(tmp_path)

@@ -46,7 +46,6 @@ def given(tmp_path, part):
             witness.stop()
 
 
-@packages.needs_node
 @needs_browser
 @pytest.mark.parametrize("part", ["together", "tickets", "witnesses"])
 def test_in_several_browsers(given, part):

@@ -12,7 +12,6 @@ from holdfast import BINARY  # noqa: E402
 WRITER = BINARY.parents[1] / "tests/write_evidence_cases"
 
 
-@packages.needs_node
 def test_the_verdicts_are_those_of_verify(tmp_path):
     assert WRITER.exists(), "build the target write_evidence_cases first"
     subprocess.run([WRITER, ROOT / "tests/cases/evidence", tmp_path], check=True, timeout=600)

@@ -57,7 +57,6 @@ def test_it_is_written_where_one_says(tmp_path):
     assert run("console", "--save", file, "--subject", "u-1", check=False).returncode != 0
 
 
-@packages.needs_node
 @needs_browser
 def test_it_checks_a_log_from_disk(tmp_path, publish):
     holdfast = Holdfast(tmp_path / "hf").start()

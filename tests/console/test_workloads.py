@@ -102,7 +102,6 @@ def browse(holdfast, script):
     assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-2000:]
 
 
-@packages.needs_node
 @needs_browser
 def test_workloads_in_a_browser(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)
@@ -117,7 +116,6 @@ def test_workloads_in_a_browser(tmp_path):
         holdfast.stop()
 
 
-@packages.needs_node
 @needs_browser
 def test_a_cluster_in_a_browser(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)

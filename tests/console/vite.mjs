@@ -1,5 +1,4 @@
 // Vite from the console's folder, which is the working directory of the tests.
-import { pathToFileURL } from "node:url";
+import { createRequire } from "node:module";
 
-// On Node 18, require.resolve("vite") finds the CommonJS entry, which has no named exports.
-export const { createServer } = await import(pathToFileURL("node_modules/vite/dist/node/index.js").href);
+export const { createServer } = createRequire(`${process.cwd()}/`)("vite");

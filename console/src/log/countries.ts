@@ -34,7 +34,7 @@ export interface CountryTotal {
 
 /** The size of the union. It does not copy the largest set, which can hold millions of people. */
 function countDistinct(sets: ReadonlySet<string>[]): number {
-  const [largest = new Set<string>(), ...rest] = [...sets].sort((a, b) => b.size - a.size);
+  const [largest = new Set<string>(), ...rest] = sets.toSorted((a, b) => b.size - a.size);
   const others = new Set<string>();
   for (const set of rest) for (const person of set) if (!largest.has(person)) others.add(person);
   return largest.size + others.size;

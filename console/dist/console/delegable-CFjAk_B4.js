@@ -1,1 +1,0 @@
-import{u as p,a as l,p as s,$ as f}from"./main-BsRFOYZz.js";function h({plan:a}){const{t,list:i}=p(),r=a.parties.filter(({delegable:e})=>e.length>0);return r.length===0?null:l(f,{children:[l("h2",{children:t.staff.delegable}),r.map(({name:e,delegable:o})=>l("p",{children:s(e)+t.colon+i(o.map(n=>t.staff.powers[n]??s(n)))},e))]})}export{h as D};

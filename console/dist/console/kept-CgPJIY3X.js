@@ -1,1 +1,0 @@
-import{a as r,f as a,b as t,u as n}from"./bytes-Vptakirz.js";import{aB as i,l as f}from"./main-BsRFOYZz.js";import{s}from"./index-D2b338Hl.js";const o=new i(s.get("order")??""),u=()=>o.use();function l(e){s.set("order",e||void 0),o.set(e)}const g=e=>new URL(f("border",{order:t(n.encode(e))}),document.baseURI).href,p=e=>r(a(e)??new Uint8Array)??"";export{l as k,g as l,p as n,u};

@@ -1,0 +1,1 @@
+var e=e=>/^flow:([^:]+)/.exec(e)?.[1];export{e as t};

@@ -1,1 +1,0 @@
-const l=e=>/^flow:([^:]+)/.exec(e)?.[1];export{l};

@@ -1,1 +1,0 @@
-import{u as a,a as i,p as s}from"./main-BsRFOYZz.js";function n({plan:r}){const{t:o}=a();return r.mirror.party?i("p",{class:"panel off",children:o.workloads.mirror(s(r.mirror.party))}):null}export{n as M};

@@ -1,1 +1,0 @@
-import{u as s,a as e}from"./main-BsRFOYZz.js";function d({label:o,isNeeded:r,value:n,change:l}){const{t}=s();return e("label",{class:"field whole",children:[o,e("input",{type:"text",maxLength:300,autocomplete:"off",required:r,value:n,onInput:a=>l(a.currentTarget.value)}),e("small",{children:[r&&`${t.orders.needed} `,t.orders.whyText]})]})}export{d as R};

@@ -1,1 +1,0 @@
-function n(t,o=""){const e=document.createElement("a");e.href=t,e.download=o,e.click()}function a(t,o,e){const c=URL.createObjectURL(new Blob([e],{type:o}));n(c,t),setTimeout(()=>URL.revokeObjectURL(c),6e4)}export{n as a,a as s};

@@ -1,0 +1,1 @@
+function e(e,t=``){let n=document.createElement(`a`);n.href=e,n.download=t,n.click()}function t(t,n,r){let i=URL.createObjectURL(new Blob([r],{type:n}));e(i,t),setTimeout(()=>URL.revokeObjectURL(i),6e4)}export{e as n,t};

@@ -1,1 +1,0 @@
-const s={get(t){try{return sessionStorage.getItem(`holdfast.${t}`)??""}catch{return""}},set(t,e){try{e?sessionStorage.setItem(`holdfast.${t}`,e):sessionStorage.removeItem(`holdfast.${t}`)}catch{}}};export{s as t};

@@ -1,1 +1,0 @@
-import{_ as e,y as r,a as n}from"./main-BsRFOYZz.js";function l({children:t}){const o=e(null);return r(()=>o.current?.focus(),[]),n("p",{class:"good",role:"status",ref:o,tabIndex:-1,children:t})}export{l as T};

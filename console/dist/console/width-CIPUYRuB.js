@@ -1,1 +1,0 @@
-import{_ as s,s as c,m as i}from"./main-BsRFOYZz.js";function d(){const e=s(null),[r,n]=c(0);return i(()=>{const t=new ResizeObserver(([o])=>n(Math.floor(o?.contentRect.width??0)));return e.current&&t.observe(e.current),()=>t.disconnect()},[]),[e,r]}export{d as u};
