@@ -1,9 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(holdfast VERSION 0.8.0 LANGUAGES C CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
+include(Toolchain)
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and the scan would prevent unity builds.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(HOLDFAST_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
@@ -29,20 +33,15 @@ if(HOLDFAST_QUICK)
   endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ 12 sees overlapping copies in std::string::insert and operator+ that are not there (GCC PR 105651).
-  add_compile_options(-Wno-restrict)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-    # g++ 14 warns about std::string's branch for short strings when it moves one that it knows is long. g++ 12 checks the same files.
-    add_compile_options(-Wno-array-bounds -Wno-stringop-overread)
-  endif()
+  # It warns about std::string's branch for short strings when it moves one that it knows is long.
+  add_compile_options(-Wno-array-bounds -Wno-stringop-overread)
   if(HOLDFAST_UNITY)
     # It takes what a .cc file keeps to itself for something from a header, since another file includes it here.
     add_compile_options(-Wno-subobject-linkage)
   endif()
 else()
-  # libstdc++ 12's stable_sort calls a deprecated function, and designated initializers may omit members.
-  # `make test-warnings` has g++ check the same files.
-  add_compile_options(-Wno-deprecated-declarations -Wno-missing-designated-field-initializers -Wno-unknown-warning-option)
+  # Designated initializers may omit members. `make test-warnings` has g++ check the same files.
+  add_compile_options(-Wno-missing-designated-field-initializers -Wno-unknown-warning-option)
   if(HOLDFAST_UNITY)
     # Names of two files meet here that never do otherwise. g++ looks at the same files, and has no such doubt.
     add_compile_options(-Wno-shadow)
@@ -55,7 +54,7 @@ if(HOLDFAST_SANITIZE)
     add_compile_options(-fno-sanitize=null,object-size,vptr,alignment,return,pointer-overflow)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    # The sanitizers' own branches make g++ 12 doubt values that Boost.Beast's parser sets before it reads them.
+    # The sanitizers' own branches make g++ doubt values that Boost.Beast's parser sets before it reads them.
     add_compile_options(-Wno-maybe-uninitialized)
     if(HOLDFAST_SANITIZE STREQUAL thread)
       # Asio has fences, which this sanitizer does not see; what they guard goes through a mutex as well.
@@ -80,7 +79,6 @@ endif()
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/holdfast)
 file(CREATE_LINK ${CMAKE_SOURCE_DIR}/rules ${CMAKE_BINARY_DIR}/share/holdfast/rules SYMBOLIC)
 
-list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Dependencies)
 include(Rooms)
 

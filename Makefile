@@ -1,4 +1,5 @@
-# The commands of the project. `make demo` shows what it does, `make test` proves it; both start from a bare Debian, 12 or 13.
+# The commands of the project. `make demo` shows what it does, `make test` proves it; both start from Debian 12 or 13 with GCC 16,
+# CMake 4.4 and Node.js 26.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 JOBS ?= $(shell nproc)
@@ -9,13 +10,11 @@ SLOW_SYNC_MS ?=
 # The releases name some libraries otherwise; on another system the list is empty, and `deps` says so.
 DEBIAN := $(shell . /etc/os-release && echo "$$ID-$$VERSION_ID")
 PACKAGES := $(shell cat packaging/debian-packages.txt packaging/$(DEBIAN)-packages.txt 2>/dev/null | grep -v '^\#')
-# Node and npm may be there from elsewhere: NodeSource's package has both in it, and conflicts with Debian's npm.
-NODE_PACKAGES := $(if $(shell command -v npm),nodejs npm)
 # Docker's own containerd.io has a runc, and Debian's package would remove it.
 WORKLOAD_PACKAGES := $(filter-out $(if $(shell command -v runc),runc),$(shell grep -v '^\#' packaging/workload-packages.txt))
-TEST_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/test-packages.txt)) $(WORKLOAD_PACKAGES)
+TEST_PACKAGES := $(shell grep -v '^\#' packaging/test-packages.txt) $(WORKLOAD_PACKAGES)
 MORE_TEST_PACKAGES := $(shell grep -v '^\#' packaging/more-test-packages.txt)
-LINT_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/lint-packages.txt))
+LINT_PACKAGES := $(shell grep -v '^\#' packaging/lint-packages.txt)
 BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD_PACKAGES)
 # Debian's own interpreter, for which the packages above are; another python3 may stand before it in PATH.
 export PYTHON := /usr/bin/python3
@@ -79,6 +78,13 @@ if (( $${#missing[@]} )); then \
 fi
 endef
 
+# $(call REQUIRE,NAME,VERSION,COMMAND): Debian's own releases of these tools are too old, so they are not installed from it.
+define REQUIRE
+found=$$($(3) 2>/dev/null | grep -Eom1 '[0-9]+(\.[0-9]+)+' || true); \
+printf '%s\n' $(2) "$$found" | sort -CV || { \
+  echo "Holdfast needs $(1) $(2) or newer, but PATH has $${found:-none}. See 'Build tools' in CONTRIBUTING.md." >&2; exit 1; }
+endef
+
 # Debian 12's libphonenumber-dev wants its Boost 1.74, which does not go beside the 1.81 that Holdfast needs. The library
 # itself does, and so its headers alone are taken out of that package.
 define PHONE_HEADERS
@@ -96,10 +102,13 @@ endef
 deps:
 	@[[ -f packaging/$(DEBIAN)-packages.txt ]] || echo 'This is $(DEBIAN). Holdfast is built on Debian 12 and 13: besides the packages below' \
 	  'install what is in packaging/debian-13-packages.txt, by the names that this system has for it.' >&2
+	@$(call REQUIRE,GCC,16,g++ -dumpfullversion)
+	@$(call REQUIRE,CMake,4.4,cmake --version)
 	@$(call INSTALL,$(PACKAGES))
 	@$(PHONE_HEADERS)
 
 deps-test: deps
+	@$(call REQUIRE,Node.js,26,node --version)
 	@$(call INSTALL,$(TEST_PACKAGES))
 
 deps-more: deps-test
@@ -144,7 +153,7 @@ SLOW_SYNC := $(if $(SLOW_SYNC_MS),build/slow_sync.so)
 
 build/slow_sync.so: tests/fault/slow_sync.cc
 	mkdir -p build
-	g++ -std=c++20 -O1 -shared -fPIC -o $@ $<
+	g++ -std=c++23 -O1 -shared -fPIC -o $@ $<
 
 # With one test for each core, the cores are idle for about 30 % of the time.
 TEST_JOBS := $(shell echo $$(( (3 * $(JOBS) + 1) / 2 )))
@@ -295,7 +304,8 @@ demo: quick
 
 demo-app: ALSO = shortvideo_views shortvideo_modules
 demo-app: quick
-	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg zip $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
+	@$(call REQUIRE,Node.js,26,node --version)
+	@$(call INSTALL,ffmpeg zip $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
 	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/quick
 
 # The images are built first, so that the files below build/ do not belong to root.
@@ -363,6 +373,7 @@ format:
 
 # The preset `dev` compiles each file by itself, so it knows the flags of each. Huge pages speed clang-tidy up.
 lint: deps
+	@$(call REQUIRE,Node.js,26,node --version)
 	@$(call INSTALL,$(LINT_PACKAGES))
 	cmake --preset dev
 	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(PYTHON) tests/lint.py build/dev $(if $(ALL),--all) $(if $(TIDY_SECONDS),--seconds $(TIDY_SECONDS))
@@ -370,7 +381,8 @@ lint: deps
 tidy: deps
 	@$(call INSTALL,$(LINT_PACKAGES))
 	cmake --preset dev
-	git ls-files 'src/*.cc' | grep -Ev '_fuzz\.cc$$' | xargs -P $(JOBS) -n 4 clang-tidy-22 -p build/dev --quiet
+	git ls-files 'src/*.cc' | grep -Ev '_fuzz\.cc$$' | xargs -P $(JOBS) -n 4 clang-tidy-22 -p build/dev --quiet \
+	  --extra-arg=--gcc-install-dir=$$(dirname "$$(g++ -print-libgcc-file-name)")
 
 clean:
 	rm -rf build

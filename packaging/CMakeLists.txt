@@ -39,6 +39,15 @@ set(documents ${CMAKE_INSTALL_DATADIR}/doc/holdfast)
 install(TARGETS holdfast)
 install(TARGETS holdfast-sealed-worker DESTINATION libexec/holdfast)
 add_dependencies(packaged_files holdfast-sealed-worker)
+# Debian's own versions of these are older than the compiler.
+foreach(name libstdc++.so.6 libgcc_s.so.1)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name}
+    OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  file(REAL_PATH ${library} library)
+  add_custom_command(OUTPUT ${name} COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${name} ${library} DEPENDS ${library} VERBATIM)
+  target_sources(packaged_files PRIVATE ${name})
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${name} DESTINATION lib/holdfast)
+endforeach()
 install(DIRECTORY ${generated}/man1/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ${generated}/holdfast.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME holdfast)
 install(FILES ${generated}/holdfast.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _holdfast)
@@ -68,6 +77,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CMAKE_CURRENT_BINARY_DIR})
 # procps has /bin/kill, with which the unit reloads. Mail relays, witnesses and OpenID providers are checked against ca-certificates.
 # `import --timezone` reads tzdata.
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS "adduser, ca-certificates, procps, tzdata")

@@ -15,7 +15,7 @@ trap 'rm -r "$work"' EXIT
 libraries=$(cat "$source/packaging/debian-packages.txt" "$source/packaging/$release-packages.txt" 2>/dev/null | grep -E '^lib|^[a-z].*-dev$' || true)
 cat > "$work/control" <<END
 Source: holdfast
-Build-Depends: g++, lld, binutils, cmake, ninja-build, ccache, pkg-config, ${libraries//$'\n'/, }
+Build-Depends: libc6-dev, lld, binutils, ninja-build, ccache, pkg-config, ${libraries//$'\n'/, }
 
 Package: holdfast
 Architecture: any
@@ -28,6 +28,8 @@ program=$(dpkg-deb --fsys-tarfile "$build/holdfast_$suffix.deb" | tar -xO ./usr/
 in_log=$(basenc --base16 -d <<< "${program^^}" | basenc --base64url | tr -d =)
 {
   dpkg-genbuildinfo --build=any -c"$work/control" -l"$changelog" -f"$work/files" -u"$build" -O
+  echo "Holdfast-Compiler: $(g++ --version | sed -n 1p)"
+  echo "Holdfast-CMake: $(cmake --version | sed -n 1p)"
   echo "Holdfast-Program-Sha256: $program"
   echo "Holdfast-Program-Base64url: $in_log"
   # A source archive has no commit, and may lie inside an unrelated repository.

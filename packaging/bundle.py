@@ -9,10 +9,11 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 PROGRAMS = ("bin/holdfast", "libexec/holdfast/holdfast-sealed-worker")
+GCC_LIBRARIES = "lib/holdfast"
 LIBRARIES = "lib/holdfast/bundled"
 MARIADB_PLUGINS = "libmariadb3/plugin"
 # The machine's own PKCS#11 and NSS modules are linked against its versions of these. Debian 13's OpenSC, for one, needs OpenSSL 3.4.
-HOST_PACKAGES = ("libc6", "libstdc++6", "libgcc-s1", "libssl3", "libssl3t64")
+HOST_PACKAGES = ("libc6", "libssl3", "libssl3t64")
 
 
 def output_of(*words: str | pathlib.Path) -> str:
@@ -28,18 +29,19 @@ def package_of(library: pathlib.Path) -> str:
     return found.split(":")[0]
 
 
-def needed_libraries(programs: list[pathlib.Path]) -> dict[pathlib.Path, str]:
-    """Each library's path under the name by which it is loaded, with its package."""
+def needed_libraries(programs: list[pathlib.Path], root: pathlib.Path) -> dict[pathlib.Path, str]:
+    """The path of each library outside `root` under the name by which it is loaded, with its package."""
     listed = output_of("ldd", *programs)
     if missing := re.findall(r"(\S+) => not found", listed):
         raise SystemExit(f"this machine lacks {', '.join(missing)}; build the bundle where the package was built")
-    libraries = {pathlib.Path(path): package_of(pathlib.Path(path)) for path in set(re.findall(r"=> (/\S+)", listed))}
+    paths = {pathlib.Path(path) for path in re.findall(r"=> (/\S+)", listed)}
+    libraries = {path: package_of(path) for path in paths if not path.is_relative_to(root)}
     return {path: package for path, package in libraries.items() if package not in HOST_PACKAGES}
 
 
 def add_libraries(root: pathlib.Path) -> None:
     programs = [root / each for each in PROGRAMS]
-    libraries = needed_libraries(programs)
+    libraries = needed_libraries(programs, root)
     (root / LIBRARIES).mkdir(parents=True)
     for path in libraries:
         shutil.copyfile(path, root / LIBRARIES / path.name)
@@ -47,7 +49,8 @@ def add_libraries(root: pathlib.Path) -> None:
             shutil.copytree(path.parent / MARIADB_PLUGINS, root / LIBRARIES / MARIADB_PLUGINS)
     for program in programs:
         # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies, so they stay unmodified (ld.so(8)).
-        output_of("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/" + os.path.relpath(root / LIBRARIES, program.parent), program)
+        folders = ("$ORIGIN/" + os.path.relpath(root / each, program.parent) for each in (LIBRARIES, GCC_LIBRARIES))
+        output_of("patchelf", "--force-rpath", "--set-rpath", ":".join(folders), program)
     documents, packages = root / "share/doc/holdfast", sorted(set(libraries.values()))
     shutil.copytree("/usr/share/common-licenses", documents / "licences/common-licenses")
     for package in packages:

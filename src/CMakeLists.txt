@@ -135,7 +135,7 @@ holdfast_room(workload_image DIR workload/image
 if(NOT HOLDFAST_FUZZ)
   # holdfast_program(sealed_worker DIR sealed/worker USES sealed_ring sealed_formats)
   add_subdirectory(sealed/worker)
-  # g++ 12 does not see that Asio's coroutine frames come from Asio's own allocator.
+  # g++ does not see that Asio's coroutine frames come from Asio's own allocator.
   add_compile_options(-Wno-mismatched-new-delete)
   if(RADOS_LIBRARY AND RADOS_INCLUDE)
     holdfast_room(storage_rados PLAIN DIR storage/rados
@@ -263,6 +263,10 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     target_link_options(holdfast PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive")
   endforeach()
   set_target_properties(holdfast PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  # An installation has GCC's runtime libraries there. A path that CMake rewrote at installation would be padded with
+  # colons until then, and the loader would search the working directory.
+  set_target_properties(holdfast PROPERTIES INSTALL_RPATH $ORIGIN/../lib/holdfast BUILD_WITH_INSTALL_RPATH ON)
+  set_target_properties(holdfast-sealed-worker PROPERTIES INSTALL_RPATH $ORIGIN/../../lib/holdfast BUILD_WITH_INSTALL_RPATH ON)
   # Each start hashes the program's file, and debug information is four fifths of it. Function names stay in the
   # program.
   if(HOLDFAST_HARDEN)

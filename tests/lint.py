@@ -13,6 +13,7 @@ BUILD/tidy-passed.txt records the files that passed, by content, so the next run
 """
 import argparse
 import collections
+import functools
 import hashlib
 import math
 import os
@@ -69,14 +70,19 @@ def run(command: list[str]) -> bool:
     return done.returncode == 0
 
 
+@functools.cache
+def gcc_folder() -> pathlib.Path:
+    """clang would read the headers of the distribution's GCC, which is older."""
+    return pathlib.Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True).strip()).resolve().parent
+
+
 def tidy_command(name: str, build: str, is_basic: bool, *options: str) -> list[str]:
     # Fuzzers and preloaded libraries are in no build of g++'s that names them. A header gets the flags of a source file near it.
     is_built = name.startswith("src/") and not name.endswith("_fuzz.cc")
-    flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++20", "-Isrc", "-I.", "-isystem/usr/include/p11-kit-1"]
+    flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++23", "-Isrc", "-I.", "-isystem/usr/include/p11-kit-1"]
     checks = [f"--checks={BASIC_CHECKS}"] if is_basic else []
-    # libstdc++ 12's stable_sort calls a deprecated function, which clang reports in the caller. g++ checks our own calls.
-    warnings = ["--extra-arg=-Wno-unknown-warning-option", "--extra-arg=-Wno-deprecated-declarations"]
-    return ["clang-tidy-22", "--quiet", *warnings, *checks, *options, name, *flags]
+    extra = ["--extra-arg=-Wno-unknown-warning-option", f"--extra-arg=--gcc-install-dir={gcc_folder()}"]
+    return ["clang-tidy-22", "--quiet", *extra, *checks, *options, name, *flags]
 
 
 def may_have_unused_alias(text: str) -> bool:

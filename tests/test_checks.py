@@ -65,7 +65,7 @@ def test_a_level_whose_log_is_lost_repeats_every_suite(tmp_path):
 
 def test_a_sanitizer_report_fails_a_test_that_ignores_the_crash(tmp_path):
     (tmp_path / "bug.c").write_text("#include <stdlib.h>\nint main(int count, char** _) { return ((char*)calloc(2, 1))[count]; }\n")
-    subprocess.run(["clang-19", "-fsanitize=address", "-o", "bug", "bug.c"], cwd=tmp_path, check=True)
+    subprocess.run(["clang-22", "-fsanitize=address", "-o", "bug", "bug.c"], cwd=tmp_path, check=True)
 
     def check(command):
         return subprocess.run([SKIPS.with_name("sanitized.sh"), "sh", "-c", command], cwd=tmp_path, capture_output=True, text=True)

@@ -41,7 +41,9 @@ def build_images() -> dict[str, str]:
 def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirror") -> str:
     """Returns the image ID. The libraries are those that the program loads on this machine, so nothing is downloaded."""
     linked = subprocess.run(["ldd", binary], check=True, stdout=subprocess.PIPE, text=True).stdout
-    libraries = {pathlib.Path(path): merged_path(path.lstrip("/")) for path in re.findall(r"(/\S+) \(0x", linked)}
+    # GCC's own libraries may lie where the image's loader would not look.
+    libraries = {pathlib.Path(path): merged_path(path[1:]) if path.startswith(("/lib", "/usr/lib")) else f"usr/lib/{pathlib.Path(path).name}"
+                 for path in re.findall(r"(/\S+) \(0x", linked)}
     layers = [store_layer(lambda layer: add_system(layer, [])), file_layer(libraries),
               file_layer({binary: "/usr/bin/holdfast", HERE / "mirror": "/srv/mirror"})]
     # Otherwise each build of the program would leave a layer behind.
@@ -50,7 +52,7 @@ def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirro
             cached.unlink()
             blob.unlink()
     command = ["holdfast", "mirror", "run", "/srv/mirror/mirror.yaml", "--state", "/var/lib/holdfast-mirror"]
-    return str(write_layout(out, layers, {"Cmd": command, "Env": ["PATH=/usr/bin"]}))
+    return str(write_layout(out, layers, {"Cmd": command, "Env": ["PATH=/usr/bin", "LD_LIBRARY_PATH=/usr/lib"]}))
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ namespace {
 
 using namespace agreement;
 
-tl::unexpected<Error> unknown(std::string_view slug, std::string_view word, std::string_view statement,
+std::unexpected<Error> unknown(std::string_view slug, std::string_view word, std::string_view statement,
                               const std::vector<std::string_view>& known) {
   constexpr std::size_t kCompareBytesMax = 80;
   const std::string near = word.size() <= kCompareBytesMax ? did_you_mean(word, known) : "";

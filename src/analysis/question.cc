@@ -34,12 +34,12 @@ class QuestionWords {
   std::size_t next_ = 0;
 };
 
-tl::unexpected<Error> malformed(std::string what) {
+std::unexpected<Error> malformed(std::string what) {
   return fail(Code::invalid, "analysis.question.malformed", "",
               fmt::format("{}; the supported questions are:\n{}", what, kQuestionGrammar));
 }
 
-tl::unexpected<Error> expected(const QuestionWords& words, std::string_view what,
+std::unexpected<Error> expected(const QuestionWords& words, std::string_view what,
                                std::span<const std::string_view> known = {}) {
   if (words.done()) return malformed(fmt::format("the question ends where {} is expected", what));
   return malformed(fmt::format("word {}: expected {}, found {}{}", words.number(), what,

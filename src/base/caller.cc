@@ -12,7 +12,7 @@ constexpr std::size_t kUriBytesMax = 2048;  // SPIFFE ID §2.3
 constexpr std::string_view kScheme = "spiffe://";
 constexpr std::string_view kEncoded = "base64url/";
 
-tl::unexpected<Error> unknown(std::string what) {
+std::unexpected<Error> unknown(std::string what) {
   return fail(Code::unauthenticated, "caller.unknown", "", std::move(what));
 }
 

@@ -18,7 +18,7 @@
 namespace holdfast {
 namespace {
 
-tl::unexpected<Error> io_error(const std::string& path, const char* doing) {
+std::unexpected<Error> io_error(const std::string& path, const char* doing) {
   const int code = errno;
   std::string what = std::string("cannot ") + doing + ": " + std::strerror(code);
   if (code == ENOENT) return fail(Code::not_found, "file.missing", path, what);

@@ -244,7 +244,7 @@ Result<SigningKey> SigningKey::load(const std::string& path, std::string_view pa
   }
   if (auto narrow = require_private(path); !narrow) {
     wipe(text);
-    return tl::unexpected<Error>(std::move(narrow).error());
+    return std::unexpected<Error>(std::move(narrow).error());
   }
   auto parts = split_key(trimmed(text).substr(sealed ? kSealedPrefix.size() : kPlainPrefix.size()));
   wipe(text);

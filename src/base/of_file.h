@@ -13,7 +13,7 @@ Result<T> of_file(Result<T> read, const std::string& path) {
   if (read) return read;
   Error error = std::move(read).error();
   error.where = error.where.empty() ? path : path + ": " + error.where;
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 }  // namespace holdfast

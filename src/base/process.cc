@@ -90,7 +90,7 @@ std::string end_of_output(int file) {
   return to_plain(out);
 }
 
-tl::unexpected<Error> system_failure(const std::string& action) {
+std::unexpected<Error> system_failure(const std::string& action) {
   const std::string reason = std::strerror(errno);
   return fail(Code::unavailable, "workload.system", "", "cannot " + action + ": " + reason);
 }

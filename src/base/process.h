@@ -16,7 +16,7 @@
 namespace holdfast::workload {
 
 /// unavailable "workload.system", with the reason in errno.
-tl::unexpected<Error> system_failure(const std::string& action);
+std::unexpected<Error> system_failure(const std::string& action);
 
 /// The path of a program in the system's folders. Errors: unavailable "workload.tool.missing", which names `package`.
 Result<std::string> find_program(std::string_view name, std::string_view package);

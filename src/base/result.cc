@@ -14,8 +14,8 @@ Error& Error::operator=(const Error&) = default;
 Error& Error::operator=(Error&&) noexcept = default;
 Error::~Error() = default;
 
-tl::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what, int retry_after_s) {
-  return tl::unexpected<Error>(Error(code, slug, std::move(where), std::move(what), retry_after_s));
+std::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what, int retry_after_s) {
+  return std::unexpected<Error>(Error(code, slug, std::move(where), std::move(what), retry_after_s));
 }
 
 std::string Error::text() const {
@@ -26,7 +26,7 @@ std::string Error::text() const {
   return out;
 }
 
-void throw_bad_access(const Error& error) { throw tl::bad_expected_access<Error>(error); }
+void throw_bad_access(const Error& error) { throw std::bad_expected_access<Error>(error); }
 
 void assertion_failed(const char* condition, const char* file, int line) {
   std::fprintf(stderr, "holdfast: internal error: the assertion %s failed at %s:%d; please report this bug\n", condition, file, line);

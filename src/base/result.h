@@ -1,10 +1,10 @@
 #pragma once
 
+#include <expected>
 #include <new>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <type_traits>
 #include <utility>
 
@@ -52,7 +52,7 @@ struct PassedError {
 };
 
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line);
-/// Throws tl::bad_expected_access.
+/// Throws std::bad_expected_access.
 [[noreturn]] void throw_bad_access(const Error& error);
 
 template <class T>
@@ -65,8 +65,8 @@ inline constexpr bool kIsResult<Result<T>> = true;
 
 /// A value or an Error. Never ignored silently.
 ///
-/// It has the part of std::expected's interface that Holdfast uses. tl::expected is built from seven classes, which the
-/// compiler would instantiate for each of the program's several hundred value types.
+/// It has the part of std::expected's interface that Holdfast uses. The compiler would evaluate the constraints of the
+/// whole interface for each of the program's several hundred value types.
 template <class T>
 class [[nodiscard]] Result {
  public:
@@ -78,13 +78,13 @@ class [[nodiscard]] Result {
 #pragma GCC diagnostic ignored "-Wsign-conversion"
   template <class U = T>
   requires(!kIsResult<std::remove_cvref_t<U>> && !std::is_same_v<std::remove_cvref_t<U>, PassedError> &&
-           !std::is_same_v<std::remove_cvref_t<U>, tl::unexpected<Error>> &&
+           !std::is_same_v<std::remove_cvref_t<U>, std::unexpected<Error>> &&
            std::is_constructible_v<T, U>) explicit(!std::is_convertible_v<U, T>) Result(U&& value)
       : value_(std::forward<U>(value)), has_value_(true) {}
 #pragma GCC diagnostic pop
 
-  Result(tl::unexpected<Error>&& failure) noexcept : error_(std::move(failure.value())) {}
-  Result(const tl::unexpected<Error>& failure) : error_(failure.value()) {}
+  Result(std::unexpected<Error>&& failure) noexcept : error_(std::move(failure.error())) {}
+  Result(const std::unexpected<Error>& failure) : error_(failure.error()) {}
   Result(PassedError passed) noexcept : error_(std::move(passed.error)) {}
 
   template <class U>
@@ -189,8 +189,8 @@ template <>
 class [[nodiscard]] Result<void> {
  public:
   Result() = default;
-  Result(tl::unexpected<Error>&& failure) noexcept : error_(std::move(failure.value())) {}
-  Result(const tl::unexpected<Error>& failure) : error_(failure.value()) {}
+  Result(std::unexpected<Error>&& failure) noexcept : error_(std::move(failure.error())) {}
+  Result(const std::unexpected<Error>& failure) : error_(failure.error()) {}
   Result(PassedError passed) noexcept : error_(std::move(passed.error)) {}
 
   bool has_value() const noexcept { return !error_; }
@@ -212,7 +212,7 @@ class [[nodiscard]] Result<void> {
 
 /// Makes the failing side of a Result: `return fail(Code::invalid, "note.text.control", "", "…");`
 /// `slug` must be a string literal.
-[[gnu::cold]] tl::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what,
+[[gnu::cold]] std::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what,
                                          int retry_after_s = 0);
 
 }  // namespace holdfast
@@ -231,8 +231,7 @@ class [[nodiscard]] Result<void> {
       name.error()                                                    \
     }
 
-/// `HF_TRY(const auto x, call());` declares x, or returns the error. A statement, not an expression:
-/// g++ 12 crashes on co_await inside a statement expression.
+/// `HF_TRY(const auto x, call());` declares x, or returns the error. It is a statement, not an expression.
 #define HF_TRY(declaration, ...) HF_TRY_AS(HF_JOIN(hf_result_, __COUNTER__), declaration, return, __VA_ARGS__)
 /// The same inside a coroutine.
 #define HF_CO_TRY(declaration, ...) HF_TRY_AS(HF_JOIN(hf_result_, __COUNTER__), declaration, co_return, __VA_ARGS__)

@@ -267,7 +267,7 @@ int run(int argc, char** argv) try {
   const auto done = session.action();
   const bool told = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   if (done && told) return *done;
-  const Error error = done ? answer_lost().value() : done.error();
+  const Error error = done ? answer_lost().error() : done.error();
   print_error(without_passwords(error, arguments), session.json);
   // Every user of the machine can read the status, and a message may name a person.
   send_service_status(fmt::format("{}; see the journal [{}]", is_out_of_space(error) ? "a disk is full" : "failed", error.slug));

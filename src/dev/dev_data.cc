@@ -59,7 +59,7 @@ Result<FirstRow> try_table(const std::string& path, const agreement::Collection&
     return false;
   };
   auto read = importer::read_csv_chunks(path, collection, mapping, take);
-  if (!read) return tl::unexpected(without_options(std::move(read).error()));
+  if (!read) return std::unexpected(without_options(std::move(read).error()));
   return first;
 }
 
@@ -144,7 +144,7 @@ Result<TrialData> place_by_header(const agreement::Plan& plan, const std::string
   if (placed) return TrialData{*std::move(placed), {}, {}};
   const auto [name, path] = split_given(given);
   HF_CHECK(require_input(path));
-  if (!name.empty() && !plan.find_collection(name)) return tl::unexpected<Error>(std::move(placed).error());
+  if (!name.empty() && !plan.find_collection(name)) return std::unexpected<Error>(std::move(placed).error());
   TrialData out{{path, 0, {}}, {}, placed.error()};
   if (!importer::is_named_as_table(path)) return out;
   const auto header = importer::read_header(path, {});

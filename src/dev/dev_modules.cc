@@ -129,7 +129,7 @@ void DevModules::release(const agreement::Plan& plan, const DevFolder& folder, c
 
 void DevModules::keep_older(const std::string& name, const ClientOptions& as_trustee) {
   auto client = Client::create(as_trustee);
-  const auto known = client ? known_releases(*client, name) : Result<KnownReleases>(tl::unexpected(client.error()));
+  const auto known = client ? known_releases(*client, name) : Result<KnownReleases>(std::unexpected(client.error()));
   if (!known || known->in_force.empty()) return;
   in_force_[name] = known->in_force;
   news_.push_back(fmt::format("module '{}': the previous version stays in force; {}", name, why_not_.extract(name).mapped()));

@@ -68,7 +68,7 @@ Result<std::unique_ptr<DevProcess>> DevProcess::start(const std::vector<std::str
   auto process = OwnProcess::start(words, {output[1], errors[1]}, true);
   ::close(output[1]);
   ::close(errors[1]);
-  if (!process) return tl::unexpected(std::move(process).error());
+  if (!process) return std::unexpected(std::move(process).error());
   std::unique_ptr<DevProcess> out(new DevProcess(*std::move(process), output[0], errors[0], as_json));
   if (const auto ready = out->read_ready_line()) {
     out->ready_ = *ready;

@@ -87,7 +87,7 @@ class Trial {
     if (app_) server_.hide_requests();
     HF_TRY(Client client, Client::create(as_trustee(in_force_ ? *in_force_ : *plan)));
     const auto there = client.call("GET", "/v1/agreement");
-    if (!there && !agreement::is_without_agreement(there.error())) return tl::unexpected<Error>(there.error());
+    if (!there && !agreement::is_without_agreement(there.error())) return std::unexpected<Error>(there.error());
     PlanPtr before;
     bool is_changed = true;
     version_ = plan->version;

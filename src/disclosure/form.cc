@@ -30,7 +30,7 @@ Wide power_of_ten(int exponent) {
   return out;
 }
 
-tl::unexpected<Error> not_stored(FieldType type) {
+std::unexpected<Error> not_stored(FieldType type) {
   return fail(Code::corrupt, "disclosure.value.stored", "",
               fmt::format("a stored value is not of type {}; it may have been deposited when the agreement gave its "
                           "field another type",
@@ -249,7 +249,7 @@ Result<void> RecordFormer::append_field(std::string& out, std::size_t start, con
   if (!outcome) {
     out.resize(start);
     outcome.error().where = field.name();
-    return tl::unexpected<Error>(std::move(outcome).error());
+    return std::unexpected<Error>(std::move(outcome).error());
   }
   if (*outcome == Outcome::left_out) out.resize(before);
   return {};

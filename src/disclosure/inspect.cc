@@ -126,7 +126,7 @@ bool holds(std::string_view value, std::string_view text) {
   return to_nfc(value).find(std::string_view(escaped).substr(1, escaped.size() - 2)) != std::string::npos;
 }
 
-tl::unexpected<Error> refusal(std::string_view slug, const RecordFormer& former, std::string_view field,
+std::unexpected<Error> refusal(std::string_view slug, const RecordFormer& former, std::string_view field,
                               std::string_view what) {
   return fail(Code::internal, slug, fmt::format("{}.{}", former.name(), field),
               fmt::format("{}; nothing was released. This is a bug in Holdfast: please report it", what));

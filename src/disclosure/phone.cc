@@ -1,6 +1,10 @@
 #include "disclosure/phone.h"
 
+// Debian's Abseil includes <ciso646>, which warns since C++20.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wcpp"
 #include <phonenumbers/phonenumberutil.h>
+#pragma GCC diagnostic pop
 #include <utf8proc.h>
 
 #include <algorithm>

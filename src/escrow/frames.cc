@@ -41,7 +41,7 @@ void put_frame(Bytes& out, const Frame& frame) {
   out += digest_of(ByteView(out).substr(start)).view();
 }
 
-tl::unexpected<Error> damaged(std::string where) {
+std::unexpected<Error> damaged(std::string where) {
   return fail(Code::corrupt, "escrow.damaged", std::move(where),
               "this part of the copy is damaged or missing; run 'holdfast escrow fetch', or use "
               "another keyholder's copy");

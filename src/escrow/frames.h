@@ -22,7 +22,7 @@ inline constexpr std::size_t kFrameBytesMax = 65U << 20;
 void put_frame(Bytes& out, const Frame& frame);
 
 /// corrupt "escrow.damaged".
-tl::unexpected<Error> damaged(std::string where = {});
+std::unexpected<Error> damaged(std::string where = {});
 
 /// Finds the frames in bytes that arrive in pieces, and verifies their checksums.
 class FrameParser {

@@ -10,7 +10,7 @@ namespace {
 constexpr std::string_view kManifestTitle = "Holdfast backup 1\n", kSecretsContext = "secrets";
 constexpr std::size_t kSharesMax = 255;
 
-tl::unexpected<Error> malformed_manifest() {
+std::unexpected<Error> malformed_manifest() {
   return fail(Code::invalid, "escrow.manifest.malformed", "",
               "this is not an intact manifest of a backup; use the file 'manifest' from a keyholder's copy");
 }

@@ -79,7 +79,7 @@ void Committer::append(Append* chain, Returns& back) {
   for (Append* append = chain; append; append = append->next) append->back = &back, last = append, ++count;
   const auto error = enqueue(chain, last, count);
   if (!error) return;
-  for (Append* append = chain; append; append = append->next) append->result = tl::unexpected<Error>(*error);
+  for (Append* append = chain; append; append = append->next) append->result = std::unexpected<Error>(*error);
   back.take_back(chain);
 }
 
@@ -145,7 +145,7 @@ void Committer::stage(Queue& taken, Batch& batch) {
     Append* const append = taken.first;
     taken.first = std::exchange(append->next, nullptr);
     if (failed || !room) {
-      append->result = tl::unexpected<Error>(failed ? *failed : room.error());
+      append->result = std::unexpected<Error>(failed ? *failed : room.error());
     } else {
       append->result = stage(append->entry, now, batch);
     }
@@ -169,7 +169,7 @@ Result<Appended> Committer::stage(Entry& entry, UnixMillis now, Batch& batch) {
   put_u16(packed, 0);
   if (auto encoded = entry.encode_to(packed); !encoded) {
     packed.resize(start);
-    return tl::unexpected<Error>(std::move(encoded).error());
+    return std::unexpected<Error>(std::move(encoded).error());
   }
   const ByteView json = ByteView(packed).substr(start + 2);
   packed[start] = static_cast<char>(json.size() >> 8);
@@ -210,7 +210,7 @@ void Committer::give_back(Append* first) {
     first = std::exchange(append->next, nullptr);
     // Staged is not durable: after a failure, nobody is told that all went well, whatever came before it.
     if (failed && append->result && append->result->index >= tail_.size()) {
-      append->result = tl::unexpected<Error>(*failed);
+      append->result = std::unexpected<Error>(*failed);
     }
     auto place = std::ranges::find(going_back_, append->back, [](const auto& pair) { return pair.first; });
     if (place == going_back_.end()) place = going_back_.insert(place, {append->back, Queue{}});

@@ -15,7 +15,7 @@
 namespace holdfast::evidence {
 namespace {
 
-tl::unexpected<Error> beyond(std::string where) {
+std::unexpected<Error> beyond(std::string where) {
   return fail(Code::not_found, "evidence.beyond", std::move(where), "This position is beyond the end of the log.");
 }
 

@@ -6,7 +6,7 @@
 namespace holdfast::evidence {
 namespace {
 
-tl::unexpected<Error> broken(std::string_view what) {
+std::unexpected<Error> broken(std::string_view what) {
   return fail(Code::corrupt, "evidence.journal.broken", std::string(kJournal), std::string(what));
 }
 

@@ -25,7 +25,7 @@ Result<std::vector<std::string>> list_all(const storage::Store& store, std::stri
 /// Nothing if it is missing or damaged. An error if the store cannot tell now.
 Result<std::optional<SnapshotManifest>> read_manifest(const storage::Store& store, const std::string& name) {
   const auto raw = store.get_blob(name);
-  if (!raw && raw.error().code != Code::corrupt) return tl::unexpected<Error>(raw.error());
+  if (!raw && raw.error().code != Code::corrupt) return std::unexpected<Error>(raw.error());
   if (!raw) return std::optional<SnapshotManifest>();
   const std::optional<Bytes>& bytes = *raw;
   return bytes ? SnapshotManifest::decode(*bytes) : std::nullopt;
@@ -46,11 +46,11 @@ Result<StoredSnapshot> find_snapshot(const storage::Store& store, const Tiles& t
     HF_TRY(const auto manifest, read_manifest(store, *name));
     if (!manifest || manifest->size > size) continue;
     const auto root = root_of(manifest->size, tiles.hashes(manifest->size));
-    if (!root && root.error().code == Code::unavailable) return tl::unexpected<Error>(root.error());
+    if (!root && root.error().code == Code::unavailable) return std::unexpected<Error>(root.error());
     if (!root || *root != manifest->root) continue;
     const auto accepted = accept(*manifest);
     if (accepted) return summary_of(*manifest);
-    if (accepted.error().code == Code::unavailable) return tl::unexpected<Error>(accepted.error());
+    if (accepted.error().code == Code::unavailable) return std::unexpected<Error>(accepted.error());
   }
   return StoredSnapshot{};
 }
@@ -65,7 +65,7 @@ Result<void> restore_snapshot(const storage::Store& store, const SnapshotManifes
       const SnapshotManifest::Chunk& chunk = manifest.chunks[next++];
       const std::string name = manifest.chunk_name(chunk.hash);
       auto read = store.get_blob(name);
-      if (!read && read.error().code == Code::unavailable) outage = tl::unexpected<Error>(read.error());
+      if (!read && read.error().code == Code::unavailable) outage = std::unexpected<Error>(read.error());
       HF_TRY(const auto stored, std::move(read));
       if (!stored || sha256(*stored) != chunk.hash) {
         return fail(Code::corrupt, "evidence.snapshot.chunk", name,

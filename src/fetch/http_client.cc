@@ -440,7 +440,7 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
   const CURLcode code = curl_easy_perform(curl);
   if (exchange.error) {
     if (exchange.error->where.empty()) exchange.error->where = request.url;
-    return tl::unexpected(*std::move(exchange.error));
+    return std::unexpected(*std::move(exchange.error));
   }
   long status = 0;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
@@ -451,7 +451,7 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
     const Error error = code == CURLE_PEER_FAILED_VERIFICATION && out_of_date
                             ? explain(*out_of_date, request.url)
                             : explain(code, request.url, options.ca_file, sentence);
-    return tl::unexpected<Error>(proxy ? through_proxy(error, *proxy, code, curl) : error);
+    return std::unexpected<Error>(proxy ? through_proxy(error, *proxy, code, curl) : error);
   }
   exchange.response.status = static_cast<int>(status);
   if (proxy && is_proxy_failure(request, exchange.response)) {

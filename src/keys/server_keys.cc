@@ -11,7 +11,7 @@ constexpr std::chrono::milliseconds kMonitorStep{250};
 constexpr unsigned kStepsPerTokenCheck = 8;
 
 /// Anyone may ask for a checkpoint, so this names neither the token nor the cause.
-tl::unexpected<Error> cannot_sign() {
+std::unexpected<Error> cannot_sign() {
   return fail(Code::unavailable, "hsm.unavailable", "",
               "the token with the log's key is unavailable, so no checkpoint can be signed; try again. The trustee can "
               "see the cause in 'holdfast status'",
@@ -62,7 +62,7 @@ Result<Bytes> ServerKeys::sign(ByteView message) {
   HF_CHECK(can_sign());  // only the monitor keeps trying, so requests cannot flood a token with logins
   auto signature = key.in_token->sign(tokens_, message);
   if (signature) return signature;
-  note(Part::log_token, tl::unexpected(signature.error()));
+  note(Part::log_token, std::unexpected(signature.error()));
   return cannot_sign();
 }
 
@@ -119,7 +119,7 @@ void ServerKeys::check_tokens() {
   if (const auto uri = root_keys_->uri()) {
     const ServerReport own = root_keys_->report();
     const auto sample = tokens_.unwrap(*uri, own.sample, wrap_context(own.sample_id));
-    note(Part::root_token, sample ? Result<void>() : tl::unexpected(sample.error()));
+    note(Part::root_token, sample ? Result<void>() : std::unexpected(sample.error()));
   }
 }
 

@@ -163,7 +163,7 @@ Result<void> StoredRootKeys::require_servers_ready() const {
           "its token holds another wrapping key, so replicate the leader's to it and run 'holdfast key token move' "
           "there again");
     }
-    if (!sample) return tl::unexpected(sample.error());
+    if (!sample) return std::unexpected(sample.error());
   }
   return {};
 }

@@ -24,7 +24,7 @@ void warn_of_new_key(const pkcs11::Uri& uri, const Warn& warn) {
 
 /// Succeeds if `failure` only means that the token of --token cannot hold the log key, which then stays a file.
 Result<void> allow_log_key_file(const TokenUris& uris, Error failure, const Warn& warn) {
-  if (!uris.is_log_optional || !pkcs11::is_unsuitable(failure)) return tl::unexpected(std::move(failure));
+  if (!uris.is_log_optional || !pkcs11::is_unsuitable(failure)) return std::unexpected(std::move(failure));
   warn("the log key stays a file: " + failure.what);
   return {};
 }
@@ -133,7 +133,7 @@ Result<std::vector<pkcs11::Uri>> uris_in_key_files(const std::string& root_keys,
     if (!uri) {
       std::string& where = uri.error().where;
       where = where.empty() ? root_keys : root_keys + ": " + where;
-      return tl::unexpected(std::move(uri).error());
+      return std::unexpected(std::move(uri).error());
     }
     out.push_back(*std::move(uri));
   }

@@ -11,7 +11,7 @@ namespace holdfast::ledger {
 
 using namespace evidence;
 
-tl::unexpected<Error> wrong_party(std::string_view party, std::string_view kind) {
+std::unexpected<Error> wrong_party(std::string_view party, std::string_view kind) {
   return fail(Code::refused, "party.wrong", shown(party),
               "the agreement in force does not allow this party to log an entry of kind " + std::string(kind));
 }

@@ -30,7 +30,7 @@ void each_optional_part(State& state, Visit visit) {
   visit(state.interruptions, 128u);
 }
 
-tl::unexpected<Error> corrupt() {
+std::unexpected<Error> corrupt() {
   return fail(Code::corrupt, "ledger.snapshot.corrupt", "",
               "the snapshot cannot be read; without it, the log is replayed from the beginning");
 }

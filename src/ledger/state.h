@@ -242,9 +242,9 @@ struct SignedStatement {
 };
 Result<SignedStatement> read_statement(const DocumentReader& documents, const Hash& hash);
 
-tl::unexpected<Error> wrong_party(std::string_view party, std::string_view kind);
+std::unexpected<Error> wrong_party(std::string_view party, std::string_view kind);
 /// `devices`: of the release that found no room.
-tl::unexpected<Error> no_room(const agreement::Limit& limit, const Spending& spending, std::size_t devices,
+std::unexpected<Error> no_room(const agreement::Limit& limit, const Spending& spending, std::size_t devices,
                               UnixMillis at);
 
 /// Names in a snapshot.

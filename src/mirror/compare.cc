@@ -181,7 +181,7 @@ Result<std::uint64_t> compare(const Mapping& mapping, const std::string& folder,
   }
   HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
   if (auto compared = comparison.run_all(sources); !compared)
-    return tl::unexpected(watchdog->explain(compared.error()));
+    return std::unexpected(watchdog->explain(compared.error()));
   return comparison.rows;
 }
 

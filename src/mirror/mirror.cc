@@ -23,7 +23,7 @@ Result<void> run_session(Mirror& mirror, const RunOptions& options) {
   Session session(mirror, std::move(control), std::move(reader), *watchdog);
   Result<void> ended = session.start();
   if (ended) ended = session.follow();
-  return tl::unexpected(watchdog->explain(std::move(ended).error()));
+  return std::unexpected(watchdog->explain(std::move(ended).error()));
 }
 
 /// An error that repeats, and is no outage, lasts until an administrator acts. It must not stop the app's snapshots.

@@ -37,7 +37,7 @@ struct Mirror {
 
 /// True if a session has ended only so that the next one can see a change.
 inline bool is_restart(const Error& error) { return error.slug == "mirror.restart"; }
-inline tl::unexpected<Error> restart(const std::string& why) {
+inline std::unexpected<Error> restart(const std::string& why) {
   return fail(Code::unavailable, "mirror.restart", "", why + ", so the mirror reconnects");
 }
 

@@ -94,7 +94,7 @@ Result<void> Session::list_vault(bool of_people) {
     if (listed) continue;
     // Without the list, a new or a saved state would not know which ids the vault has.
     const bool needs_list = state_.setting("position").is_null || Restoration(state_).is_from_snapshot();
-    if (listed.error().code != Code::refused || needs_list) return tl::unexpected<Error>(listed.error());
+    if (listed.error().code != Code::refused || needs_list) return std::unexpected<Error>(listed.error());
     // A suspended party can still deposit.
     next_listing_ = Clock::now() + std::chrono::minutes(1);
     const std::string warning =
@@ -183,7 +183,7 @@ Result<std::int64_t> Session::poll(TableSync& table, const TableSync::ScanHooks&
   polled_table_ = &table;
   auto rows = table.poll(*poller_, hooks);
   polled_table_ = nullptr;
-  return rows ? rows : tl::unexpected(poller_watchdog_->explain(std::move(rows).error()));
+  return rows ? rows : std::unexpected(poller_watchdog_->explain(std::move(rows).error()));
 }
 
 Result<void> Session::scan(TableSync& table) {

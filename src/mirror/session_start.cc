@@ -240,7 +240,7 @@ Result<void> Session::open_tables(bool is_strict) {
       tables_.emplace_back(state_, mirror_.vault, outbox_, reader_, *std::move(source));
       continue;
     }
-    if (source.error().code == Code::unavailable) return tl::unexpected<Error>(source.error());
+    if (source.error().code == Code::unavailable) return std::unexpected<Error>(source.error());
     health.problems.push_back(source.error().text());
     broken_.push_back(&mapped);
     state_.require_copy(agreement::tag_of(mapped.name));

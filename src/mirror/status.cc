@@ -115,7 +115,7 @@ constexpr std::chrono::milliseconds kStatusPoll{20};
 /// A mirror that keeps up proves it at least every 10 s.
 constexpr UnixMillis kCurrentLagMax = 15'000;
 
-tl::unexpected<Error> file_error(const std::string& path) {
+std::unexpected<Error> file_error(const std::string& path) {
   return fail(Code::unavailable, "mirror.state", path,
               "the mirror's state cannot be used: " + std::generic_category().message(errno) +
                   "; check --state, the disk and the permissions");

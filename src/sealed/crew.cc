@@ -17,7 +17,7 @@ Error stopped() {
   return {Code::unavailable, "sealed.pool.stopped", "", "sealed modules are being stopped; try again later", 1};
 }
 
-tl::unexpected<Error> weak(std::uint32_t missing) {
+std::unexpected<Error> weak(std::uint32_t missing) {
   return fail(Code::refused, "sealed.jail.weak", "",
               "this machine lacks sandbox layers that sealed modules require: " + layer_names(missing) +
                   "; run 'holdfast doctor' for details. The configuration sets which layers are required");
@@ -110,7 +110,7 @@ Result<void> Crew::wait_ready() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return was_ready_ || first_failure_; });
   if (was_ready_) return {};
-  return tl::unexpected<Error>(*first_failure_);
+  return std::unexpected<Error>(*first_failure_);
 }
 
 void Crew::submit(std::vector<Pool::Job> jobs) {
@@ -138,7 +138,7 @@ void Crew::submit(std::vector<Pool::Job> jobs) {
       if (post->ring) post->ring->wake();
     }
   }
-  for (auto& [done, why] : refused) done(tl::unexpected<Error>(std::move(why)));
+  for (auto& [done, why] : refused) done(std::unexpected<Error>(std::move(why)));
 }
 
 void Crew::add_to(PoolStats& stats) const {
@@ -191,7 +191,7 @@ bool Crew::pause(milliseconds time) {
 Result<void> Crew::employ(Post& post) {
   std::optional<WorkerProcess> process;
   auto ring = start(post, process);
-  if (!ring) return tl::unexpected<Error>(std::move(ring).error());
+  if (!ring) return std::unexpected<Error>(std::move(ring).error());
   {
     const std::scoped_lock lock(mutex_);
     if (stopping_) return {};
@@ -305,7 +305,7 @@ void Crew::dismiss(Post& post, const Error& why) {
     }
   }
   changed_.notify_all();
-  for (auto& done : failed) done(tl::unexpected<Error>(why));
+  for (auto& done : failed) done(std::unexpected<Error>(why));
   if (nobody_left) fail_waiting({Code::unavailable, "sealed.worker.unavailable", "", why.what, 5});
 }
 
@@ -315,7 +315,7 @@ void Crew::fail_waiting(const Error& why) {
     const std::scoped_lock lock(mutex_);
     jobs.swap(waiting_);
   }
-  for (auto& job : jobs) job.done(tl::unexpected<Error>(why));
+  for (auto& job : jobs) job.done(std::unexpected<Error>(why));
 }
 
 }  // namespace holdfast::sealed

@@ -73,7 +73,7 @@ void Pool::submit(const Hash& module, Request request, Completion done) {
 
 void Pool::submit(const Hash& module, std::vector<Job> jobs) {
   if (const auto crew = find(module)) return crew->submit(std::move(jobs));
-  for (Job& job : jobs) job.done(tl::unexpected<Error>(unknown_module()));
+  for (Job& job : jobs) job.done(std::unexpected<Error>(unknown_module()));
 }
 
 PoolStats Pool::stats() const {

@@ -28,7 +28,7 @@ T read_once(const std::uint8_t* at) {
   return out;
 }
 
-tl::unexpected<Error> lied(const char* about) {
+std::unexpected<Error> lied(const char* about) {
   return fail(Code::internal, "sealed.worker.lied", "",
               std::string("a worker returned an invalid ") + about + ", and is being replaced");
 }

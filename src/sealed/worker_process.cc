@@ -25,7 +25,7 @@ constexpr const char* kProgramName = "holdfast-sealed-worker";
 constexpr timeval kSendTimeout{10, 0};
 constexpr int kAboveWorkersFds = 10;
 
-tl::unexpected<Error> not_started(const std::string& why) {
+std::unexpected<Error> not_started(const std::string& why) {
   return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules failed to start: " + why);
 }
 

@@ -239,15 +239,15 @@ Task<void> Session::read_header() {
       const std::size_t used = parser_->put(in_.data(), error);
       const Result<void> lines = check_lines(unread.substr(0, used));
       in_.consume(used);
-      if (!lines) co_return tl::unexpected<Error>(lines.error());
+      if (!lines) co_return std::unexpected<Error>(lines.error());
       if (!error) break;
-      if (error != http::error::need_more) co_return tl::unexpected<Error>(parse_error(error, unread));
+      if (error != http::error::need_more) co_return std::unexpected<Error>(parse_error(error, unread));
     }
     const bool more = co_await fill(begun ? Transport::Likely::here : Transport::Likely::later);
     if (!more && begun && in_.max_size() == in_.size()) {
-      co_return tl::unexpected<Error>(parse_error(http::error::header_limit));
+      co_return std::unexpected<Error>(parse_error(http::error::header_limit));
     }
-    if (!more) co_return tl::unexpected<Error>(aborted_error());
+    if (!more) co_return std::unexpected<Error>(aborted_error());
     if (!begun) {
       begun = true;
       begun_ = core_.now();
@@ -270,7 +270,7 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
   }
   // What is taken whole is worth waiting for; a stream may go on for hours.
   in_stream_ = wanted == Wanted::some;
-  if (in_stream_ && ending_ && !parser_->is_done()) co_return tl::unexpected<Error>(aborted_error());
+  if (in_stream_ && ending_ && !parser_->is_done()) co_return std::unexpected<Error>(aborted_error());
   allow(core_.shared().config.bounds.idle);
   while (!parser_->is_done() && target.size > 0) {
     error_code error = http::error::need_more;
@@ -283,12 +283,12 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
       body_begun_ = body_begun_ || used > 0;
     }
     if (error == http::error::need_buffer) break;
-    if (error && error != http::error::need_more) co_return tl::unexpected<Error>(parse_error(error));
+    if (error && error != http::error::need_more) co_return std::unexpected<Error>(parse_error(error));
     if (!error && used > 0) continue;
     if (wanted == Wanted::some && target.size < size) break;
     // A chunk's header or the trailer: of data there is never so much that is not taken.
-    if (in_.size() == in_.max_size()) co_return tl::unexpected<Error>(parse_error(http::error::header_limit));
-    if (!co_await fill(Transport::Likely::here)) co_return tl::unexpected<Error>(aborted_error());
+    if (in_.size() == in_.max_size()) co_return std::unexpected<Error>(parse_error(http::error::header_limit));
+    if (!co_await fill(Transport::Likely::here)) co_return std::unexpected<Error>(aborted_error());
   }
   allow_any_time();
   // The parser adds trailers to the header, where they would pass for fields that were checked (RFC 9110 §6.5.1).
@@ -312,7 +312,7 @@ std::string_view Session::write_now(std::string_view bytes) {
 
 Task<void> Session::write(std::string_view bytes) {
   if (!may_reach()) cut_off();
-  if (broken_) co_return tl::unexpected<Error>(aborted_error());
+  if (broken_) co_return std::unexpected<Error>(aborted_error());
   answering_ = true;
   allow(core_.shared().config.bounds.idle);
   on_caller_ = true;
@@ -321,7 +321,7 @@ Task<void> Session::write(std::string_view bytes) {
   allow_any_time();
   if (!error) co_return Result<void>{};
   broken_ = true;
-  co_return tl::unexpected<Error>(aborted_error());
+  co_return std::unexpected<Error>(aborted_error());
 }
 
 Async<bool> Session::serve_one() {
@@ -385,7 +385,7 @@ Result<void> Session::admit(const Match& match) {
     return fail(Code::refused, "request.site", "",
                 "this is a cross-site request from a browser; only programs and pages of the same origin are allowed");
   }
-  if (!peer_.caller) return tl::unexpected<Error>(peer_.caller.error());
+  if (!peer_.caller) return std::unexpected<Error>(peer_.caller.error());
   if (peer_.caller->kind == Caller::Kind::nobody) {
     return fail(Code::unauthenticated, "caller.certificate.missing", "",
                 "send a client certificate to identify the caller");
@@ -407,7 +407,7 @@ Result<void> Session::admit(const Match& match) {
 Async<Result<void>> Session::call(Exchange& exchange) {
   HF_CO_CHECK(check_client_protocol(parser_->get().target(), exchange));
   const Result<void> admitted = admit(exchange.match());
-  if (!admitted) co_return tl::unexpected<Error>(admitted.error());
+  if (!admitted) co_return std::unexpected<Error>(admitted.error());
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
   if (!is_certificate_logged_ && !signed_in_ && operation.audience == Audience::certificate &&
@@ -416,7 +416,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
     evidence::CertificateUsed used{sha256(peer_.certificate), peer_.serial, peer_.issued};
     const auto logged = co_await shared.service.trustee.governance().log_certificate(std::move(party), std::move(used));
     // The trustee must be able to see the status of a server whose log has failed.
-    if (!logged && !operation.discloses.is_nothing()) co_return tl::unexpected<Error>(logged.error());
+    if (!logged && !operation.discloses.is_nothing()) co_return std::unexpected<Error>(logged.error());
     is_certificate_logged_ = logged.value_or(false);
   }
   if (!exchange.caller().staff_key.empty())
@@ -546,7 +546,7 @@ Async<void> Session::refuse(const Error& error) {
   const Caller nobody;
   const Exchange::Fields none;
   Exchange exchange(*this, none, nobody, Match{}, 0, {});
-  const bool goes_on = co_await finish(exchange, false, tl::unexpected<Error>(error));
+  const bool goes_on = co_await finish(exchange, false, std::unexpected<Error>(error));
   HF_ASSERT(!goes_on);
   Shared& shared = core_.shared();
   shared.metrics.count(shared.metrics.unrouted(), exchange.status());

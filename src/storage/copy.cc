@@ -92,7 +92,7 @@ class Filling {
   std::uint64_t next_look_ = kSampled;
 };
 
-tl::unexpected<Error> differs(const std::string& where, const std::string& what) {
+std::unexpected<Error> differs(const std::string& where, const std::string& what) {
   return fail(Code::corrupt, "storage.copy.differs", where, what);
 }
 

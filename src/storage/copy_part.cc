@@ -319,7 +319,7 @@ class Blobs final : public CopyPart {
   }
 
  private:
-  static tl::unexpected<Error> missing(const Thing& thing) {
+  static std::unexpected<Error> missing(const Thing& thing) {
     return fail(Code::corrupt, "storage.copy.differs", thing.name,
                 "this blob is listed but missing, so another process is writing to the store; stop it, and run the copy again");
   }

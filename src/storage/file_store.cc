@@ -9,7 +9,7 @@ Result<void> FileStore::sync_all(std::span<const StoredFileId> ids) {
   return {};
 }
 
-tl::unexpected<Error> no_room_for_file() {
+std::unexpected<Error> no_room_for_file() {
   return fail(Code::unavailable, "storage.files.full", "",
               "the server has no space for this file. An upload that has begun can be resumed once the trustee has "
               "added disk space",

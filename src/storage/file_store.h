@@ -39,7 +39,7 @@ class FileStore {
 };
 
 /// unavailable "storage.files.full".
-tl::unexpected<Error> no_room_for_file();
+std::unexpected<Error> no_room_for_file();
 /// Files leave 1 GiB, or a twentieth of a small medium, to the log and the records. Erasures need it.
 Result<void> check_room_for_file(std::uint64_t bytes, std::uint64_t available, std::uint64_t capacity);
 

@@ -91,7 +91,7 @@ class MemoryStore final : public MovableStore, private FileStore {
       return {};
     });
     if (!written) {
-      for (auto& result : results) result = tl::unexpected<Error>(written.error());
+      for (auto& result : results) result = std::unexpected<Error>(written.error());
     }
     return results;
   }

@@ -96,7 +96,7 @@ Result<void> check_begin(std::string_view journal, std::uint64_t position, std::
   return journal_conflict(journal, position, end);
 }
 
-tl::unexpected<Error> journal_conflict(std::string_view journal, std::uint64_t position, std::uint64_t end) {
+std::unexpected<Error> journal_conflict(std::string_view journal, std::uint64_t position, std::uint64_t end) {
   return fail(Code::conflict, "storage.journal.position", std::string(journal),
               "the journal ends at " + std::to_string(end) + ", not at " + std::to_string(position) +
                   " as the append expects; read what another writer appended");
@@ -111,7 +111,7 @@ Result<void> check_batch(std::string_view journal, std::uint64_t position, std::
   return {};
 }
 
-tl::unexpected<Error> blob_conflict(std::string_view name) {
+std::unexpected<Error> blob_conflict(std::string_view name) {
   return fail(Code::conflict, "storage.blob.conflict", std::string(name),
               "a blob with this name already exists with different content, and blobs are immutable");
 }

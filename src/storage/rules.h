@@ -54,10 +54,10 @@ Result<void> check_lease(const LeaseState& state, std::string_view name, std::ui
 /// May a journal that ends at `end` begin at `position`? conflict ("storage.journal.position").
 Result<void> check_begin(std::string_view journal, std::uint64_t position, std::uint64_t end);
 /// conflict ("storage.journal.position").
-tl::unexpected<Error> journal_conflict(std::string_view journal, std::uint64_t position, std::uint64_t end);
+std::unexpected<Error> journal_conflict(std::string_view journal, std::uint64_t position, std::uint64_t end);
 /// invalid ("storage.journal.batch") when an append holds no entry, is over kBlobBytesMax, or would overflow.
 Result<void> check_batch(std::string_view journal, std::uint64_t position, std::uint32_t count, ByteView packed);
 /// conflict ("storage.blob.conflict").
-tl::unexpected<Error> blob_conflict(std::string_view name);
+std::unexpected<Error> blob_conflict(std::string_view name);
 
 }  // namespace holdfast::storage

@@ -157,7 +157,7 @@ Result<ledger::Ledger> replay_log(const Evidence& log, const escrow::Manifest& m
     HF_TRY(const evidence::HashReader hashes, log.hashes());
     HF_CHECK(log.visit_entries(next, std::min(size, next + kEntriesAtOnce), hashes, [&](ByteView leaf, ByteView) {
       const auto entry = evidence::Entry::decode(leaf);
-      if (admitted) admitted = entry ? ledger.admit(*entry) : tl::unexpected(entry.error());
+      if (admitted) admitted = entry ? ledger.admit(*entry) : std::unexpected(entry.error());
       if (admitted) ledger.apply(next, *entry);
       ++next;
     }));

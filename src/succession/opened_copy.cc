@@ -48,7 +48,7 @@ Result<std::uint64_t> OpenedCopy::restore(storage::Store& store, bool skips_dama
     if (is_file && skips_damaged_files) return receiver.skip_file_piece();
     auto error = escrow::damaged(path);
     if (is_file)
-      error.value().what += ". It holds a piece of a file: takeover's --skip-damaged-files recovers the rest";
+      error.error().what += ". It holds a piece of a file: takeover's --skip-damaged-files recovers the rest";
     return error;
   };
   HF_CHECK(escrow::read_backup(folder, manifest, take, on_damage));

@@ -137,7 +137,7 @@ Result<json::object> take_from_server(const TakeoverOptions& options, const Succ
   Bytes opened = escrow::open_sealed(key, sealed).value_or("");
   auto transfer_key = Key256::from(opened);
   wipe(opened);
-  if (!transfer_key) return tl::unexpected(transfer_key.error());
+  if (!transfer_key) return std::unexpected(transfer_key.error());
   auto result = PlannedTakeover(options, own, client, *std::move(transfer_key)).run();
   if (!result && result.error().slug == "escrow.undecryptable")
     result.error().what =
@@ -166,7 +166,7 @@ Result<std::string> import_logs(const TakeoverOptions& options, const SuccessorD
     auto log = copy.import_log(folder, *own.log, options.reporter);
     if (!log && has_other_key && log.error().slug == "escrow.undecryptable")
       log.error().what = "this log has a newer transfer key than the backup; use a newer backup, or an auditor's log";
-    if (!log) return tl::unexpected(log.error());
+    if (!log) return std::unexpected(log.error());
     if (checkpoint.empty() || log->checkpoint.size == own.log->log().size()) checkpoint = log->note;
   }
   return checkpoint;

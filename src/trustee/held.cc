@@ -39,7 +39,7 @@ Result<void> visit_subjects(const vault::Vault& vault, const std::atomic<bool>& 
     for (const LockerId& locker : lockers) {
       auto subject = vault.open_locker(locker);
       if (!subject && subject.error().code == Code::not_found) continue;
-      if (!subject) return tl::unexpected<Error>(std::move(subject).error());
+      if (!subject) return std::unexpected<Error>(std::move(subject).error());
       const auto visited = visit(*std::move(subject));
       if (!visited && !vault::is_erased_since(visited.error())) return visited;
     }
@@ -63,7 +63,7 @@ Result<void> read_held(const vault::Vault& vault, const TrustedClock& clock, con
     visit({std::to_string(stored->version), stored->version, as_declared(holding.fields, stored->record, spare),
            stored->referenced});
   } else if (stored.error().code != Code::not_found) {
-    return tl::unexpected<Error>(stored.error());
+    return std::unexpected<Error>(stored.error());
   }
   return {};
 }

@@ -61,7 +61,7 @@ Result<void> State::follow(std::uint64_t index, const evidence::Entry& entry) {
   {
     const std::lock_guard lock(mutex_);
     ledger_.apply(index, entry);
-    if (const auto& unread = ledger_.unread()) return tl::unexpected<Error>(*unread);
+    if (const auto& unread = ledger_.unread()) return std::unexpected<Error>(*unread);
     if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) activate();
     if (std::holds_alternative<evidence::HandoverStopped>(entry.event)) is_stopped_ = ledger_.custody().is_stopped;
   }

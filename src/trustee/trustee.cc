@@ -315,7 +315,7 @@ Result<void> Trustee::Impl::require_trustee(const Caller& caller, const char* op
   Error error = who ? Error{Code::refused, "caller.trustee", caller.name, "only the trustee itself may do this"}
                     : std::move(who).error();
   refuse(caller, operation, {}, error);
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 Result<std::string> Trustee::Impl::serves(const Active& active, const Caller& caller,
@@ -349,7 +349,7 @@ Result<std::string> Trustee::Impl::speaks_for(const Caller& caller, const char* 
   if (party && !is_partys_erasure && is_anybody_doubted(*this)) {
     const auto held = vault->open(subject);
     const auto allowed = held ? require_not_doubted(*this, held->pseudonym()) : Result<void>();
-    if (!allowed) party = tl::unexpected<Error>(allowed.error());
+    if (!allowed) party = std::unexpected<Error>(allowed.error());
   }
   if (!party) refuse(caller, operation, {}, party.error());
   return party;
@@ -417,7 +417,7 @@ std::vector<Result<evidence::Appended>> Trustee::Impl::append_all(const std::vec
   using Answers = std::vector<Result<evidence::Appended>>;
   if (all.empty()) return {};
   const auto now = active();
-  if (!now) return Answers(all.size(), tl::unexpected<Error>(now.error()));
+  if (!now) return Answers(all.size(), std::unexpected<Error>(now.error()));
   std::vector<evidence::Entry> entries;
   for (const Said& said : all) entries.push_back(entry(**now, said.party, said.event));
   Answers out = append_entries(std::move(entries));
@@ -445,7 +445,7 @@ Result<void> Trustee::ready() const {
   HF_CHECK(facades_->succession.may_serve());
   HF_CHECK(impl_->active());
   HF_CHECK(impl_->clock.known());
-  if (const auto failure = impl_->log_failure.load()) return tl::unexpected<Error>(*failure);
+  if (const auto failure = impl_->log_failure.load()) return std::unexpected<Error>(*failure);
   return impl_->store.health();
 }
 

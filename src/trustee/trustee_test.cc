@@ -1169,7 +1169,7 @@ TEST_F(TrusteeTest, a_row_is_passed_over_with_its_place) {
   adopt();
   const auto import = [&](ImportFormat format, const std::string& text) {
     auto stream = trustee_->writes().import(kApp, "views", format, std::nullopt);
-    if (auto taken = run((*stream)->write(text)); !taken) return Result<ImportSummary>(tl::unexpected(taken.error()));
+    if (auto taken = run((*stream)->write(text)); !taken) return Result<ImportSummary>(std::unexpected(taken.error()));
     return run((*stream)->finish());
   };
   const auto long_line =

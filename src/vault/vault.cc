@@ -19,13 +19,13 @@ constexpr std::size_t kSubjectKeyBytes = Key256::kSize + Pseudonym::kSize;
 
 Bytes key_context(const LockerId& locker) { return "key of locker " + Bytes(locker.view()); }
 
-tl::unexpected<Error> unknown_subject() {
+std::unexpected<Error> unknown_subject() {
   return fail(Code::not_found, "vault.subject.unknown", "", "no subject has this id: it was erased or never existed");
 }
 
-tl::unexpected<Error> still_erasing(const storage::Store& store) {
+std::unexpected<Error> still_erasing(const storage::Store& store) {
   // An erasure whose write has failed may be undone when the store opens again, so its person is not gone yet.
-  if (const Result<void> healthy = store.health(); !healthy) return tl::unexpected<Error>(healthy.error());
+  if (const Result<void> healthy = store.health(); !healthy) return std::unexpected<Error>(healthy.error());
   return fail(Code::unavailable, "vault.subject.erasing", "",
               "this subject is still being erased; try again when the erasure has finished", 1);
 }
@@ -202,7 +202,7 @@ Result<std::pair<Subject, Bytes>> Vault::Impl::make_subject(const LockerId& lock
   raw.append(subject.key_.view()).append(subject.pseudonym_.view());
   auto wrapped = roots.wrap(raw, key_context(locker));
   wipe(raw);
-  if (!wrapped) return tl::unexpected(std::move(wrapped).error());
+  if (!wrapped) return std::unexpected(std::move(wrapped).error());
   return std::pair(std::move(subject), std::move(*wrapped));
 }
 
@@ -293,7 +293,7 @@ std::vector<Result<Subject>> Vault::Impl::open_all(std::span<const std::string_v
 
   for (const std::string_view id : subject_ids) {
     if (auto valid = check_subject_id(id); !valid) {
-      out.emplace_back(tl::unexpected(std::move(valid).error()));
+      out.emplace_back(std::unexpected(std::move(valid).error()));
       continue;
     }
     if (is_hold_id(id) && may_create(out.size())) {

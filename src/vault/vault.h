@@ -53,7 +53,7 @@ inline bool is_unknown_reference(const Error& error) {
 inline bool is_found_twice(const Error& error) { return error.slug == "vault.find.several"; }
 
 /// not_found "vault.subject.unknown".
-tl::unexpected<Error> unknown_subject();
+std::unexpected<Error> unknown_subject();
 
 /// A subject whose data key has been unwrapped. As long as one of these lives its records can be read, also while
 /// the subject is being erased: hold it for one operation, not longer. The key is wiped when it goes.

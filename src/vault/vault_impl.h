@@ -45,20 +45,20 @@ inline constexpr LockerId kIndexLocker{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0
 /// What the wrap of a locker's key is bound to.
 Bytes key_context(const LockerId& locker);
 /// unavailable "vault.subject.erasing", or the store's error while its writes fail.
-tl::unexpected<Error> still_erasing(const storage::Store& store);
+std::unexpected<Error> still_erasing(const storage::Store& store);
 /// conflict "subject.erased".
-tl::unexpected<Error> marked_as_erased();
+std::unexpected<Error> marked_as_erased();
 /// corrupt "vault.chunk.gap", of what lies at `item_key`.
-tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key);
+std::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key);
 /// corrupt "vault.chunk.malformed".
-tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk);
+std::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk);
 /// conflict "vault.draft.stale".
-tl::unexpected<Error> stale_draft();
+std::unexpected<Error> stale_draft();
 
 /// not_found "vault.record.unknown".
-tl::unexpected<Error> unknown_record();
+std::unexpected<Error> unknown_record();
 /// refused "vault.hold.closed": a legal hold takes no new records.
-tl::unexpected<Error> hold_closed();
+std::unexpected<Error> hold_closed();
 
 inline constexpr std::string_view kHoldItem = "h";
 

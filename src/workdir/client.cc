@@ -161,14 +161,14 @@ Result<Client> Client::create(const ClientOptions& options) {
 Result<fetch::Response> Client::call(const std::string& method, const std::string& path, std::string body,
                                      fetch::Headers headers) {
   HF_TRY(auto response, http_.send({method, server_ + path, std::move(headers), std::move(body)}));
-  if (!response.ok()) return tl::unexpected(error_of(response));
+  if (!response.ok()) return std::unexpected(error_of(response));
   return response;
 }
 
 Result<fetch::Response> Client::upload(const std::string& method, const std::string& path,
                                        const fetch::BodySource& source, fetch::Headers headers) {
   HF_TRY(auto response, http_.stream({method, server_ + path, std::move(headers), {}}, source, {}));
-  if (!response.ok()) return tl::unexpected(error_of(response));
+  if (!response.ok()) return std::unexpected(error_of(response));
   return response;
 }
 
@@ -177,7 +177,7 @@ Result<fetch::Response> Client::stream(const std::string& method, const std::str
                                        const fetch::HeaderSink& on_header) {
   HF_TRY(auto response,
          http_.stream({method, server_ + path, std::move(headers), std::move(body)}, {}, sink, on_header));
-  if (!response.ok()) return tl::unexpected(error_of(response));
+  if (!response.ok()) return std::unexpected(error_of(response));
   return response;
 }
 

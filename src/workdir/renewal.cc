@@ -38,7 +38,7 @@ Result<std::optional<IssuedCertificate>> request_renewal(const fetch::HttpOption
   const fetch::Request request{
       "POST", server + "/v1/certificate/renewal" + (when == RenewWhen::due ? "?when=due" : ""), {}, {}};
   HF_TRY(const fetch::Response response, fetch::HttpClient(http).send(request));
-  if (!response.ok()) return tl::unexpected(error_of(response));
+  if (!response.ok()) return std::unexpected(error_of(response));
   if (response.status == 204) return std::nullopt;
   HF_TRY(IssuedCertificate issued, read_issued(response.body, facts.public_key, ""));
   return issued;

@@ -25,7 +25,7 @@ std::string name_of(uid_t user) {
 }
 
 /// What cannot be looked at is not taken for what is not there.
-tl::unexpected<Error> unreadable(const std::string& path, const std::error_code& why) {
+std::unexpected<Error> unreadable(const std::string& path, const std::error_code& why) {
   struct stat status {};
   const bool told = ::stat(path.c_str(), &status) == 0 && status.st_uid != ::geteuid();
   return fail(Code::invalid, "cli.serve.unreadable", path,

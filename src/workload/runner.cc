@@ -236,7 +236,7 @@ class Instance {
       gateway_.drop_credit(false);
       HF_CO_CHECK(co_await run_blocking(sandbox_.pools().watch, register_again));
     }
-    co_return tl::unexpected<Error>(policy.error());
+    co_return std::unexpected<Error>(policy.error());
   }
 
   /// A kept container, such as a proxy, accepts requests before the new ones behind it can serve them.
@@ -264,7 +264,7 @@ class Instance {
       launch_.gateway.notify(error.what);
     } else if (error.slug == "workload.instance.replaced" || error.slug == "caller.gateway" ||
                error.slug == "caller.workload" || error.slug == "workload.runtime") {
-      end_ = tl::unexpected<Error>(error);
+      end_ = std::unexpected<Error>(error);
     } else {
       return false;
     }

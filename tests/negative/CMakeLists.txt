@@ -29,7 +29,7 @@ function(holdfast_mutant name room)
   set_property(GLOBAL APPEND PROPERTY HOLDFAST_MUTANTS ${name})
 endfunction()
 
-# g++ 12 does not see that Asio's coroutine frames come from Asio's own allocator.
+# g++ does not see that Asio's coroutine frames come from Asio's own allocator.
 add_compile_options(-Wno-mismatched-new-delete)
 
 holdfast_mutant(release-before-record trustee src/trustee/read/exit.cc)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# in_debian.sh SUITE FOLDER COMMANDS runs shell commands in a copy of the checkout, on a minimal Debian with only git and make added.
+# in_debian.sh SUITE FOLDER COMMANDS runs shell commands in a copy of the checkout, on a minimal Debian with only git, make and this
+# machine's GCC, CMake and Node.js added.
 # The system stays in FOLDER, so a second run installs nothing and compiles what changed. CACHED=1 shares this machine's compiler cache.
 # It needs root, debootstrap, about 12 GB, and Debian's packages.
 set -euo pipefail
@@ -45,11 +46,23 @@ if [[ -n ${CACHED:-} ]]; then
   mount --bind "$(ccache --get-config cache_dir)" "$root/system/root/.cache/ccache"
 fi
 
+folder_of() { dirname "$(realpath "$1")"; }
+for folder in "$(folder_of "$(g++ -print-libgcc-file-name)")/../../../.." "$(folder_of "$(command -v cmake)")/.." "$(folder_of "$(command -v npm)")/.."; do
+  folder=$(realpath "$folder")
+  [[ $folder != /usr ]] || { echo 'This test needs a GCC and a CMake that are installed outside /usr/bin.' >&2; exit 1; }
+  mount --mkdir --bind -o ro "$folder" "$root/system$folder"
+done
+for tool in cc gcc c++ g++ cmake ctest cpack node npm npx; do
+  [[ $root/system/usr/local/bin/$tool -ef $(command -v "$tool") ]] || cp -a --remove-destination "$(command -v "$tool")" "$root/system/usr/local/bin/"
+done
+folder_of "$(g++ -print-file-name=libstdc++.so)" > "$root/system/etc/ld.so.conf.d/00-gcc.conf"
+ldconfig -r "$root/system"
+
 # Not by chroot: who has another root than their mounts gets no user namespaces, which sealed modules need.
 cd "$root/system"
 pivot_root . machine
 /usr/bin/umount -l /machine
-/usr/bin/env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 \
+/usr/bin/env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 \
   NODE_EXTRA_CA_CERTS=/etc/ssl/machine.crt \
   ${JOBS:+JOBS=$JOBS} ${CI:+CI=$CI} bash -euc '
   command -v git >/dev/null || { apt-get update -q; apt-get install -y -q --no-install-recommends git make; }

@@ -60,13 +60,15 @@ def commands():
     return [path for path in re.findall(r'^    "([^"]*)"\) words', script, re.M) if path]
 
 
-def test_control_names_what_the_program_needs(package):
+def test_control_names_what_the_program_needs(package, tree):
     depends = sh("dpkg-deb", "-f", package, "Depends").stdout
     for library in ("libc6", "libssl3", "librocksdb", "libsodium", "libgfshare", "libboost-json", "adduser", "procps", "ca-certificates", "tzdata"):
         assert library in depends, depends
     assert not re.search(r"-dev\b|gtest|benchmark", depends), depends
-    linked = re.findall(r"^\s+(\S+\.so\S*) => (\S+)", sh("ldd", BINARY).stdout, re.M)
-    assert linked and all(path.startswith(("/lib", "/usr/lib")) for _, path in linked), linked
+    for program in ("usr/bin/holdfast", "usr/libexec/holdfast/holdfast-sealed-worker"):
+        linked = re.findall(r"=> (\S+)", sh("ldd", tree / program).stdout)
+        own = {pathlib.Path(path).resolve() for path in linked if not path.startswith(("/lib", "/usr/lib"))}
+        assert own == {tree / "usr/lib/holdfast" / name for name in ("libstdc++.so.6", "libgcc_s.so.1")}
     version = sh(BINARY, "--version").stdout.split()[1]
     assert sh("dpkg-deb", "-f", package, "Version").stdout.strip() == version
 
@@ -138,7 +140,9 @@ def test_the_buildinfo_records_hashes_and_tool_versions(package, rados_package, 
         assert f" {hashlib.sha256(each.read_bytes()).hexdigest()} {each.stat().st_size} {each.name}\n" in recorded
     assert f"Holdfast-Program-Sha256: {hashlib.sha256((tree / 'usr/bin/holdfast').read_bytes()).hexdigest()}\n" in recorded
     assert f"Holdfast-Commit: {sh('git', 'rev-parse', 'HEAD', cwd=package.parent).stdout}" in recorded
-    for name in ("g++", "lld", "binutils", "cmake", "librocksdb-dev"):
+    assert re.search(rf"^Holdfast-Compiler: .* {sh('g++', '-dumpfullversion').stdout}", recorded, re.M)
+    assert f"Holdfast-CMake: {sh('cmake', '--version').stdout.splitlines()[0]}\n" in recorded
+    for name in ("libc6-dev", "lld", "binutils", "librocksdb-dev"):
         assert f" {name} (= {sh('dpkg-query', '-W', '-f=${Version}', name).stdout})" in recorded
 
 

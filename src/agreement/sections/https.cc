@@ -37,8 +37,8 @@ std::string_view advice_for_host(std::string_view host) {
 }
 
 /// The origin as RFC 6454, 6.2 serialises it, or how to correct it.
-tl::expected<std::string, std::string_view> normalise_origin(std::string_view text) {
-  using Advice = tl::unexpected<std::string_view>;
+std::expected<std::string, std::string_view> normalise_origin(std::string_view text) {
+  using Advice = std::unexpected<std::string_view>;
   if (text.starts_with("wss://")) return Advice("write https://, which covers the site's WebSockets too");
   if (text.starts_with("http://") || text.starts_with("ws://"))
     return Advice("write https://, because anybody on the network could read an unencrypted request");

@@ -36,8 +36,8 @@ std::optional<VerifierKey> pinned_key(verify::Source& source, const evidence::Ch
   if (const auto keys = verify::read_lineage(source).log_keys(); keys.size() > 1) return keys.back();
   const TileId id = bundle_of(0, checkpoint.size);
   const auto bundle = verify::fetch_entries(source, id);
-  const auto entries = bundle ? evidence::split_bundle(*bundle, id.width) : tl::unexpected<Error>(bundle.error());
-  const auto first = entries ? evidence::Entry::decode(entries->front()) : tl::unexpected<Error>(entries.error());
+  const auto entries = bundle ? evidence::split_bundle(*bundle, id.width) : std::unexpected<Error>(bundle.error());
+  const auto first = entries ? evidence::Entry::decode(entries->front()) : std::unexpected<Error>(entries.error());
   if (!first) return std::nullopt;
   ledger::Ledger ledger(verify::documents_of(source));
   ledger.apply(0, *first);
@@ -78,7 +78,7 @@ Result<void> Evidence::require(std::uint64_t index) const {
               fmt::format("the log has {}, numbered from 0", counted(checkpoint.size, "entry", "entries")));
 }
 
-tl::unexpected<Error> Evidence::forged(const std::string& path) const {
+std::unexpected<Error> Evidence::forged(const std::string& path) const {
   return fail(
       Code::corrupt, "evidence.tile.forged", place + "/" + path,
       "this file does not match the log's checkpoint, so it was damaged or forged; fetch the log from another source, "

@@ -44,7 +44,7 @@ struct Evidence {
   Result<void> visit_entries(std::uint64_t begin, std::uint64_t end, const evidence::HashReader& hashes,
                              const std::function<void(ByteView leaf, ByteView part)>& visit) const;
   /// corrupt "evidence.tile.forged": what lies at `path` is not what the checkpoint promises.
-  tl::unexpected<Error> forged(const std::string& path) const;
+  std::unexpected<Error> forged(const std::string& path) const;
 };
 
 }  // namespace holdfast::log_copy

@@ -67,7 +67,7 @@ Result<void> require_continuation(const Evidence& log, verify::Source& copy, con
   if (!kept && kept.error().code == Code::not_found) return {};
   HF_TRY(const std::string text, kept);
   const auto note = Note::parse(text);
-  const auto old = note ? evidence::Checkpoint::parse(note->text) : tl::unexpected<Error>(note.error());
+  const auto old = note ? evidence::Checkpoint::parse(note->text) : std::unexpected<Error>(note.error());
   const evidence::Checkpoint& now = log.checkpoint;
   // A key that the served log says of itself may not judge the copy, nor may that of a log with another name: the
   // copy's own has to.

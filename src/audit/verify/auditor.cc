@@ -94,7 +94,7 @@ Result<void> Auditor::extends(const evidence::Checkpoint& old, std::string_view 
     return {};
   }
   auto proof = evidence::consistency_proof(old.size, now.size, served_);
-  if (!proof && is_outage(proof.error())) return tl::unexpected(std::move(proof).error());
+  if (!proof && is_outage(proof.error())) return std::unexpected(std::move(proof).error());
   if (proof && evidence::check_consistency(old.size, old.root, now.size, now.root, *proof)) return {};
   // With tiles that lead to the signed root, it is the history that differs. With damaged ones nothing can be said yet.
   const auto served_root = evidence::root_of(now.size, served_);
@@ -224,7 +224,7 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
   const auto& gaps = ledger_.custody().gaps;
   const std::size_t gaps_before = gaps.size();
   ledger_.apply(index, entry);
-  if (const auto& unread = ledger_.unread(); unread && unread->code == Code::unavailable) return tl::unexpected(*unread);
+  if (const auto& unread = ledger_.unread(); unread && unread->code == Code::unavailable) return std::unexpected(*unread);
   if (gaps.size() > gaps_before) HF_CHECK(check_gap(index, gaps.back().gap));
   if (before) {
     for (const auto& [party, key] : ledger::unsigned_key_changes(*before, *ledger_.plan(), adopted->signed_by))
@@ -238,7 +238,7 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
 
 Result<void> Auditor::check_gap(std::uint64_t index, const agreement::Gap& gap) {
   const auto root = evidence::root_of(index, served_);
-  if (!root && is_outage(root.error())) return tl::unexpected(root.error());
+  if (!root && is_outage(root.error())) return std::unexpected(root.error());
   if (index != gap.from || root != gap.root)
     find("evidence.gap.wrong", index, "the gap was declared for other entries than those before this one");
   return {};
@@ -286,7 +286,7 @@ Result<void> Auditor::take(const Bundle& bundle) {
   const Truth truth = settle(bundle);
   name_slots(bundle, truth);
   grow(bundle, truth);
-  if (stopped_) return tl::unexpected(*stopped_);
+  if (stopped_) return std::unexpected(*stopped_);
   return fold(bundle, truth);
 }
 
@@ -306,7 +306,7 @@ Result<void> Auditor::finish() {
     for (std::size_t level = 1; level < tree_.levels(); ++level) {
       if (!tree_.edge(level).empty()) compare_tile(tree_.edge_id(level), tree_.edge(level));
     }
-    if (stopped_) return tl::unexpected(*stopped_);
+    if (stopped_) return std::unexpected(*stopped_);
     if (tree_.size() != report_.checkpoint.size || tree_.root() != report_.checkpoint.root) {
       find("evidence.root.wrong", {}, "the tree of the entries does not have the root that the log signed",
            Verdict::inconsistent);

@@ -104,7 +104,7 @@ Result<void> reveal_all(Source& source, Bundle& bundle) {
 Result<std::vector<Bytes>> fetch_private_parts(Source& source, const TileId& id) {
   bool wide = false;
   const auto bytes = fetch_wide(source, id, evidence::kBundleBytesMax, wide, true);
-  if (!bytes && !is_log_fault(bytes.error())) return tl::unexpected(bytes.error());
+  if (!bytes && !is_log_fault(bytes.error())) return std::unexpected(bytes.error());
   std::vector<Bytes> out;
   if (bytes) {
     const Split split = split_leniently(*bytes, id.width);
@@ -152,14 +152,14 @@ Result<Bundle> fetch_bundle(Source& source, std::uint64_t number, std::uint16_t 
   if (tile) {
     out.tile = *std::move(tile);
   } else if (!is_log_fault(tile.error())) {
-    return tl::unexpected(std::move(tile).error());
+    return std::unexpected(std::move(tile).error());
   }
   bool wide = false;
   const auto bytes = fetch_wide(source, {true, 0, number, width}, evidence::kBundleBytesMax, wide);
   // One more than can be right is enough to see that there are too many; the full bundle goes on behind a partial one.
   const std::size_t most = wide ? width : kTileWidth + 1;
   if (!bytes) {
-    if (!is_log_fault(bytes.error())) return tl::unexpected(bytes.error());
+    if (!is_log_fault(bytes.error())) return std::unexpected(bytes.error());
     return out;
   }
   out.served = true;

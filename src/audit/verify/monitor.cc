@@ -98,7 +98,7 @@ Result<void> Monitor::resume(const Run& run, Auditor& auditor) {
   const std::optional<Memory> saved = Memory::load(snapshot_path()).value_or(std::nullopt);
   if (!saved || !fits(*saved)) return {};
   auto restored = ledger::Ledger::restore(saved->ledger, documents_of(*source_), options_.parties);
-  if (!restored && restored.error().code == Code::unavailable) return tl::unexpected(restored.error());
+  if (!restored && restored.error().code == Code::unavailable) return std::unexpected(restored.error());
   if (!restored) return {};
   auditor.resume(*saved, *std::move(restored));
   snapshot_due_ = next_snapshot_size(*saved);

@@ -134,11 +134,11 @@ Result<bool> Run::open() {
     key = memory->log_key;
   } else {
     const auto parsed = Note::parse(note);
-    auto unproven = parsed ? Checkpoint::parse(parsed->text) : tl::unexpected<Error>(parsed.error());
+    auto unproven = parsed ? Checkpoint::parse(parsed->text) : std::unexpected<Error>(parsed.error());
     if (!unproven) {
       unproven.error().where = place;
       if (unproven.error().code == Code::corrupt) return give_up(unproven.error(), Verdict::violations);
-      return tl::unexpected<Error>(std::move(unproven).error());
+      return std::unexpected<Error>(std::move(unproven).error());
     }
     auto pinned = pinned_key(source, unproven->size, options);
     if (!pinned) {
@@ -146,7 +146,7 @@ Result<bool> Run::open() {
       if (error.code == Code::refused || error.code == Code::corrupt || agreement::is_of_agreement(error)) {
         return give_up(error, Verdict::violations, 0);
       }
-      return tl::unexpected(std::move(pinned).error());
+      return std::unexpected(std::move(pinned).error());
     }
     key = *std::move(pinned);
   }

@@ -21,7 +21,7 @@ Result<void> run_program(const std::string& path, std::chrono::seconds timeout, 
                 fmt::format("the program exited with {}, and must exit with 0; it printed {}", end->exit_code,
                             quote_untrusted(end->messages)));
   }
-  if (end.error().slug != "workload.command.timeout") return tl::unexpected(end.error());
+  if (end.error().slug != "workload.command.timeout") return std::unexpected(end.error());
   return fail(Code::unavailable, "watch.program.failed", "",
               "the program did not end in time; correct it, or raise --run-timeout");
 }

@@ -229,7 +229,7 @@ Result<void> Watcher::check_renewals(const agreement::Plan& plan) {
     if (reminders_checked_for_ == plan.version || party.empty() || plan.find_party(party)) continue;
     options_.warn(fail(Code::invalid, "watch.remind.party", party,
                        "the agreement has no party of this name, so it gets no reminders; correct --remind")
-                      .value());
+                      .error());
   }
   reminders_checked_for_ = plan.version;
   const auto status = ask_server("/v1/status");

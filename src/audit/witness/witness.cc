@@ -79,7 +79,7 @@ Result<void> Witness::load(const std::string& origin, Log& log) const {
   if (!note && note.error().code == Code::not_found) return {};
   HF_CHECK(note);
   auto parsed = Note::parse(*note);
-  const auto tree = parsed ? Checkpoint::parse(parsed->text) : Result<Checkpoint>(tl::unexpected(parsed.error()));
+  const auto tree = parsed ? Checkpoint::parse(parsed->text) : Result<Checkpoint>(std::unexpected(parsed.error()));
   if (!tree || tree->origin != origin) {
     return fail(Code::corrupt, "witness.state", log.file,
                 "this is not the checkpoint that was signed last; restore its newest copy, because a witness that "

@@ -48,7 +48,7 @@ Result<VerifierKey> read_verifier_key(const std::string& text_or_path) {
   auto text = read_input(text_or_path, 4096);
   if (!text) {
     text.error().what += "; expected a file with a public key, as 'holdfast key show FILE' prints it";
-    return tl::unexpected(text.error());
+    return std::unexpected(text.error());
   }
   if (text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);  // Some editors add a byte order mark.
   auto key = of_file(VerifierKey::parse(*text), text_or_path);

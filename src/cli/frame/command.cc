@@ -227,13 +227,13 @@ void print_event(std::string_view line) {
   std::fflush(stdout);
 }
 
-tl::unexpected<Error> output_lost() {
+std::unexpected<Error> output_lost() {
   return fail(
       Code::unavailable, "cli.output", "standard output",
       "the output could not be written and is lost; any release is still recorded in the evidence log");
 }
 
-tl::unexpected<Error> answer_lost() {
+std::unexpected<Error> answer_lost() {
   return fail(Code::unavailable, "cli.output", "standard output",
               "the command was carried out, but its output could not be written; its changes remain in effect, and any "
               "release is recorded in the evidence log");

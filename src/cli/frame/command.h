@@ -78,8 +78,8 @@ void print_line(std::string_view text);
 /// With one write, and flushed, so that any thread may call it.
 void print_event(std::string_view line);
 /// What stdout took no more of, while the command ran or once all was done: unavailable "cli.output".
-tl::unexpected<Error> output_lost();
-tl::unexpected<Error> answer_lost();
+std::unexpected<Error> output_lost();
+std::unexpected<Error> answer_lost();
 /// A server's answer on stdout, with one line feed behind it.
 void print_body(std::string_view body);
 /// On stderr: "holdfast: where: what [slug]", or with `json` {"error":{…}}.

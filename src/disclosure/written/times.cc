@@ -398,7 +398,7 @@ Result<UnixMillis> count_of(std::string_view cell, bool milliseconds) {
   return fail(Code::invalid, "cli.import.format", "", "the cell does not match the given format");
 }
 
-tl::unexpected<Error> counts_seconds() {
+std::unexpected<Error> counts_seconds() {
   return fail(Code::invalid, "cli.import.format", "",
               "the value looks like seconds since 1970, not milliseconds; use --date-format FIELD=unix to read it");
 }

@@ -1,6 +1,10 @@
 #pragma once
 
+// Debian's Abseil includes <ciso646>, which warns since C++20.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wcpp"
 #include <absl/time/time.h>
+#pragma GCC diagnostic pop
 
 #include <cstdint>
 #include <optional>

@@ -21,7 +21,7 @@ bool is_one_of(std::string_view word, const std::array<std::string_view, N>& wor
   return std::ranges::find(words, word) != words.end();
 }
 
-tl::unexpected<Error> ambiguous_number() {
+std::unexpected<Error> ambiguous_number() {
   return fail(Code::invalid, "cli.import.number", "",
               "the decimal separator of this number is ambiguous; use --decimal . or --decimal , to specify it");
 }
@@ -209,7 +209,7 @@ bool may_be_other_day(std::string_view cell, const Signs& column) {
 }
 
 /// What to do about it depends on how the cell is written.
-tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
+std::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
   if (cell.size() >= 4 && cell.size() <= 6 && std::ranges::all_of(cell, is_digit)) {
     return fail(
         Code::invalid, "cli.import.date", "",
@@ -239,7 +239,7 @@ tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
               "--date-format, as in FIELD=D-M-YYYY");
 }
 
-tl::unexpected<Error> other_day(const Signs& column) {
+std::unexpected<Error> other_day(const Signs& column) {
   return fail(Code::invalid, "cli.import.date", "",
               fmt::format("row {} of the column has the day before the month, so this date is ambiguous; fix that row, "
                           "or write all dates as YYYY-MM-DD",
@@ -257,7 +257,7 @@ Result<std::string> read_day(std::string_view cell, const Writing& writing) {
   }
   // JavaScript writes a day as the time at which it began, by the clocks of London.
   const auto time = read_time(cell, std::nullopt);
-  const auto at = time ? from_rfc3339(*time) : Result<UnixMillis>(tl::unexpected<Error>(time.error()));
+  const auto at = time ? from_rfc3339(*time) : Result<UnixMillis>(std::unexpected<Error>(time.error()));
   return at ? day_of_midnight(*at, writing.zone) : no_date(cell, writing.column);
 }
 

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::string_view kOld = "old ";
 
-tl::unexpected<Error> malformed_request(std::string_view what) {
+std::unexpected<Error> malformed_request(std::string_view what) {
   return fail(Code::invalid, "witness.request.malformed", "", std::string(what));
 }
 

@@ -8,7 +8,7 @@ namespace {
 /// Far beyond any log, and far from where sums of sizes and tiles' widths would overflow.
 constexpr std::uint64_t kSizeMax = (std::uint64_t{1} << 63) - 1;
 
-tl::unexpected<Error> malformed(std::string_view what) {
+std::unexpected<Error> malformed(std::string_view what) {
   return fail(Code::corrupt, "evidence.checkpoint.malformed", "", std::string(what));
 }
 

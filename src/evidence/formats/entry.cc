@@ -926,7 +926,7 @@ Result<Entry> Entry::decode(ByteView record) {
     out = malformed();
   } else if (json.size() < record.size()) {
     if (auto revealed = entry.reveal(record.substr(json.size() + 1)); !revealed) {
-      out = tl::unexpected<Error>(std::move(revealed).error());
+      out = std::unexpected<Error>(std::move(revealed).error());
     }
   }
   return out;

@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view kHeader = "c2sp.org/tlog-proof@v1";
 constexpr std::size_t kHashesMax = 64;
 
-tl::unexpected<Error> malformed_proof(std::string_view what) {
+std::unexpected<Error> malformed_proof(std::string_view what) {
   return fail(Code::corrupt, "evidence.proof.malformed", "", std::string(what));
 }
 

@@ -27,7 +27,7 @@ Result<Hash> range_root(std::uint64_t begin, std::uint64_t end, const HashReader
   return root;
 }
 
-tl::unexpected<Error> wrong_proof(std::string_view what) {
+std::unexpected<Error> wrong_proof(std::string_view what) {
   return fail(Code::corrupt, "evidence.proof.wrong", "", std::string(what));
 }
 

@@ -20,7 +20,7 @@ std::string spool_folder() {
   return given != nullptr && *given != '\0' ? given : "/tmp";
 }
 
-tl::unexpected<Error> spool_error(int number) {
+std::unexpected<Error> spool_error(int number) {
   return fail(Code::unavailable, "cli.import.spool", spool_folder(),
               "cannot store the rows that must wait until the people they reference are imported: " +
                   std::generic_category().message(number) +

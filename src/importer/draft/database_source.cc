@@ -109,7 +109,7 @@ Result<void> sample_large_objects(sql::Connection& connection, const SourceTable
   const auto rows =
       connection.query(fmt::format("SELECT {} FROM {} t WHERE {} IS NOT NULL LIMIT {}",
                                    postgres::large_object_sql(name), sql_name(table), name, kTableRowsSampled));
-  if (!rows && rows.error().code != Code::refused) return tl::unexpected<Error>(rows.error());
+  if (!rows && rows.error().code != Code::refused) return std::unexpected<Error>(rows.error());
   if (!rows) {
     column.unusable = "this role may not read its large objects";
     HF_CHECK(connection.query("ROLLBACK TO before_objects"));

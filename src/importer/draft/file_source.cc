@@ -60,7 +60,7 @@ Result<Header> find_header(const std::string& path, MappingOptions mapping, cons
        is_given ? std::vector{mapping.separator} : std::vector<std::string>{"", ",", ";", "tab", "|"}) {
     mapping.separator = separator;
     const auto table = open_table(path, mapping, {});
-    if (!table && (is_given || separator.empty())) return tl::unexpected(table.error());
+    if (!table && (is_given || separator.empty())) return std::unexpected(table.error());
     if (!table) continue;
     HF_CHECK((*table)->preview([&](TableRow& row) {
       const auto filled = static_cast<std::size_t>(

@@ -141,7 +141,7 @@ class MysqlCatalogue {
     if (!is_plain_line(name)) table.unusable = "its name has control characters";
     if (!table.unusable.empty()) return {};
     if (const auto read = connection.describe("SELECT * FROM " + sql_name(table)); !read) {
-      if (!sql::is_denied(read.error())) return tl::unexpected<Error>(read.error());
+      if (!sql::is_denied(read.error())) return std::unexpected<Error>(read.error());
       table.unusable = "this user may not read it";
       return {};
     }

@@ -31,7 +31,7 @@ bool has_json(const agreement::Collection& collection) {
 }
 
 /// `aside`: what a row names beside its fields. A single record has that in its path.
-tl::unexpected<Error> unknown_field(const agreement::Collection& collection, std::string_view name, bool aside) {
+std::unexpected<Error> unknown_field(const agreement::Collection& collection, std::string_view name, bool aside) {
   if (!aside && (name == "subject" || name == collection.key)) {
     return fail(Code::invalid, "record.field.unknown", std::string(name),
                 "this value belongs in the request's path; a record contains only its fields");
@@ -49,7 +49,7 @@ Result<void> set_field(const agreement::Field& field, Result<Bytes> value, vault
   if (!value) {
     Error error = std::move(value).error();
     error.where = field.name;
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   record.set(field.tag, std::move(*value));
   return {};
@@ -75,7 +75,7 @@ Result<void> set_missing_file(const agreement::Field& field, std::string_view te
 constexpr std::string_view kOneObject = "a record must be one JSON object, {\"field\": value, …}";
 
 /// Says where and why; read once more, so that what is well-formed does not pay for it.
-tl::unexpected<Error> not_json(std::string_view text, const json::parse_options& options) {
+std::unexpected<Error> not_json(std::string_view text, const json::parse_options& options) {
   json::parser parser({}, options);
   boost::system::error_code error;
   const std::size_t good = parser.write_some(text.data(), text.size(), error);
@@ -151,7 +151,7 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
         faults.push_back(std::move(stored).error());
       }
     } else if (field == nullptr) {
-      faults.push_back(unknown_field(collection, member, !aside.empty()).value());
+      faults.push_back(unknown_field(collection, member, !aside.empty()).error());
     } else if (value.is_null()) {
       out.set(field->tag, {});
       if (field->is_file() && !out.find(missing_file_tag(*field))) out.set(missing_file_tag(*field), {});
@@ -195,7 +195,7 @@ Error with_others(Faults faults) {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-tl::unexpected<Error> too_long() { return fail(Code::invalid, "record.large", "", "a row may have at most 1 MiB"); }
+std::unexpected<Error> too_long() { return fail(Code::invalid, "record.large", "", "a row may have at most 1 MiB"); }
 
 class NdjsonReader final : public RowReader {
  public:
@@ -211,7 +211,7 @@ class NdjsonReader final : public RowReader {
       const std::string_view piece = bytes.substr(0, end);
       if (!too_long_ && held_.size() + piece.size() > kRowBytesMax) {
         too_long_ = true;
-        problem_(line_ + 1, too_long().value());
+        problem_(line_ + 1, too_long().error());
       }
       if (end == std::string_view::npos) {
         if (!too_long_) held_ += piece;
@@ -333,7 +333,7 @@ class CsvReader final : public RowReader {
       if (!failed_) return failed_;
       if (row_bytes_ > kRowBytesMax + piece.size()) {
         auto error = too_long();
-        error.value().where = std::to_string(line_ + 1);
+        error.error().where = std::to_string(line_ + 1);
         return error;
       }
       bytes.remove_prefix(piece.size());
@@ -341,11 +341,11 @@ class CsvReader final : public RowReader {
     return {};
   }
 
-  static tl::unexpected<Error> no_column(const std::string& name) {
+  static std::unexpected<Error> no_column(const std::string& name) {
     return fail(Code::invalid, "record.header", name, "the first line must name the columns, including '" + name + "'");
   }
 
-  tl::unexpected<Error> malformed() const {
+  std::unexpected<Error> malformed() const {
     return fail(Code::invalid, "record.csv", std::to_string(line_ + 1),
                 "invalid CSV (RFC 4180): a quote is misplaced or not closed");
   }
@@ -479,7 +479,7 @@ Result<vault::Record> record_from_json(const agreement::Collection& collection, 
   HF_TRY(const json::object object, parse_object(text, &memory));
   vault::Record out;
   Faults faults = read_object(collection, text, object, {}, no_value, out);
-  if (!faults.empty()) return tl::unexpected<Error>(with_others(std::move(faults)));
+  if (!faults.empty()) return std::unexpected<Error>(with_others(std::move(faults)));
   HF_CHECK(check_each_once(text, object));
   HF_CHECK(vault::check_record(out));
   return out;

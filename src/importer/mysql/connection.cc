@@ -231,7 +231,7 @@ Result<void> Connection::begin_snapshot() {
   return {};
 }
 
-tl::unexpected<Error> Connection::last_error() const {
+std::unexpected<Error> Connection::last_error() const {
   MYSQL* const handle = handle_.get();
   return statement_error(mysql_errno(handle), mysql_sqlstate(handle), mysql_error(handle), display_);
 }

@@ -67,7 +67,7 @@ class Connection {
   Result<std::vector<Row>> collect(const std::string& sql, const std::vector<std::string>& parameters,
                                    Warnings warnings);
   Result<void> check_warnings();
-  tl::unexpected<Error> last_error() const;
+  std::unexpected<Error> last_error() const;
 
   Handle handle_;
   std::string display_, database_;

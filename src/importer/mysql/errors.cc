@@ -22,8 +22,8 @@ bool is_transient(unsigned number, std::string_view state) {
 
 }  // namespace
 
-tl::unexpected<Error> statement_error(unsigned number, std::string_view state, std::string_view message,
-                                      const std::string& where) {
+std::unexpected<Error> statement_error(unsigned number, std::string_view state, std::string_view message,
+                                       const std::string& where) {
   // A syntax error quotes the rest of the statement, which can have an id.
   if (const std::size_t near = message.find(" near '"); number == 1064 && near != std::string_view::npos) {
     const std::size_t end = std::min(message.find_first_of("'\n", near + 7), message.size());
@@ -48,7 +48,7 @@ tl::unexpected<Error> statement_error(unsigned number, std::string_view state, s
                           number, number == 1292 ? ", as for a text that is used as a number or a date" : ""));
 }
 
-tl::unexpected<Error> connect_error(unsigned number, std::string_view message, const std::string& where) {
+std::unexpected<Error> connect_error(unsigned number, std::string_view message, const std::string& where) {
   const std::string text = to_plain(message);
   // For an unknown user, MySQL names a plugin at random, and may then report that it is not loaded (1524).
   if (is_among(number, {1044, 1045, 1130, 1251, 1524, 1698, 1862, 2059, 3118, 4151})) {

@@ -10,9 +10,9 @@
 namespace holdfast::importer::mysql {
 
 /// It repeats the message only if that cannot quote a value.
-tl::unexpected<Error> statement_error(unsigned number, std::string_view state, std::string_view message,
-                                      const std::string& where);
-tl::unexpected<Error> connect_error(unsigned number, std::string_view message, const std::string& where);
+std::unexpected<Error> statement_error(unsigned number, std::string_view state, std::string_view message,
+                                       const std::string& where);
+std::unexpected<Error> connect_error(unsigned number, std::string_view message, const std::string& where);
 
 /// True for a warning about a deprecation or the server's own settings, which says nothing about a value.
 bool is_harmless_warning(unsigned number);

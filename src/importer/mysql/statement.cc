@@ -83,7 +83,7 @@ std::optional<std::size_t> start_of_operand(const Tokens& tokens, std::size_t si
   return std::ranges::count(operand, "$1") > 0 ? std::nullopt : std::optional(at);
 }
 
-tl::unexpected<Error> refusal(const std::string& why) { return fail(Code::invalid, "cli.mysql.query", "", why); }
+std::unexpected<Error> refusal(const std::string& why) { return fail(Code::invalid, "cli.mysql.query", "", why); }
 
 }  // namespace
 

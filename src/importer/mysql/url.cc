@@ -31,7 +31,7 @@ constexpr std::array<std::pair<std::string_view, TlsMode>, 5> kTlsModes{{
     {"verify-ca", TlsMode::verified},
 }};
 
-tl::unexpected<Error> malformed_url() {
+std::unexpected<Error> malformed_url() {
   return fail(Code::invalid, "cli.mysql.url", "",
               "the database URL is malformed, and is not shown because it may contain a password. Expected "
               "mysql://USER@HOST:PORT/DATABASE, with only these parameters: socket, password-file, ssl-mode (disabled, "

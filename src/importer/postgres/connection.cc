@@ -34,7 +34,7 @@ std::string_view error_field(const PGresult* result, int field) {
 }
 
 /// The codes are those of the PostgreSQL manual's appendix "PostgreSQL Error Codes".
-tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* result, const std::string& where) {
+std::unexpected<Error> statement_error(const PGconn* connection, const PGresult* result, const std::string& where) {
   const std::string_view state = error_field(result, PG_DIAG_SQLSTATE), kind = state.substr(0, 2);
   const std::string message =
       one_line(state.empty() ? PQerrorMessage(connection) : error_field(result, PG_DIAG_MESSAGE_PRIMARY));
@@ -243,7 +243,7 @@ Result<void> Connection::stream(const std::string& sql, const std::vector<std::s
   }
   const Result<Response> last = checked(row.release());
   PQclear(PQgetResult(handle_.get()));
-  if (!last) return tl::unexpected<Error>(last.error());
+  if (!last) return std::unexpected<Error>(last.error());
   return {};
 }
 

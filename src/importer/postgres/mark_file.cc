@@ -75,7 +75,7 @@ Result<void*> map_table(std::size_t bytes, const std::string& beside) {
   return memory;
 }
 
-tl::unexpected<Error> damaged_state(const std::string& path) {
+std::unexpected<Error> damaged_state(const std::string& path) {
   return fail(Code::corrupt, "cli.import.state.damaged", path,
               "this file of the import's state is damaged, or from a later release. Restore its folder from a backup, "
               "or delete the folder to start again");
@@ -83,7 +83,7 @@ tl::unexpected<Error> damaged_state(const std::string& path) {
 
 }  // namespace
 
-tl::unexpected<Error> state_error(const std::string& path, int number) {
+std::unexpected<Error> state_error(const std::string& path, int number) {
   return fail(Code::unavailable, "cli.import.state", path,
               "the import's state cannot be saved here: " + std::generic_category().message(number) +
                   "; choose another folder with --state");

@@ -71,6 +71,6 @@ class MarkFile {
 };
 
 /// For a failed system call on the state's file or folder.
-tl::unexpected<Error> state_error(const std::string& path, int number);
+std::unexpected<Error> state_error(const std::string& path, int number);
 
 }  // namespace holdfast::importer::postgres

@@ -200,7 +200,7 @@ Result<RowConverter> RowConverter::create(const agreement::Collection& collectio
   // Unlike a file's first row, these are certain to be names, so the error can list them.
   if (auto subject = find_column(names, options.subject); !subject) {
     add_advice(subject.error(), "--subject names the column of the subject's id");
-    return tl::unexpected(about_source(std::move(subject).error()));
+    return std::unexpected(about_source(std::move(subject).error()));
   }
   MappingOptions strict = options;
   strict.writing.commas_between = false;  // so that the text 1.234 is refused as ambiguous
@@ -209,7 +209,7 @@ Result<RowConverter> RowConverter::create(const agreement::Collection& collectio
     Error error = about_source(std::move(mapper).error());
     if (error.where == collection.key)
       add_advice(error, fmt::format("--map {}=COLUMN,… names the key's column", error.where));
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   RowConverter converter;
   converter.header_ = mapper->header();

@@ -146,7 +146,7 @@ Result<void> Source::find_table(const std::string& name) {
   }
   for (const std::string& spelling : spellings) {
     const auto found = connection_.query(sql, {spelling});
-    if (!found && found.error().code != Code::invalid) return tl::unexpected<Error>(found.error());
+    if (!found && found.error().code != Code::invalid) return std::unexpected<Error>(found.error());
     if (!found || found->empty()) continue;
     from_ = found->front()[0].value_or("");
     has_ctid_ = found->front()[1] == "t";
@@ -154,7 +154,7 @@ Result<void> Source::find_table(const std::string& name) {
     display_ = to_plain(from_) + " of " + connection_.display();
     return {};
   }
-  return tl::unexpected(no_such_table(connection_, name));
+  return std::unexpected(no_such_table(connection_, name));
 }
 
 /// A table that is truncated or rewritten after the snapshot began looks empty (PostgreSQL manual, "Caveats" in
@@ -163,7 +163,7 @@ Result<void> Source::find_table(const std::string& name) {
 Result<void> Source::lock_table() {
   HF_CHECK(connection_.query("SAVEPOINT before_lock"));
   const auto locked = connection_.query("LOCK TABLE " + from_ + " IN ACCESS SHARE MODE");
-  if (!locked && locked.error().code == Code::unavailable) return tl::unexpected<Error>(locked.error());
+  if (!locked && locked.error().code == Code::unavailable) return std::unexpected<Error>(locked.error());
   if (!locked) HF_CHECK(connection_.query("ROLLBACK TO before_lock"));
   return {};
 }

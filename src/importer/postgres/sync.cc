@@ -94,7 +94,7 @@ Result<ReadSummary> Sync::read(const std::function<bool(Chunk&&)>& take) {
   std::uint64_t flushed_rows = 0, chunk_rows = kFirstChunkRows;
   auto read = source_.read(converter_.expressions(), [&](std::span<const Cell> cells, std::uint64_t ctid) {
     if (auto added = add_row(cells, ctid); !added) {
-      goes_on = tl::unexpected(std::move(added).error());
+      goes_on = std::unexpected(std::move(added).error());
       return false;
     }
     // Skipped rows count too, so that progress is reported when nothing has changed.
@@ -107,8 +107,8 @@ Result<ReadSummary> Sync::read(const std::function<bool(Chunk&&)>& take) {
     return goes_on.value_or(false);
   });
   if (goes_on.value_or(false)) goes_on = flush(take);
-  if (!goes_on) read = tl::unexpected(goes_on.error());
-  if (!read && rows_ == 0) return tl::unexpected(std::move(read).error());
+  if (!goes_on) read = std::unexpected(goes_on.error());
+  if (!read && rows_ == 0) return std::unexpected(std::move(read).error());
   ReadSummary summary;
   summary.rows = rows_;
   summary.left_out = converter_.left_out();

@@ -40,7 +40,7 @@ bool is_plausible(std::string_view keyword, std::string_view value) {
   return find_password_value(value) == kNowhere && value.find("://") == kNowhere;
 }
 
-tl::unexpected<Error> malformed_url() {
+std::unexpected<Error> malformed_url() {
   return fail(
       Code::invalid, "cli.postgres.url", "",
       "the database URL is malformed, and is not shown because it may contain a password. Expected "

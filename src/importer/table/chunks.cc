@@ -180,7 +180,7 @@ Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Co
     if (rows.take(row)) rows.mapper()->look(row);
     return !rows.failed();
   }));
-  if (rows.failed()) return tl::unexpected<Error>(*rows.failed());
+  if (rows.failed()) return std::unexpected<Error>(*rows.failed());
   rows.restart();
 
   Chunker chunker(Chunk::Format::csv, take);
@@ -208,7 +208,7 @@ Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Co
   if (!read) summary.broken = std::move(read).error();
   if (rows.failed()) summary.broken = rows.failed();  // only of what can't be read twice: the rows before it were sent
   if (!rows.mapper()) {
-    if (summary.broken) return tl::unexpected(*std::move(summary.broken));
+    if (summary.broken) return std::unexpected(*std::move(summary.broken));
     return fail(Code::invalid, "cli.import.header", path, "the file is empty; its first row must name the columns");
   }
   chunker.flush();

@@ -84,7 +84,7 @@ Result<void> InputFile::read(std::string& out) {
     out.resize(size);
     failed_ = std::move(piece).error();
   }
-  if (failed_) return tl::unexpected<Error>(*failed_);
+  if (failed_) return std::unexpected<Error>(*failed_);
   return {};
 }
 

@@ -73,7 +73,7 @@ Result<JsonMapper> JsonMapper::create(const agreement::Collection& collection, c
     }
     const auto field = find_field(collection, name);
     if (!field && options.maps.empty() && folded(name) == folded(options.subject)) continue;
-    if (!field) return tl::unexpected<Error>(field.error());
+    if (!field) return std::unexpected<Error>(field.error());
     HF_CHECK(out.add_field(**field, path, options));
   }
   if (!out.selects_) {
@@ -184,7 +184,7 @@ Result<void> JsonMapper::settle(bool previewed_all) {
   for (Target& target : targets_) {
     target.reader.settle();
     const bool is_missing = has_rows_ && target.is_named && !target.is_seen;
-    if (is_missing && (previewed_all || target.is_id)) return tl::unexpected(no_such_member(target));
+    if (is_missing && (previewed_all || target.is_id)) return std::unexpected(no_such_member(target));
   }
   return {};
 }

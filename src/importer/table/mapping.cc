@@ -98,7 +98,7 @@ Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::
     auto field = find_field(collection, std::string(disclosure::trimmed(header[i])));
     if (!field) {
       add_advice(field.error(), how_to_pass_over(collection, header));
-      return tl::unexpected(std::move(field).error());
+      return std::unexpected(std::move(field).error());
     }
     pairs.emplace_back(*field, i);
   }
@@ -389,7 +389,7 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
                 "the cell holds an error value from a formula or a program, not an id or key; many rows could have the "
                 "same value");
   }
-  if (&target == &targets_.front() && any_row_ && (is_total(shown) || is_note(shown))) return tl::unexpected(total());
+  if (&target == &targets_.front() && any_row_ && (is_total(shown) || is_note(shown))) return std::unexpected(total());
   return std::string(cell);
 }
 

@@ -13,7 +13,7 @@ Result<PreviewedText> PreviewedText::open(InputFile input, const std::string& en
   while (out.head_.size() < kPreviewBytes && !out.previews_all_) {
     auto piece = out.file_.next();
     // Damage to compressed data shows only after the rows that it changed, so none of them is used.
-    if (!piece && is_gzip) return tl::unexpected<Error>(std::move(piece).error());
+    if (!piece && is_gzip) return std::unexpected<Error>(std::move(piece).error());
     if (!piece) break;  // read() gets the same error after the rows before it
     out.head_ += *piece;
     out.previews_all_ = piece->empty();

@@ -73,7 +73,7 @@ Result<void> TextFile::look_through() {
   for (bool more = true; more;) {
     const auto piece = next();
     // Of a file that the disk does not give whole, what can be read is taken, and then it is told.
-    if (!piece && piece.error().code != Code::unavailable) return tl::unexpected<Error>(piece.error());
+    if (!piece && piece.error().code != Code::unavailable) return std::unexpected<Error>(piece.error());
     more = piece && !piece->empty();
   }
   rewind();
@@ -118,7 +118,7 @@ Result<std::string_view> TextFile::next() {
     if (has_zero) text_.clear();
     if (!is_valid || has_zero) failed_ = not_in_encoding();
   }
-  if (text_.empty() && failed_) return tl::unexpected<Error>(*failed_);
+  if (text_.empty() && failed_) return std::unexpected<Error>(*failed_);
   return std::string_view(text_);
 }
 

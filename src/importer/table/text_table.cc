@@ -71,7 +71,7 @@ class TextTable final : public Table {
       quotes.finish();
     }
     const Quoting quoting = literal_ ? Quoting::literal : quotes.decide(copy.is_one());
-    if (quoting == Quoting::ambiguous) return tl::unexpected(ambiguous_quotes(path_));
+    if (quoting == Quoting::ambiguous) return std::unexpected(ambiguous_quotes(path_));
     literal_ = quoting == Quoting::literal;
     backslashes_ = literal_ && copy.is_one();
     stops_at_rows_ = !literal_ && !quotes.has_quoted_header();
@@ -141,9 +141,9 @@ class TextTable final : public Table {
     }
     if (good && !stopped_ && (!is_preview || text_.previews_all())) good = parser.finish();
     formulas_ = parser.formulas();
-    if (failed_) return tl::unexpected<Error>(*failed_);
+    if (failed_) return std::unexpected<Error>(*failed_);
     if (good || stopped_) return {};
-    return tl::unexpected(malformed(parser.is_too_large()));
+    return std::unexpected(malformed(parser.is_too_large()));
   }
 
   /// The preview of a pipe may have ended before the first quote.

@@ -72,7 +72,7 @@ class SheetPart final : public XmlHandler {
 
   bool is_done() const override { return stopped_ || failed_; }
   Result<SheetCounts> result() const {
-    return failed_ ? Result<SheetCounts>(tl::unexpected<Error>(*failed_)) : counts_;
+    return failed_ ? Result<SheetCounts>(std::unexpected<Error>(*failed_)) : counts_;
   }
 
  private:

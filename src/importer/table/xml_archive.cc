@@ -116,7 +116,7 @@ Error XmlArchive::damaged(std::string_view why) const {
 Result<void> XmlArchive::parse(const std::string& part, XmlHandler& handler) {
   zip_stat_t stat{};
   if (zip_stat(zip_.get(), part.c_str(), ZIP_FL_NOCASE, &stat) != 0) {
-    return tl::unexpected(damaged("one of its parts is missing"));
+    return std::unexpected(damaged("one of its parts is missing"));
   }
   if (stat.encryption_method != ZIP_EM_NONE) {
     return fail(Code::invalid, "cli.import.zipped", path_,
@@ -132,11 +132,11 @@ Result<void> XmlArchive::parse(const std::string& part, XmlHandler& handler) {
     // libzip checks the CRC at the end of the part. The size in the directory may be false.
     count = entry ? zip_fread(entry.get(), buffer.data(), buffer.size()) : -1;
     if (count >= 0) expanded += static_cast<std::uint64_t>(count);
-    if (count < 0 || expanded > stat.size) return tl::unexpected(damaged("a part cannot be decompressed"));
+    if (count < 0 || expanded > stat.size) return std::unexpected(damaged("a part cannot be decompressed"));
     const double share = static_cast<double>(expanded) / static_cast<double>(std::max<zip_uint64_t>(stat.size, 1));
     read_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(size_));
     if (!parser.feed({buffer.data(), static_cast<std::size_t>(count)}) && !handler.is_done()) {
-      return tl::unexpected(damaged("a part is not valid workbook XML"));
+      return std::unexpected(damaged("a part is not valid workbook XML"));
     }
   }
   return {};

@@ -48,7 +48,7 @@ Result<std::string> Uploader::send(const Upload& upload, const Chunk& chunk, Tur
     // Another agreement came into force meanwhile: the rest is judged by that one.
     const bool overtaken = ledger::is_of_other_agreement(answer.error());
     const bool again = (overtaken || answer.error().code == Code::unavailable) && attempt < kAttempts;
-    if (!again) return tl::unexpected(answer.error());
+    if (!again) return std::unexpected(answer.error());
     if (overtaken) continue;
     wait_(std::chrono::seconds(std::max(answer.error().retry_after_s, 1 << (attempt - 1))));
   }

@@ -32,7 +32,7 @@ struct FakeServer {
     for (std::size_t size = 1; size > 0; body.append(part.data(), size)) {
       HF_TRY(size, source(part.data(), part.size()));
     }
-    if (keys.size() <= errors.size()) return tl::unexpected(errors[keys.size() - 1]);
+    if (keys.size() <= errors.size()) return std::unexpected(errors[keys.size() - 1]);
     return fetch::Response();
   }
   std::vector<Error> errors;
@@ -43,10 +43,10 @@ struct FakeServer {
 };
 
 TEST(Uploader, RetriesUnderOneKeyAndWaitsOnlyForAnUnreachableServer) {
-  const Error away = fail(Code::unavailable, "fetch.connect", "", "").value();
+  const Error away = fail(Code::unavailable, "fetch.connect", "", "").error();
   Turns turns;
   FakeServer server;
-  server.errors = {away, fail(Code::conflict, "agreement.version.stale", "", "").value(), away};
+  server.errors = {away, fail(Code::conflict, "agreement.version.stale", "", "").error(), away};
   ASSERT_TRUE(server.send({"profile"}, turns));
   EXPECT_EQ(server.keys, std::vector(4, server.keys.front()));
   EXPECT_EQ(server.waits, (std::vector<std::int64_t>{1, 4}));
@@ -58,7 +58,7 @@ TEST(Uploader, RetriesUnderOneKeyAndWaitsOnlyForAnUnreachableServer) {
   EXPECT_EQ(down.keys.size(), Uploader::kAttempts);
 
   FakeServer refusing;
-  refusing.errors = {fail(Code::refused, "deposit.party", "", "").value()};
+  refusing.errors = {fail(Code::refused, "deposit.party", "", "").error()};
   EXPECT_FALSE(refusing.send({"profile"}, turns));
   EXPECT_EQ(refusing.keys.size(), 1);
 }

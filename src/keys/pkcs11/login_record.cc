@@ -16,7 +16,7 @@ namespace {
 constexpr char kAccepted[] = "accepted\n", kTrying[] = "trying 1\n", kTryingAgain[] = "trying 2\n",
                kRejected[] = "rejected\n";
 
-tl::unexpected<Error> unwritable_record(const std::string& path) {
+std::unexpected<Error> unwritable_record(const std::string& path) {
   if (errno == ENOSPC || errno == EDQUOT)
     return fail(Code::unavailable, "hsm.pin.record", path,
                 "the disk is full, so the login cannot be recorded; free some space");

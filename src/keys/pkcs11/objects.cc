@@ -19,7 +19,7 @@ std::vector<CK_ATTRIBUTE> protected_key(const Uri& uri, std::initializer_list<CK
   return out;
 }
 
-tl::unexpected<Error> unsuitable(const Uri& uri, std::string what) {
+std::unexpected<Error> unsuitable(const Uri& uri, std::string what) {
   return fail(Code::invalid, "hsm.key.unsuitable", uri.path(), std::move(what));
 }
 

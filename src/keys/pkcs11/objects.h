@@ -30,7 +30,7 @@ std::vector<CK_ATTRIBUTE> named(const Uri& uri, std::initializer_list<CK_ATTRIBU
 std::vector<CK_ATTRIBUTE> protected_key(const Uri& uri, std::initializer_list<CK_ATTRIBUTE> attributes);
 
 /// invalid "hsm.key.unsuitable".
-tl::unexpected<Error> unsuitable(const Uri& uri, std::string what);
+std::unexpected<Error> unsuitable(const Uri& uri, std::string what);
 /// As check(), but a token that lacks the algorithm is no passing failure.
 Result<void> check_mechanism(CK_RV result, const char* function, const char* algorithm, const Uri& uri);
 

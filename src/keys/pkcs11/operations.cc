@@ -75,7 +75,7 @@ Result<KeyFacts> describe_key(Session& session, const Uri& uri, KeyKind kind) {
 Result<bool> is_name_unused(Session& session, const Uri& uri, KeyKind kind) {
   const auto found = describe_key(session, uri, kind);
   if (found) return false;
-  if (!is_missing_key(found.error())) return tl::unexpected(found.error());
+  if (!is_missing_key(found.error())) return std::unexpected(found.error());
   HF_TRY(const auto others, search(session, uri, named(uri, {})));
   if (others.empty()) return true;
   return unsuitable(uri, std::string("this name belongs to another kind of object in the token, not to an ") +

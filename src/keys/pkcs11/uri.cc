@@ -33,7 +33,7 @@ constexpr std::array kPathAttributes{"object"sv,
                                      "library-manufacturer"sv};
 constexpr std::array kQueryAttributes{"pin-source"sv, "module-name"sv, "module-path"sv};
 
-tl::unexpected<Error> bad_uri(const std::string& what) {
+std::unexpected<Error> bad_uri(const std::string& what) {
   return fail(Code::invalid, "hsm.uri", "",
               what + "; for example 'pkcs11:token=LABEL?pin-source=file:/etc/holdfast/pin'");
 }

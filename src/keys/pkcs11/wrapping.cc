@@ -39,7 +39,7 @@ struct WrappingKey {
   CK_OBJECT_HANDLE handle;
 };
 
-tl::unexpected<Error> other_key(const Uri& uri) {
+std::unexpected<Error> other_key(const Uri& uri) {
   return fail(Code::invalid, "hsm.key.other", uri.path(),
               "this key does not unwrap the root keys: it is a different key with the same name, or the root key file "
               "is damaged. Attach the original token or a restored copy of it");
@@ -120,7 +120,7 @@ Result<Key256> unwrap_with(const WrappingKey& with, ByteView wrapped, ByteView c
 Result<Bytes> require_round_trip(const WrappingKey& with, Bytes wrapped, const Key256& key, ByteView context) {
   const auto again = unwrap_with(with, wrapped, context);
   if (again && equal_in_constant_time(again->view(), key.view())) return wrapped;
-  if (!again && !is_other_key(again.error())) return tl::unexpected(again.error());
+  if (!again && !is_other_key(again.error())) return std::unexpected(again.error());
   return unsuitable(with.uri, "the token cannot decrypt what it encrypted; use another token");
 }
 

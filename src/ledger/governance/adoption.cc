@@ -85,7 +85,7 @@ Result<Document> read_document(const DocumentReader& documents, const Hash& hash
   HF_TRY(Note note, read_version(documents, hash));
   std::optional<Error> outage;
   auto plan = agreement::compile_adopted(note.text, stored_packs(documents, outage));
-  if (outage) return tl::unexpected<Error>(*outage);
+  if (outage) return std::unexpected<Error>(*outage);
   HF_CHECK(plan);
   return Document{std::move(note), *std::move(plan)};
 }

@@ -174,7 +174,7 @@ const Custody::Holder* Custody::find_rehearsal(const Hash& order) const {
   return found == holders.end() ? nullptr : &*found;
 }
 
-tl::unexpected<Error> service_moved(const std::string& address) {
+std::unexpected<Error> service_moved(const std::string& address) {
   return fail(Code::unavailable, "handover.moved", address,
               "this trustee has handed the service over; connect to its successor at " + address +
                   ", with a certificate from the successor",

@@ -115,7 +115,7 @@ struct Custody {
 };
 
 /// unavailable "handover.moved". Its `where` is the successor's address.
-tl::unexpected<Error> service_moved(const std::string& address);
+std::unexpected<Error> service_moved(const std::string& address);
 /// A gap and a rehearsal need the signers of a new version, or those of a new trustee. Describes them if `signed_by`
 /// are neither.
 std::optional<std::string> unmet_custody_quorum(const agreement::Plan& plan,

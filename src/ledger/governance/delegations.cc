@@ -43,14 +43,14 @@ std::optional<Power> power_for(const Order& order) {
   return std::nullopt;
 }
 
-tl::unexpected<Error> powerless_staff(std::optional<Power> power) {
+std::unexpected<Error> powerless_staff(std::optional<Power> power) {
   if (!power)
     return fail(Code::refused, "staff.power", "", "staff cannot sign this order; it needs the party's own key");
   return fail(Code::refused, "staff.power", agreement::power_names({&*power, 1}).front(),
               "this staff key has no delegation in force with this power; ask the holder of the party's key for one");
 }
 
-tl::unexpected<Error> wrong_staff_name() {
+std::unexpected<Error> wrong_staff_name() {
   return fail(Code::refused, "staff.name", "", "the entry does not name the staff whose keys acted");
 }
 
@@ -120,7 +120,7 @@ Result<OrderSigners> Delegations::signers(const agreement::Plan& plan, const Ord
     --unmatched;
   }
   OrderSigners out;
-  if (unmatched > 0) out.ignored = powerless_staff(power).value();
+  if (unmatched > 0) out.ignored = powerless_staff(power).error();
   for (const auto& [party, staff] : counted) {
     out.parties.push_back(party);
     out.keys.push_back(staff ? staff->key() : plan.parties[party].key.value_or(VerifierKey()).text());

@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 11> kDoes = {"suspend", "revoke", "resume
 constexpr std::array<std::string_view, 9> kWhats = {"party",  "flow",  "module", "certificate", "certificates",
                                                     "ticket", "order", "gap",    "staff"};
 
-tl::unexpected<Error> malformed(std::string what) {
+std::unexpected<Error> malformed(std::string what) {
   return fail(Code::invalid, "order.malformed", "",
               std::move(what) + "; see 'holdfast suspend --help' for how to create an order");
 }

@@ -302,7 +302,7 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
   }
   HF_TRY(const OrderSigners by, orders.delegations().signers(*plan, order, note, at));
   if (auto allowed = check_authority(order, note, by, at); !allowed)
-    return tl::unexpected<Error>(by.ignored && allowed.error().code == Code::refused ? *by.ignored : allowed.error());
+    return std::unexpected<Error>(by.ignored && allowed.error().code == Code::refused ? *by.ignored : allowed.error());
   evidence::OrderGiven out{hash, order.says(), by.keys};
   if (!by.staff.empty()) out.staff = by.staff;
   const bool is_limited = stops(order) || order.does == Order::Does::open || order.does == Order::Does::delegate;
@@ -330,9 +330,9 @@ Result<void> Ledger::State::may_order(const evidence::Entry& entry, const eviden
 
 void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry, const evidence::OrderGiven& given) {
   const auto note = read_order(documents, given.document);
-  auto says = note ? Order::parse(note->text) : tl::unexpected<Error>(note.error());
+  auto says = note ? Order::parse(note->text) : std::unexpected<Error>(note.error());
   const auto by =
-      says ? orders.delegations().signers(*plan, *says, *note, entry.at) : tl::unexpected<Error>(says.error());
+      says ? orders.delegations().signers(*plan, *says, *note, entry.at) : std::unexpected<Error>(says.error());
   if (!by) return;  // it was judged just now
   Suspension taken{given.document, index, *std::move(says), std::max(entry.at, newest_at), {}};
   for (const PartyIndex party : by->parties) taken.signed_by.push_back(plan->parties[party].name);

@@ -41,7 +41,7 @@ Result<void> Ledger::State::may_rehearse(const Note& note, UnixMillis at) const 
   std::optional<Error> outage;
   auto allowed =
       agreement::check_rehearser(*plan, version.text, stored_packs(documents, outage), order.party, revision);
-  if (outage) return tl::unexpected<Error>(*outage);
+  if (outage) return std::unexpected<Error>(*outage);
   return allowed;
 }
 

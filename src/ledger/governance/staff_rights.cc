@@ -70,7 +70,7 @@ Period take_period(ByteReader& in) {
           take_switch(in),         take_moment(in),         take_moment(in)};
 }
 
-tl::unexpected<Error> unfit_rights(const RightsEntry& event, std::string what) {
+std::unexpected<Error> unfit_rights(const RightsEntry& event, std::string what) {
   return fail(Code::refused, "workload.rights", shown(event.workload), std::move(what));
 }
 

@@ -22,7 +22,7 @@ std::vector<std::uint32_t> device_numbers(const Pseudonym& subject, const std::v
 
 }  // namespace
 
-tl::unexpected<Error> no_room(const agreement::Limit& limit, const Spending& spending, std::size_t devices,
+std::unexpected<Error> no_room(const agreement::Limit& limit, const Spending& spending, std::size_t devices,
                               UnixMillis at) {
   const UnixMillis renews = spending.renews_at(limit, at);
   if (!limit.of_rule) {

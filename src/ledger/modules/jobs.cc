@@ -23,7 +23,7 @@ std::set<std::string> carried_by(const agreement::Plan& plan, std::string_view p
   return out;
 }
 
-tl::unexpected<Error> undeclared(std::string_view flow) {
+std::unexpected<Error> undeclared(std::string_view flow) {
   return fail(Code::refused, "job.undeclared", shown(flow),
               "the agreement in force has no flow of that name that makes a product");
 }

@@ -24,7 +24,7 @@ std::string module_or_workload(const agreement::Plan& plan, std::string_view nam
   return plan.find_workload(name) ? "workload" : "module";
 }
 
-tl::unexpected<Error> unknown(std::string_view module) {
+std::unexpected<Error> unknown(std::string_view module) {
   return fail(Code::refused, "module.unknown", shown(module),
               "no module with this name and hash has been submitted, or it was withdrawn");
 }

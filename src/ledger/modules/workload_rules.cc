@@ -172,7 +172,7 @@ class WorkloadRules {
  private:
   static bool is_printable(const std::string& text) { return text.size() <= kAttemptBytesMax && is_plain_line(text); }
 
-  static tl::unexpected<Error> undeclared_endpoint(std::string_view name) {
+  static std::unexpected<Error> undeclared_endpoint(std::string_view name) {
     return fail(Code::refused, "workload.destination", shown(name),
                 "the agreement in force gives the workload no such destination or port");
   }

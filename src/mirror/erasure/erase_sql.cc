@@ -103,7 +103,7 @@ Result<void> SqlErasure::commit() const {
   return {};
 }
 
-tl::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people) {
+std::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people) {
   return fail(
       Code::conflict, "mirror.erase.guard", "",
       fmt::format("the SQL would also remove {} from {}, so it is rolled back; 'holdfast mirror preview' shows "

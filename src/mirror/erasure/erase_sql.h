@@ -40,7 +40,7 @@ struct SqlErasure {
 };
 
 /// conflict "mirror.erase.guard".
-tl::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people);
+std::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people);
 /// Errors: invalid "mirror.prerequisites" if a rollback would not undo the statements.
 Result<void> require_rollback(Connection& source, std::span<const std::string> statements);
 /// Has the database plan the statement, which checks its names and privileges without running it.

@@ -188,7 +188,7 @@ Result<void> Erasures::receive_notices(const std::function<Result<void>()>& chec
   while (true) {
     auto notices = vault_.notices(state_.value("SELECT max(number) FROM notices").number);
     HF_CHECK(check());
-    if (!notices) return tl::unexpected<Error>(std::move(notices).error());
+    if (!notices) return std::unexpected<Error>(std::move(notices).error());
     if (notices->empty()) break;
     for (const Notice& notice : *notices) {
       const auto known = state_.texts("SELECT subject FROM pseudonyms WHERE pseudonym = ?", {notice.pseudonym});

@@ -32,7 +32,7 @@ Result<Listing> list_known(FileStore& store, std::span<const KnownFile> known, S
       return true;
     });
     if (listed) continue;
-    if (listed.error().code != Code::invalid) return tl::unexpected(listed.error());
+    if (listed.error().code != Code::invalid) return std::unexpected(listed.error());
     if (file->rule == Rule::remove || file->rule == Rule::report) out.refusal = listed.error().what;
   }
   return listing;

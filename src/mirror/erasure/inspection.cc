@@ -23,7 +23,7 @@ Result<bool> look_for_sample(FileStore& store, InspectedStore::Sample& sample) {
     if (sample.witnesses.size() == kWitnesses) break;
     bool exists = false;
     const Result<void> listed = store.list(file.location, [&](const StoredObject&) { return exists = true, false; });
-    if (!listed && listed.error().code != Code::invalid) return tl::unexpected<Error>(listed.error());
+    if (!listed && listed.error().code != Code::invalid) return std::unexpected<Error>(listed.error());
     has_found = has_found || exists;
     if (file.is_leaving || std::ranges::count(sample.witnesses, file.position) > 0) continue;
     if (exists) sample.witnesses.push_back(file.position);
@@ -280,7 +280,7 @@ Result<SearchPlan> connect_and_look(const Mapping& mapping, const agreement::Pla
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
   const LiveRows live{database, mapping, catalogue, &plan};
   if (const Result<void> looked = look(live, inspection); !looked)
-    return tl::unexpected(watchdog->explain(looked.error()));
+    return std::unexpected(watchdog->explain(looked.error()));
   HF_TRY(const Undeclared undeclared,
          inspection.may_search ? find_undeclared(database, mapping, catalogue) : Undeclared());
   return SearchPlan{catalogue, live.search_scope(), undeclared.describe()};

@@ -18,7 +18,7 @@ bool names_any(std::string_view sql, const std::set<std::string>& tables) {
 
 bool is_read(const std::string& sql) { return ascii_lower(sql).starts_with("select "); }
 
-tl::unexpected<Error> refuse_irreversible(const Connection& source, const std::string& why) {
+std::unexpected<Error> refuse_irreversible(const Connection& source, const std::string& why) {
   return fail(Code::invalid, "mirror.prerequisites", source.display(), to_plain(why, "\n"));
 }
 

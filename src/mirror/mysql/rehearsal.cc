@@ -146,7 +146,7 @@ Result<void> MysqlEngine::rehearse(const SqlErasure& whole, Preview& out) const 
   HF_TRY(const auto statements, whole.reversible_part(&irreversible));
   for (const std::string& sql : irreversible) {
     if (const auto confined = confine_to_person(whole, sql); !confined)
-      HF_CHECK(note_obstacle(tl::unexpected<Error>(confined.error()), out));
+      HF_CHECK(note_obstacle(std::unexpected<Error>(confined.error()), out));
     const auto write = parse_simple_write(sql);
     if (!write) continue;
     HF_TRY(Table table, read_table(database, write->table));

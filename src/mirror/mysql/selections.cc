@@ -30,7 +30,7 @@ Result<void> keep_comparable(Connection& source, const std::string& from, const 
   const Selection rows = engine_of(source).select_by_id(id_sql, false, ids);
   const auto tried = source.query(fmt::format("SELECT 1 FROM {} WHERE {} LIMIT 0", from, rows.where), rows.parameters);
   if (tried) out.insert(out.end(), ids.begin(), ids.end());
-  if (!tried && !is_bad_value(tried)) return tl::unexpected<Error>(tried.error());
+  if (!tried && !is_bad_value(tried)) return std::unexpected<Error>(tried.error());
   if (tried || ids.size() == 1) return {};
   HF_CHECK(keep_comparable(source, from, id_sql, ids.first(ids.size() / 2), out));
   return keep_comparable(source, from, id_sql, ids.subspan(ids.size() / 2), out);

@@ -53,7 +53,7 @@ std::string needed_grants(const Mapping& mapping, const std::string& database, c
 /// Returns false if the server denies it.
 template <class T>
 Result<bool> is_allowed(const Result<T>& probe) {
-  if (!probe && probe.error().code == Code::unavailable) return tl::unexpected<Error>(probe.error());
+  if (!probe && probe.error().code == Code::unavailable) return std::unexpected<Error>(probe.error());
   return probe || probe.error().code != Code::refused;
 }
 

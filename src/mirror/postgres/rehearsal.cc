@@ -100,7 +100,7 @@ Result<void> PostgresEngine::rehearse(const SqlErasure& erasure, Preview& out) c
                 "a preview needs the setting track_counts; turn it on");
   auto first = count_writes(erasure);
   HF_CHECK(database.postgres().run_script("ROLLBACK TO unchanged"));
-  if (!first) return note_obstacle(tl::unexpected<Error>(first.error()), out);
+  if (!first) return note_obstacle(std::unexpected<Error>(first.error()), out);
   std::map<std::uint32_t, Candidates> candidates;
   for (const auto& [oid, table] : *first) {
     HF_TRY(candidates[oid], find_candidates(erasure, oid, table.name));

@@ -18,7 +18,7 @@ Result<std::string> typed_ids(importer::postgres::Connection& database, const st
   auto tried = database.query(probe, {array});
   if (is_in_transaction) HF_CHECK(database.run_script("ROLLBACK TO probe; RELEASE probe"));
   if (tried) return array;
-  if (!is_bad_value(tried)) return tl::unexpected(tried.error());
+  if (!is_bad_value(tried)) return std::unexpected(tried.error());
   if (ids.size() <= 1) return "{NULL}";
   HF_TRY(array, typed_ids(database, probe, ids.first(ids.size() / 2)));
   HF_TRY(const std::string rest, typed_ids(database, probe, ids.subspan(ids.size() / 2)));

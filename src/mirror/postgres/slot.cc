@@ -50,7 +50,7 @@ constexpr const char* kSlotQuery = R"(
          current_setting('max_slot_wal_keep_size') <> '-1'
   FROM (SELECT) one LEFT JOIN pg_replication_slots s ON s.slot_name = $1)";
 
-tl::unexpected<Error> must_be_done(const Connection& source, const std::string& steps) {
+std::unexpected<Error> must_be_done(const Connection& source, const std::string& steps) {
   return fail(Code::invalid, "mirror.prerequisites", source.display(),
               "an administrator must apply this first:\n" + to_plain(steps, "\n"));
 }

@@ -37,7 +37,7 @@ Result<std::vector<std::string>> suspected_uploads(Connection& source, const Tab
   const auto rows =
       source.query(fmt::format("SELECT {} FROM {} LIMIT {}", fmt::join(values, ", "), table.name, kRowsSampled));
   // If the role may not read a column, the names alone decide.
-  if (!rows && rows.error().code == Code::unavailable) return tl::unexpected<Error>(rows.error());
+  if (!rows && rows.error().code == Code::unavailable) return std::unexpected<Error>(rows.error());
   for (const Row& row : rows.value_or(std::vector<Row>())) {
     for (std::size_t at = 0; at < row.size(); ++at) sampled.columns[at].sample.push_back(row[at].value_or(""));
   }

@@ -153,7 +153,7 @@ class ResiduePass {
       watchdog_.reset();
       source_.reset();
       if (attempt >= (error.code == Code::unavailable ? kAttemptsIfLocked : kAttemptsIfChanged))
-        return tl::unexpected(std::move(error));
+        return std::unexpected(std::move(error));
       std::this_thread::sleep_for(kRetryStep * attempt);
     }
   }

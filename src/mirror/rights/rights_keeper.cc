@@ -27,7 +27,7 @@ class RightsKeeper {
     const UnixMillis begun = now();
     const Result<bool> is_fresh = refresh(begun);
     if (!is_fresh) database_.reset();
-    note(Step::read, is_fresh ? Result<void>() : tl::unexpected<Error>(is_fresh.error()));
+    note(Step::read, is_fresh ? Result<void>() : std::unexpected<Error>(is_fresh.error()));
     // The session reports an outage of the server.
     const Result<protocol::RightsDemand> demand = setup_.vault.report_rights(report(is_fresh));
     const bool is_urgent = demand && take(*demand, is_fresh, begun);

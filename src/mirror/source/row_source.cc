@@ -108,7 +108,7 @@ Result<void> RowSource::describe(Connection& source, const Mapping& mapping, con
   std::string list;
   for (const auto& [name, sql] : outputs) list += (list.empty() ? "" : ", ") + enclosed(sql);
   auto columns = source.describe(fmt::format("SELECT {} FROM {}", list, from_));
-  if (!columns) return tl::unexpected(about_mapping(std::move(columns).error()));
+  if (!columns) return std::unexpected(about_mapping(std::move(columns).error()));
   if (columns->size() != outputs.size())
     return fail(Code::invalid, "mirror.mapping", "", "each expression must give one value");
   for (std::size_t i = 0; i < outputs.size(); ++i) {
@@ -129,7 +129,7 @@ Result<void> RowSource::describe(Connection& source, const Mapping& mapping, con
   importer::MappingOptions options;
   options.writing.zone = mapping.zone;
   auto converter = importer::postgres::RowConverter::create(*collection_, *columns, options);
-  if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
+  if (!converter) return std::unexpected(about_mapping(std::move(converter).error()));
   converter_ = *std::move(converter);
   return {};
 }
@@ -320,7 +320,7 @@ Result<void> RowSource::read_at_once(Connection& source, const Selection& select
     name_row(row, cells.subspan(distinctive_.size() + names_.size()));
     return is_polled() && row.subject.empty() ? Result<void>() : take(row);
   });
-  return read ? read : tl::unexpected(about_mapping(std::move(read).error()));
+  return read ? read : std::unexpected(about_mapping(std::move(read).error()));
 }
 
 Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
@@ -393,7 +393,7 @@ Result<std::vector<Error>> RowSource::convert_leniently(SourceRow& row, std::str
     if (converted && checks_values) {
       const auto parser = ingest::RowReader::csv(
           *collection_, [](ingest::IncomingRow&&) {},
-          [&](std::uint64_t, const Error& error) { converted = tl::unexpected<Error>(error); },
+          [&](std::uint64_t, const Error& error) { converted = std::unexpected<Error>(error); },
           ingest::NoValue::left_out, ingest::QuotedEmpty::value);
       HF_CHECK(parser->feed(header() + "-" + line));
       HF_CHECK(parser->finish());
@@ -404,7 +404,7 @@ Result<std::vector<Error>> RowSource::convert_leniently(SourceRow& row, std::str
     const auto field = std::ranges::find(collection_->fields, converted.error().where, &agreement::Field::name);
     const auto cell = static_cast<std::size_t>(std::ranges::find(names, converted.error().where) - names.begin());
     if (field == collection_->fields.end() || field->is_reference() || cell == names.size() || row.cells[cell].is_null)
-      return tl::unexpected<Error>(converted.error());
+      return std::unexpected<Error>(converted.error());
     row.cells[cell] = {{}, true};
     omitted.push_back(converted.error());
   }
@@ -417,7 +417,7 @@ Result<void> RowSource::convert(SourceRow& row, std::string& line) {
   if (!row.failure.empty()) return fail(Code::invalid, "cli.postgres.value", "", std::string(row.failure));
   row.cells.front().text = "-";
   std::vector<Error> faults = converter_.append(row.cells, line);
-  if (!faults.empty()) return tl::unexpected(about_mapping(std::move(faults.front())));
+  if (!faults.empty()) return std::unexpected(about_mapping(std::move(faults.front())));
   line.erase(0, 1);
   return {};
 }

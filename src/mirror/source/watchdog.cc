@@ -37,7 +37,7 @@ Result<void> Watchdog::inspect(const SourceEngine::SessionName& session, YieldsT
 
 void Watchdog::refuse_replication(Error why) {
   const std::lock_guard lock(mutex_);
-  replication_ = tl::unexpected(std::move(why));
+  replication_ = std::unexpected(std::move(why));
 }
 
 Error Watchdog::explain(Error error) const {

@@ -9,11 +9,11 @@ std::string stores::bare_path(const FileLocation& location) {
   return location.is_prefix && path.ends_with('/') ? path.substr(0, path.size() - 1) : path;
 }
 
-tl::unexpected<Error> stores::refused_location(const std::string& why) {
+std::unexpected<Error> stores::refused_location(const std::string& why) {
   return fail(Code::invalid, "mirror.file.location", "", "a file's location is refused, because " + why);
 }
 
-tl::unexpected<Error> stores::store_failure(const StoreAddress& address, const std::string& why) {
+std::unexpected<Error> stores::store_failure(const StoreAddress& address, const std::string& why) {
   return fail(Code::unavailable, "mirror.store", "", "cannot use the store '" + address.name + "': " + why);
 }
 

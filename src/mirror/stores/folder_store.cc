@@ -131,7 +131,7 @@ class FolderStore final : public FileStore {
   };
   using Visit = std::function<Result<bool>(const std::string& name, bool is_folder)>;
 
-  tl::unexpected<Error> system_failure() const {
+  std::unexpected<Error> system_failure() const {
     const std::string why = std::generic_category().message(errno);
     return store_failure(
         address_,

@@ -156,7 +156,7 @@ class S3Store final : public FileStore {
     return key;
   }
 
-  tl::unexpected<Error> unexpected_response(const fetch::Response& response, std::string_view action) const {
+  std::unexpected<Error> unexpected_response(const fetch::Response& response, std::string_view action) const {
     const std::string code = parse_error_code(response.body);
     const char* const advice =
         response.status == 403   ? "check the credentials, their permissions, object locks and this machine's clock"

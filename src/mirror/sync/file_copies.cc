@@ -68,7 +68,7 @@ Result<void> FileCopies::note_missing(const Copy& copy, std::string_view reason,
 /// With If-Match, no request can bring back an erased person or a removed record.
 Result<void> FileCopies::transfer(FileStore& store, Copy& copy) const {
   const auto found = copy.path.empty() ? Result<std::optional<FileInfo>>(std::nullopt) : store.stat(copy.path);
-  if (!found && found.error().code != Code::invalid) return tl::unexpected(found.error());
+  if (!found && found.error().code != Code::invalid) return std::unexpected(found.error());
   const std::optional<FileInfo> info = found.value_or(std::nullopt);
   copy.is_too_large = info && info->size > kCopyBytesMax;
   if (!info || copy.is_too_large) {

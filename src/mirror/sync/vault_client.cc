@@ -49,7 +49,7 @@ std::string path_of(const std::string& collection, std::string_view rest) {
 
 }  // namespace
 
-tl::unexpected<Error> unfit_response() {
+std::unexpected<Error> unfit_response() {
   return fail(
       Code::corrupt, "cli.import.answer", "",
       "the server's response lacks what an import from a database needs; is this a Holdfast server of this release?");

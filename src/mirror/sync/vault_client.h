@@ -34,7 +34,7 @@ struct Rejection {
 using Rejections = std::map<std::size_t, Rejection>;
 
 /// corrupt "cli.import.answer".
-tl::unexpected<Error> unfit_response();
+std::unexpected<Error> unfit_response();
 
 /// Errors: those of the transport; unfit_response(). Not thread-safe.
 class VaultClient {

@@ -31,7 +31,7 @@ bool is_sized(FieldType type) {
   return type == FieldType::text || type == FieldType::bytes || type == FieldType::text_list;
 }
 
-tl::unexpected<Error> too_large() {
+std::unexpected<Error> too_large() {
   return fail(Code::exhausted, "sealed.frame.large", "", "the records of one frame exceed 1 GiB");
 }
 

@@ -72,14 +72,14 @@ class Admission {
   }
 
  private:
-  static tl::unexpected<Error> malformed(std::string_view section, std::size_t at, std::string what) {
+  static std::unexpected<Error> malformed(std::string_view section, std::size_t at, std::string what) {
     return holdfast::fail(Code::invalid, "sealed.module.malformed", fmt::format("section {}, byte {}", section, at),
                           std::move(what));
   }
-  static tl::unexpected<Error> large(std::string what) {
+  static std::unexpected<Error> large(std::string what) {
     return holdfast::fail(Code::invalid, "sealed.module.large", "", std::move(what));
   }
-  static tl::unexpected<Error> feature(std::string what) {
+  static std::unexpected<Error> feature(std::string what) {
     return holdfast::fail(Code::invalid, "sealed.module.feature", "", std::move(what));
   }
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kNetworkNamesMax = 32, kPortNameBytesMax = 64;
 
-tl::unexpected<Error> bad_network(std::string where, std::string what) {
+std::unexpected<Error> bad_network(std::string where, std::string what) {
   return fail(Code::invalid, "workload.spec.malformed", std::move(where), std::move(what));
 }
 

@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 constexpr std::uintmax_t kFileBytesMax = 1u << 30;
 
-tl::unexpected<Error> unreadable(const fs::path& path, const std::string& why) {
+std::unexpected<Error> unreadable(const fs::path& path, const std::string& why) {
   return fail(Code::unavailable, "file.read", path.string(), "cannot be read: " + why);
 }
 

@@ -26,10 +26,10 @@ std::string signed_bytes(std::string_view payload) {
 
 bool is_plain(std::string_view text) { return !text.empty() && text.size() <= kTextBytesMax && is_plain_line(text); }
 
-tl::unexpected<Error> bad_statement(std::string where, std::string what) {
+std::unexpected<Error> bad_statement(std::string where, std::string what) {
   return fail(Code::invalid, "sealed.statement.malformed", std::move(where), std::move(what));
 }
-tl::unexpected<Error> bad_envelope(std::string what) {
+std::unexpected<Error> bad_envelope(std::string what) {
   return fail(Code::invalid, "sealed.envelope.malformed", "", std::move(what));
 }
 

@@ -17,7 +17,7 @@ constexpr std::size_t kSettingsMax = 256, kSettingBytesMax = 8192;
 constexpr std::uint64_t kMemoryBytesMin = 8U << 20, kMemoryBytesMax = std::uint64_t{1} << 44, kProcessesMax = 1U << 20;
 constexpr std::string_view kDigestPrefix = "sha256:";
 
-tl::unexpected<Error> bad_spec(const std::string& container, std::string_view setting, std::string what) {
+std::unexpected<Error> bad_spec(const std::string& container, std::string_view setting, std::string what) {
   std::string where = container.empty() ? "containers" : "containers." + to_plain(container.substr(0, 64));
   if (!setting.empty()) where.append(".").append(setting);
   return fail(Code::invalid, "workload.spec.malformed", std::move(where), std::move(what));
@@ -252,7 +252,7 @@ std::string method_of(const VolumeSpec& volume) {
   return std::string(kVolumeMethods.at(static_cast<std::size_t>(volume.method)));
 }
 
-tl::unexpected<Error> bad_volume(const VolumeSpec& volume, std::string what) {
+std::unexpected<Error> bad_volume(const VolumeSpec& volume, std::string what) {
   return fail(Code::invalid, "workload.spec.malformed", "volumes." + to_plain(volume.name.substr(0, 64)),
               std::move(what));
 }

@@ -6,7 +6,7 @@ list(FILTER worker_sources EXCLUDE REGEX "/hostile.*\\.cc$")
 function(holdfast_worker name)
   add_executable(${name} ${ARGN})
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/src)
-  # g++ 12 takes SpiderMonkey's roots, which lie on the stack, for dangling.
+  # g++ takes SpiderMonkey's roots, which lie on the stack, for dangling.
   target_compile_options(${name} PRIVATE -fno-sanitize=all -fno-rtti -Wno-invalid-offsetof -Wno-dangling-pointer)
   # libseccomp's macros omit a member and mix signed with unsigned, which clang reports.
   target_compile_options(${name} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:-Wno-missing-field-initializers;-Wno-sign-conversion>")

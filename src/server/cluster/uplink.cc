@@ -12,12 +12,12 @@ using trustee::Task;
 
 namespace {
 
-tl::unexpected<Error> not_taken() {
+std::unexpected<Error> not_taken() {
   return fail(Code::unavailable, "cluster.entry", "",
               "the leader did not accept this entry, and will handle the request itself", 1);
 }
 
-tl::unexpected<Error> link_lost() {
+std::unexpected<Error> link_lost() {
   return fail(Code::unavailable, "cluster.link", "",
               "this server lost its connection to the leader, and no data was released; try again", 1);
 }

@@ -22,7 +22,7 @@ std::string_view line_of(std::string_view text, std::string_view name) {
   return text.substr(0, text.find('\n'));
 }
 
-tl::unexpected<Error> no_challenge() {
+std::unexpected<Error> no_challenge() {
   return fail(
       Code::unauthenticated, "session.challenge", "",
       "the challenge is unknown to this server, was already used, or expired after two minutes; request a new one");

@@ -37,7 +37,7 @@ int wait_after(MailCodes::Clock::time_point oldest, MailCodes::Clock::time_point
 
 }  // namespace
 
-tl::unexpected<Error> code_expired() {
+std::unexpected<Error> code_expired() {
   return fail(Code::refused, "sign-in.expired", "",
               "the code is used or expired, or was requested in another browser; request a new one");
 }

@@ -67,6 +67,6 @@ class MailCodes {
 };
 
 /// refused "sign-in.expired".
-tl::unexpected<Error> code_expired();
+std::unexpected<Error> code_expired();
 
 }  // namespace holdfast::server

@@ -138,7 +138,7 @@ Task<Grant> open_session(Service& service, Exchange& exchange, Grant way) {
       co_await service.trustee.console_sessions().open_session(session.caller, session.sign_in, session.until);
   if (!recorded) {  // nobody has the token yet
     access->sessions.take(token, Grant::Clock::now());
-    co_return tl::unexpected<Error>(recorded.error());
+    co_return std::unexpected<Error>(recorded.error());
   }
   access->sessions.take(cookie_of(*access, exchange), Grant::Clock::now());  // this browser's last one
   set_cookie(*access, exchange, token);

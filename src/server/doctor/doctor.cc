@@ -722,7 +722,7 @@ void Doctor::examine_store() {
                "run this again as the server's user; if that also fails, check the disk");
   }
   const auto whole = [&]() -> Result<std::uint64_t> {
-    if (!store) return tl::unexpected(store.error());
+    if (!store) return std::unexpected(store.error());
     if (log_key_) return trustee::examine_whole(**store, *log_key_);
     HF_CHECK(trustee::check_whole(**store));
     return 0;

@@ -54,7 +54,7 @@ Async<Received> receive_body(Exchange& exchange, trustee::Upload& upload) {
     std::size_t filled = 0;
     while (has_more && filled < piece.size()) {
       const Result<std::size_t> got = co_await exchange.read_some(piece.data() + filled, piece.size() - filled);
-      if (!got) out.stream = tl::unexpected<Error>(got.error());
+      if (!got) out.stream = std::unexpected<Error>(got.error());
       filled += got.value_or(0);
       has_more = got.value_or(0) > 0;
     }

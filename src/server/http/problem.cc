@@ -27,7 +27,7 @@ constexpr Special kSpecial[] = {
 
 }  // namespace
 
-tl::unexpected<Error> no_path() {
+std::unexpected<Error> no_path() {
   return fail(
       Code::not_found, "request.path", "",
       "there is nothing at this path; /openapi.yaml lists the valid paths. Write a '/' within an id or a key as %2F");

@@ -20,7 +20,7 @@ std::string problem_json(const Error& error, unsigned status);
 /// RFC 9110's words for a status; "Error" for one that we never answer.
 std::string_view reason_of(unsigned status);
 /// not_found "request.path".
-tl::unexpected<Error> no_path();
+std::unexpected<Error> no_path();
 /// As a JSON string with its quotes. `text` must be UTF-8; other bytes become U+FFFD.
 std::string json_string(std::string_view text);
 

@@ -12,7 +12,7 @@
 namespace holdfast::server {
 namespace {
 
-tl::unexpected<Error> wrong_query(std::string_view where, std::string what) {
+std::unexpected<Error> wrong_query(std::string_view where, std::string what) {
   return fail(Code::invalid, "request.query", std::string(where.substr(0, 64)), std::move(what));
 }
 

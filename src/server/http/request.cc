@@ -20,7 +20,7 @@ constexpr http::field kOnce[] = {
     http::field::if_none_match,
 };
 
-tl::unexpected<Error> malformed(std::string where, std::string what) {
+std::unexpected<Error> malformed(std::string where, std::string what) {
   return fail(Code::invalid, "request.malformed", std::move(where), std::move(what));
 }
 
@@ -57,7 +57,7 @@ Result<void> check_lines(std::string_view taken) {
 }
 
 Result<void> check_header(const http::request_header<>& header) {
-  if (header.version() != 11 && !is_old(header)) return tl::unexpected<Error>(other_version());
+  if (header.version() != 11 && !is_old(header)) return std::unexpected<Error>(other_version());
   const std::size_t hosts = header.count(http::field::host);
   if (hosts != 1 && !(hosts == 0 && is_old(header))) {  // RFC 9112 §3.2: HTTP/1.0 knew none
     return malformed("Host", "a request must have exactly one Host field");

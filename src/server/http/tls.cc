@@ -30,7 +30,7 @@ std::string reason() {
   return *text ? text : "no reason given";
 }
 
-tl::unexpected<Error> wrong(std::string_view slug, const std::string& path, std::string_view what) {
+std::unexpected<Error> wrong(std::string_view slug, const std::string& path, std::string_view what) {
   return fail(Code::invalid, slug, path, fmt::format("{}: {}", what, reason()));
 }
 
@@ -91,7 +91,7 @@ Peer peer_of(X509* certificate, std::string_view trust_domain) {
     out.caller = Caller::from_spiffe(*uri, trust_domain);
     if (out.caller && out.caller->kind == Caller::Kind::party) out.certificate = der_of(certificate);
   } else {
-    out.caller = tl::unexpected<Error>(std::move(uri).error());
+    out.caller = std::unexpected<Error>(std::move(uri).error());
   }
   return out;
 }

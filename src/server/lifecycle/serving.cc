@@ -64,7 +64,7 @@ Result<std::unique_ptr<trustee::Trustee>> open_trustee(const server::Config& con
     Error error = std::move(out).error();
     error.code = Code::invalid;
     error.where = config.root_keys;
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   if (!out && evidence::is_unsigned(out.error()))
     out.error().what += " Put the key of this store back, or see \"Change the log's key\" in operate/succession.md.";

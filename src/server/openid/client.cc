@@ -24,7 +24,7 @@ using Steady = std::chrono::steady_clock;
 constexpr std::chrono::hours kFreshFor{1}, kUsableFor{24};
 constexpr std::chrono::seconds kRefreshTimeout{2}, kRefreshRetry{60};
 
-tl::unexpected<Error> no_issuer(const std::string& where, std::string what) {
+std::unexpected<Error> no_issuer(const std::string& where, std::string what) {
   return fail(Code::unavailable, "openid.issuer", where, "sign-in at the issuer failed: " + std::move(what));
 }
 
@@ -65,7 +65,7 @@ Result<json::object> get(const std::string& url, Client::Deadline deadline) {
 }
 
 /// A 4xx response of the token endpoint (RFC 6749 §5.2). Its description may quote the request, so it is left out.
-tl::unexpected<Error> token_refusal(const fetch::Response& response, const std::string& url) {
+std::unexpected<Error> token_refusal(const fetch::Response& response, const std::string& url) {
   boost::system::error_code ignored;
   const json::value body = json::parse({response.body.data(), response.body.size()}, ignored);
   const std::string error(standard_error(body.is_object() ? json_string(body.get_object(), "error") : ""));
@@ -203,7 +203,7 @@ Result<std::string> Client::subject(const std::string& code, const Attempt& atte
     HF_TRY(at, discover(deadline));
     claims = check_id_token(token, at->keys, expected);
   }
-  if (!claims) return tl::unexpected<Error>(claims.error());
+  if (!claims) return std::unexpected<Error>(claims.error());
   return subject_in(*claims, settings_.subject);
 }
 

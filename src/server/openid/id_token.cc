@@ -19,7 +19,7 @@ namespace json = boost::json;
 constexpr std::size_t kTokenBytesMax = 64u << 10;
 constexpr UnixMillis kSkewMillis = 60'000;
 
-tl::unexpected<Error> wrong(std::string what) {
+std::unexpected<Error> wrong(std::string what) {
   return fail(Code::unauthenticated, "openid.token", "", "the issuer's ID token is not valid: " + std::move(what));
 }
 

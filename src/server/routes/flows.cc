@@ -57,7 +57,7 @@ Task<void> release(Service& service, Exchange& exchange, std::optional<trustee::
   HF_CO_TRY(const auto ticket, ticket_of(exchange));
   auto disclosed =
       co_await service.trustee.reads().disclose(exchange.caller(), flow, std::move(subject), std::move(wanted), ticket);
-  if (!disclosed) co_return tl::unexpected<Error>(std::move(disclosed).error());
+  if (!disclosed) co_return std::unexpected<Error>(std::move(disclosed).error());
   service.metrics.observe_flow(flow, since(start));
   set_receipt_fields(exchange, *disclosed);
   exchange.set_field("Cache-Control", "no-store");
@@ -148,7 +148,7 @@ Task<void> find(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string wanted, co_await exchange.body());
   HF_CO_TRY(const auto ticket, ticket_of(exchange));
   auto found = co_await service.trustee.reads().find(exchange.caller(), flow, std::move(wanted), ticket);
-  if (!found) co_return tl::unexpected<Error>(std::move(found).error());
+  if (!found) co_return std::unexpected<Error>(std::move(found).error());
   service.metrics.observe_flow(flow, since(start));
   const trustee::Disclosure& disclosure = found->disclosure;
   exchange.set_field("Holdfast-Receipt", std::to_string(disclosure.receipt));
@@ -161,7 +161,7 @@ Task<void> find(Service& service, Exchange& exchange) {
 
 Task<void> aggregate(Service& service, Exchange& exchange) {
   auto disclosed = co_await service.trustee.reads().aggregate(exchange.caller(), exchange.parameter(0));
-  if (!disclosed) co_return tl::unexpected<Error>(std::move(disclosed).error());
+  if (!disclosed) co_return std::unexpected<Error>(std::move(disclosed).error());
   set_receipt_fields(exchange, *disclosed);
   if (disclosed->renews_at) exchange.set_field("Holdfast-Renews-At", to_rfc3339(*disclosed->renews_at));
   exchange.set_field("Cache-Control", "no-store");
@@ -219,7 +219,7 @@ Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchR
                                                             std::move(subjects), ticket, &links);
   }
   if (exchange.state() == Exchange::State::open) {
-    if (const Error* refusal = common_refusal(items)) co_return tl::unexpected<Error>(*refusal);
+    if (const Error* refusal = common_refusal(items)) co_return std::unexpected<Error>(*refusal);
     exchange.set_field("Cache-Control", "no-store");
     HF_CO_CHECK(co_await exchange.begin_stream(kNdjson));
   }

@@ -50,7 +50,7 @@ Result<void> check_gateway_access(Service& service, const Operation& operation, 
   Error error{Code::refused, "caller.workload", "",
               "a confined workload can use only flows, collections, subject requests, notices and receipts"};
   service.trustee.workloads().record_refusal(exchange.caller(), error);
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 }  // namespace holdfast::server

@@ -63,7 +63,7 @@ struct StoredResponse {
 Task<void> replay(Exchange& exchange, StoredResponse stored) {
   if (stored.request) {
     const Result<std::string> body = co_await exchange.body(stored.request->size_bytes);
-    if (!body && !is_body_too_large(body.error())) co_return tl::unexpected<Error>(body.error());
+    if (!body && !is_body_too_large(body.error())) co_return std::unexpected<Error>(body.error());
     if (!body || sha256(*body) != stored.request->digest) {
       co_return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
                      "this idempotency key was already used for a different request; use a new one");

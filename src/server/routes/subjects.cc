@@ -59,7 +59,7 @@ Error with_workload_hint(const Service& service, Error error) {
 template <Handler handler>
 Task<void> hinting(Service& service, Exchange& exchange) {
   Result<void> done = co_await handler(service, exchange);
-  if (!done) done = tl::unexpected<Error>(with_workload_hint(service, std::move(done).error()));
+  if (!done) done = std::unexpected<Error>(with_workload_hint(service, std::move(done).error()));
   co_return done;
 }
 
@@ -301,7 +301,7 @@ Task<void> erase_lines(Service& service, Exchange& exchange, std::vector<BatchRe
   const bool of_caller = !results.empty() && std::ranges::all_of(results, [](const auto& result) {
     return !result && trustee::is_of_caller(result.error());
   });
-  if (of_caller && exchange.state() == Exchange::State::open) co_return tl::unexpected<Error>(results.front().error());
+  if (of_caller && exchange.state() == Exchange::State::open) co_return std::unexpected<Error>(results.front().error());
   co_return co_await send_lines(service, exchange, requests, subjects, results);
 }
 

@@ -30,11 +30,11 @@ constexpr ByteView kAnotherFollows = "\x01";
 
 alignas(kBlock) char zeros[kAhead];  // never written; not in the program's file
 
-tl::unexpected<Error> failed(int reason, const std::string& path) {
-  return tl::unexpected<Error>(disk_error(reason, path));
+std::unexpected<Error> failed(int reason, const std::string& path) {
+  return std::unexpected<Error>(disk_error(reason, path));
 }
 
-tl::unexpected<Error> damaged(const std::string& path) { return tl::unexpected<Error>(damage(path)); }
+std::unexpected<Error> damaged(const std::string& path) { return std::unexpected<Error>(damage(path)); }
 
 Result<std::size_t> size_of(const std::string& path) {
   std::error_code unknown;

@@ -40,7 +40,7 @@ Result<std::map<std::string, std::vector<std::uint64_t>>> starts_in(const std::s
     const auto name = parse(it->path().filename().string());
     if (name) out[name->journal].push_back(name->start);
   }
-  if (error) return tl::unexpected<Error>(disk_error(error.value(), folder));
+  if (error) return std::unexpected<Error>(disk_error(error.value(), folder));
   for (auto& [name, numbers] : out) std::ranges::sort(numbers);
   return out;
 }
@@ -67,13 +67,13 @@ Result<void> Journal::require_begun(const std::string& folder, const FileList& l
   const auto is_journal = [](const auto& noted) { return noted.first.starts_with(kJournalsFolder); };
   if (std::ranges::none_of(list, is_journal)) return {};
   std::error_code unknown;
-  if (!fs::exists(folder, unknown) && !unknown) return tl::unexpected<Error>(part_missing(folder));
+  if (!fs::exists(folder, unknown) && !unknown) return std::unexpected<Error>(part_missing(folder));
   HF_TRY(const auto there, starts_in(folder));
   std::set<std::string> found;
   for (const auto& [name, starts] : there) found.insert(all_files(name));
   for (const auto& [name, number] : list) {
     if (name.starts_with(kJournalsFolder) && !found.contains(name)) {
-      return tl::unexpected<Error>(part_missing(fs::path(folder).parent_path() / name));
+      return std::unexpected<Error>(part_missing(fs::path(folder).parent_path() / name));
     }
   }
   return {};
@@ -165,7 +165,7 @@ Error Journal::broken_behind(const Scanned& all, std::size_t file, std::uint64_t
 
 /// Goes on in spite of it only if told so.
 Result<void> Journal::meet(Error damage) {
-  if (!options_.drop_damaged) return tl::unexpected<Error>(std::move(damage));
+  if (!options_.drop_damaged) return std::unexpected<Error>(std::move(damage));
   if (!met_) met_ = std::move(damage);
   return {};
 }
@@ -200,7 +200,7 @@ Result<std::pair<std::size_t, std::size_t>> Journal::live_runs(Scanned& all) {
   if (std::ranges::none_of(all.runs, holds_begin)) all.begin = std::max(all.begin, all.files.front().start);
   first = static_cast<std::size_t>(std::ranges::find_if(all.runs, holds_begin) - all.runs.begin());
   if (first == count) {
-    if (all.files.front().start != all.begin) return tl::unexpected<Error>(broken);
+    if (all.files.front().start != all.begin) return std::unexpected<Error>(broken);
     first = 0;
     all.runs.insert(all.runs.begin(), {0, all.begin, all.begin, 0, 0, {}});  // nothing of it is left
   }
@@ -212,12 +212,12 @@ Result<std::pair<std::size_t, std::size_t>> Journal::live_runs(Scanned& all) {
 /// Of a journal that was `begun`, as is on record: is its last file as long as it was, and what is in it as it was?
 Result<void> Journal::check_end(const Scanned& all, bool begun) const {
   const Scanned::File& last = all.files.back();
-  if (last.ending == SegmentReader::End::damaged) return tl::unexpected<Error>(damage(path(last.start)));
+  if (last.ending == SegmentReader::End::damaged) return std::unexpected<Error>(damage(path(last.start)));
   // A file has room before anything says that it is there.
   const bool is_first = all.files.size() == 1;
   const bool holds_records = !all.runs.empty() && all.runs.back().file + 1 == all.files.size();
   const bool has_room = holds_records || (is_first ? begun : all.goes_on);
-  if (last.ending == SegmentReader::End::cut && has_room) return tl::unexpected<Error>(cut_short(path(last.start)));
+  if (last.ending == SegmentReader::End::cut && has_room) return std::unexpected<Error>(cut_short(path(last.start)));
   return {};
 }
 
@@ -247,7 +247,7 @@ Result<void> Journal::load(const std::vector<std::uint64_t>& starts, bool begun)
     } else {
       const bool more = next < all.files.size();
       if (more) HF_CHECK(meet(broken_behind(all, last, end_)));
-      if (segments_.empty() || (all.goes_on && !more)) return tl::unexpected<Error>(part_missing(path(end_)));
+      if (segments_.empty() || (all.goes_on && !more)) return std::unexpected<Error>(part_missing(path(end_)));
     }
   }
   if (options_.read_only) return {};

@@ -154,7 +154,7 @@ Result<void> sync(const std::string& path) {
   const bool synced = file >= 0 && ::fsync(file) == 0;
   const int reason = errno;
   if (file >= 0) ::close(file);
-  if (!synced) return tl::unexpected<Error>(disk_error(reason, path));
+  if (!synced) return std::unexpected<Error>(disk_error(reason, path));
   return {};
 }
 

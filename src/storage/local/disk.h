@@ -78,7 +78,7 @@ class DirectFile {
   void close();
 
  private:
-  tl::unexpected<Error> failed(int reason) const { return tl::unexpected<Error>(disk_error(reason, path_)); }
+  std::unexpected<Error> failed(int reason) const { return std::unexpected<Error>(disk_error(reason, path_)); }
 
   std::string path_;
   int file_ = -1;

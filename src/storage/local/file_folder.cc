@@ -19,9 +19,9 @@ namespace fs = std::filesystem;
 constexpr std::size_t kShardDigits = 3;
 constexpr int kFuseMagic = 0x65735546;
 
-tl::unexpected<Error> file_failure(int reason, const fs::path& path) {
+std::unexpected<Error> file_failure(int reason, const fs::path& path) {
   if (reason == ENOSPC || reason == EDQUOT) return no_room_for_file();
-  return tl::unexpected<Error>(disk_error(reason, path));
+  return std::unexpected<Error>(disk_error(reason, path));
 }
 
 /// The names in a folder, sorted. A folder that does not exist has none.

@@ -58,7 +58,7 @@ std::string write_list(const FileList& list) {
 Result<FileList> read_list(const std::string& path) {
   HF_TRY(const std::string text, read_file(path, kBytesMax));
   auto list = parse_list(text);
-  if (!list) return tl::unexpected<Error>(damage(path));
+  if (!list) return std::unexpected<Error>(damage(path));
   return *std::move(list);
 }
 
@@ -71,7 +71,7 @@ Result<FileList> read_list_if_any(const std::string& path) {
 Result<void> write_list(const std::string& path, const FileList& list) {
   Result<void> written = write_file(path, write_list(list), 0600);
   // The server resumes by itself only after this error. Any other one needs a restart.
-  if (!written && is_out_of_space(written.error())) return tl::unexpected<Error>(disk_error(ENOSPC, path));
+  if (!written && is_out_of_space(written.error())) return std::unexpected<Error>(disk_error(ENOSPC, path));
   return written;
 }
 

@@ -50,7 +50,7 @@ Descriptor open_again(const FileId& file, const std::vector<int>& open) {
 
 Result<void> copy(int from, const std::string& path) {
   const Descriptor to(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  const auto failed = [&] { return tl::unexpected<Error>(disk_error(errno, path)); };
+  const auto failed = [&] { return std::unexpected<Error>(disk_error(errno, path)); };
   if (!to) return failed();
   std::vector<char> piece(kPiece);
   for (off_t at = 0;;) {
@@ -79,11 +79,11 @@ Result<void> exchange_under(const std::vector<int>& open, const std::string& pat
     exchanged.emplace_back(number, Descriptor(::open(path.c_str(), (flags & kKept) | O_CLOEXEC)));
     const Descriptor& next = exchanged.back().second;
     if (!next || ::lseek(next.get(), ::lseek(number, 0, SEEK_CUR), SEEK_SET) < 0) {
-      return tl::unexpected<Error>(disk_error(errno, path));
+      return std::unexpected<Error>(disk_error(errno, path));
     }
   }
   for (const auto& [number, next] : exchanged) {
-    if (::dup3(next.get(), number, O_CLOEXEC) < 0) return tl::unexpected<Error>(disk_error(errno, path));
+    if (::dup3(next.get(), number, O_CLOEXEC) < 0) return std::unexpected<Error>(disk_error(errno, path));
   }
   return {};
 }
@@ -97,7 +97,7 @@ Result<void> move_aside(const std::string& path) {
     aside = path + "." + std::to_string(next) + ".other";
   }
   fs::rename(path, aside, failed);
-  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), path));
+  if (failed) return std::unexpected<Error>(disk_error(failed.value(), path));
   return {};
 }
 
@@ -148,7 +148,7 @@ Result<void> put_back(const std::string& path, const FileId& file) {
   const std::string beside = path + ".back";
   Result<void> done = copy(source.get(), beside);
   if (done) done = exchange_under(open, beside);
-  if (done && ::rename(beside.c_str(), path.c_str()) != 0) done = tl::unexpected<Error>(disk_error(errno, path));
+  if (done && ::rename(beside.c_str(), path.c_str()) != 0) done = std::unexpected<Error>(disk_error(errno, path));
   if (!done) {
     ::unlink(beside.c_str());
     return done;

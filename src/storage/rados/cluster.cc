@@ -379,7 +379,7 @@ std::optional<std::string> Cluster::full() const {
   return std::nullopt;
 }
 
-tl::unexpected<Error> Cluster::error(int result, std::string_view object, bool is_write) {
+std::unexpected<Error> Cluster::error(int result, std::string_view object, bool is_write) {
   const std::string where = options_.pool + "/" + options_.name_space + "/" + std::string(object);
   const auto make = [&]() -> Error {
     switch (-result) {
@@ -424,7 +424,7 @@ tl::unexpected<Error> Cluster::error(int result, std::string_view object, bool i
     failed_ = out;
     has_failed_ = true;
   }
-  return tl::unexpected<Error>(std::move(out));
+  return std::unexpected<Error>(std::move(out));
 }
 
 Result<void> Cluster::health() const {

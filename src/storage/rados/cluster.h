@@ -136,7 +136,7 @@ class Cluster {
   Cluster& operator=(const Cluster&) = delete;
 
   /// What a failed operation means. Remembers for health() that a write failed.
-  tl::unexpected<Error> error(int result, std::string_view object, bool is_write = false);
+  std::unexpected<Error> error(int result, std::string_view object, bool is_write = false);
   /// The last failure of a write that none has gone through after.
   Result<void> health() const;
 

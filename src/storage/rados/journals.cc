@@ -54,7 +54,7 @@ std::optional<Batch> decode(ByteView value) {
   return out;
 }
 
-tl::unexpected<Error> malformed(std::string_view name) {
+std::unexpected<Error> malformed(std::string_view name) {
   return fail(Code::corrupt, "storage.corrupt", journal_object(name),
               "this journal is malformed; restore the pool from a backup");
 }

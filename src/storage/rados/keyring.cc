@@ -19,7 +19,7 @@ LockerId slot_at(std::uint32_t number) {
   return *LockerId::from(id);
 }
 
-tl::unexpected<Error> damaged_ring() {
+std::unexpected<Error> damaged_ring() {
   return fail(Code::corrupt, "storage.corrupt", kRing,
               "the keyring is damaged, or was not written by a server of this store; restore a backup");
 }

@@ -272,7 +272,7 @@ std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRea
     }
   }
   const auto secrets = secrets_ ? secrets_->find(ids) : std::vector<Secret>(ids.size());
-  if (!secrets) return std::vector<Result<LockerContent>>(reads.size(), tl::unexpected<Error>(secrets.error()));
+  if (!secrets) return std::vector<Result<LockerContent>>(reads.size(), std::unexpected<Error>(secrets.error()));
   std::vector<std::string> states(reads.size());  // at each locker's first page
   // Returns where the next page begins.
   const auto take = [&](std::size_t i, Result<Maps::Page> result) -> Result<std::optional<Bytes>> {
@@ -304,7 +304,7 @@ std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRea
     for (std::size_t at = 0; at < asked.size(); ++at) {
       if (pages[at] && !pages[at]->items.empty()) asked[at].count = next_page_count(pages[at]->items);
       const auto next = take(whose[at], std::move(pages[at]));
-      if (!next) out[whose[at]] = tl::unexpected<Error>(next.error());
+      if (!next) out[whose[at]] = std::unexpected<Error>(next.error());
       const std::optional<Bytes> after = next.value_or(std::nullopt);
       if (!after) continue;
       asked[at].after = *after;
@@ -437,7 +437,7 @@ bool RadosLockers::is_due(Work& work) const {
     if (!changes && !work.is_fresh) {
       work.seen.reset();  // what is only remembered refuses nothing
     } else if (!goal) {
-      work.finish(tl::unexpected<Error>(goal.error()));
+      work.finish(std::unexpected<Error>(goal.error()));
     } else if (!changes) {
       work.finish(Version{0});
     } else {
@@ -510,7 +510,7 @@ void RadosLockers::run(std::vector<Work> works) {
   const Patience patience(cluster_);
   const auto give_up = [&works](const Error& error) {
     for (Work& work : works) {
-      while (!work.is_done()) work.finish(tl::unexpected<Error>(error));
+      while (!work.is_done()) work.finish(std::unexpected<Error>(error));
     }
   };
   for (;;) {
@@ -523,7 +523,7 @@ void RadosLockers::run(std::vector<Work> works) {
       if (std::ranges::all_of(works, &Work::is_done)) return;
       continue;
     }
-    if (patience.is_over()) return give_up(cluster_.error(-ETIMEDOUT, object_of(due.front()->id), true).value());
+    if (patience.is_over()) return give_up(cluster_.error(-ETIMEDOUT, object_of(due.front()->id), true).error());
     if (const auto prepared = prepare(due); !prepared) return give_up(prepared.error());
     for (Work* const work : due) send(*work);
     for (Work* const work : due) take_answer(*work);
@@ -543,7 +543,7 @@ void RadosLockers::apply(std::span<const LockerChange> changes, std::span<const 
   std::unordered_map<LockerId, std::size_t, FixedHasher> place;
   for (const std::size_t i : which) {
     if (const auto checked = check_bounds(changes[i]); !checked) {
-      results[i] = tl::unexpected<Error>(checked.error());
+      results[i] = std::unexpected<Error>(checked.error());
       continue;
     }
     std::size_t bytes = 0;

@@ -38,7 +38,7 @@ std::vector<Result<Maps::Page>> Maps::read(std::span<const Query> queries) const
     read_window(queries.subspan(at, std::min(kReadsInFlight, queries.size() - at)), out);
     // Each further window would wait as long for a cluster that is away.
     if (!out.back() && out.back().error().code == Code::unavailable) {
-      out.resize(queries.size(), Result<Page>(tl::unexpected<Error>(out.back().error())));
+      out.resize(queries.size(), Result<Page>(std::unexpected<Error>(out.back().error())));
       break;
     }
   }
@@ -79,11 +79,11 @@ void Maps::read_window(std::span<const Query> queries, std::vector<Result<Page>>
     const auto count = static_cast<std::ptrdiff_t>(std::min(kReadsInFlight, pending.size()));
     window.splice(window.end(), pending, pending.begin(), std::next(pending.begin(), count));
     for (PartRead& each : window) {
-      if (const auto started = start(each); !started) *each.page = tl::unexpected<Error>(started.error());
+      if (const auto started = start(each); !started) *each.page = std::unexpected<Error>(started.error());
     }
     window.remove_if([this](PartRead& each) {
       const auto is_done = finish(each);
-      if (!is_done) *each.page = tl::unexpected<Error>(is_done.error());
+      if (!is_done) *each.page = std::unexpected<Error>(is_done.error());
       return is_done.value_or(true);
     });
     pending.splice(pending.end(), window);

@@ -16,7 +16,7 @@ std::string directory_object(const std::string& token) { return "parts/" + token
 
 Bytes directory_position(ByteView key) { return "k" + Bytes(key); }
 
-tl::unexpected<Error> map_part_missing(const std::string& object) {
+std::unexpected<Error> map_part_missing(const std::string& object) {
   return fail(Code::corrupt, "storage.corrupt", object,
               "a part of this object is missing or malformed; restore the pool from a backup");
 }

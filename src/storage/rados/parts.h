@@ -32,7 +32,7 @@ Bytes directory_position(ByteView key);
 /// Up to `count` consecutive parts, from the one that holds `key`. Empty if there is no directory.
 Result<std::vector<MapPart>> read_parts(Cluster& cluster, const std::string& token, ByteView key, std::uint64_t count);
 /// corrupt "storage.corrupt".
-tl::unexpected<Error> map_part_missing(const std::string& object);
+std::unexpected<Error> map_part_missing(const std::string& object);
 
 /// One measure for both of Ceph's limits, keys and bytes: an item weighs 1, and 1 more for each 4 KiB.
 std::uint64_t weight_of(std::span<const Item> items);

@@ -26,7 +26,7 @@ std::optional<LockerId> key_place(std::uint8_t drawer, const std::string& name) 
   return LockerId::from(Bytes(1, static_cast<char>(drawer)) + *id);
 }
 
-tl::unexpected<Error> missing_key(std::uint8_t drawer) {
+std::unexpected<Error> missing_key(std::uint8_t drawer) {
   return fail(
       Code::corrupt, "storage.shelf.key", drawer_object(drawer),
       "the keyring has no key for this drawer, so its subjects' data cannot be read; restore a backup");
@@ -34,7 +34,7 @@ tl::unexpected<Error> missing_key(std::uint8_t drawer) {
 
 bool is_missing_key(const Error& error) { return error.slug == "storage.shelf.key"; }
 
-tl::unexpected<Error> damaged_drawer(std::uint8_t drawer) {
+std::unexpected<Error> damaged_drawer(std::uint8_t drawer) {
   return fail(Code::corrupt, "storage.corrupt", drawer_object(drawer),
               "a secret in this drawer cannot be decrypted with the drawer's key; restore the pool from a backup");
 }
@@ -127,7 +127,7 @@ Result<std::vector<Secret>> ShelfKeys::find(std::span<const LockerId> lockers) c
           again.attributes().start(cluster_, drawer_object(drawer));
           if (again.wait() == 0 && key_names(again) != key_names(read)) continue;
         }
-        return tl::unexpected<Error>(key.error());
+        return std::unexpected<Error>(key.error());
       }
       for (const std::size_t i : by_drawer[drawer]) {
         const Bytes id = to_hex(lockers[i].view());
@@ -249,7 +249,7 @@ Result<void> ShelfKeys::check() const {
       if (keys) {
         unchecked.erase(drawer);
       } else if (std::exchange(unchecked[drawer], key_names(read)) == key_names(read) || patience.is_over()) {
-        return tl::unexpected<Error>(keys.error());  // otherwise the leader may have replaced the key meanwhile
+        return std::unexpected<Error>(keys.error());  // otherwise the leader may have replaced the key meanwhile
       }
     }
   }

@@ -93,7 +93,7 @@ class RadosStore final : public MovableStore, public SharedStore {
   std::vector<Result<Version>> place(std::span<const LockerChange> changes) override { return apply(changes, true); }
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places) {
     if (const auto may = may_write(); !may) {
-      return std::vector<Result<Version>>(changes.size(), tl::unexpected<Error>(may.error()));
+      return std::vector<Result<Version>>(changes.size(), std::unexpected<Error>(may.error()));
     }
     std::vector<Result<Version>> results(changes.size(), Version{0});
     // Keys first: a crash in between leaves a key without records rather than records without their key.
@@ -334,7 +334,7 @@ class RadosStore final : public MovableStore, public SharedStore {
     HF_CHECK(prepare());
     HF_CHECK(drop_snapshot());
     const auto snapshot = open_snapshot();
-    auto outcome = snapshot ? read(**snapshot) : tl::unexpected(snapshot.error());
+    auto outcome = snapshot ? read(**snapshot) : std::unexpected(snapshot.error());
     static_cast<void>(drop_snapshot());  // else the next backup or leader does
     return outcome;
   }
@@ -347,7 +347,7 @@ class RadosStore final : public MovableStore, public SharedStore {
     HF_TRY(const std::uint64_t snapshot, cluster_->begin_snapshot());
     if (const auto noted = note_snapshot(std::to_string(snapshot)); !noted) {
       static_cast<void>(cluster_->end_snapshot(snapshot));
-      return tl::unexpected(noted.error());
+      return std::unexpected(noted.error());
     }
     RadosOptions reads = options_;
     reads.read_only = true;

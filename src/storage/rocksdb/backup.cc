@@ -169,7 +169,7 @@ Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog&
       error.retry_after_s = kRetryNever;
       error.what = "the disk is full; the partial backup was removed, and the server keeps running. Free some space";
     }
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   for (const fs::path& path : {keys_into, into}) HF_CHECK(sync_copy(path));
   undo.keep();

@@ -11,7 +11,7 @@ namespace holdfast::storage {
 
 namespace fs = std::filesystem;
 
-tl::unexpected<Error> disk_failure(const fs::path& path, std::error_code why, const std::string& more) {
+std::unexpected<Error> disk_failure(const fs::path& path, std::error_code why, const std::string& more) {
   for (const std::errc forbidden :
        {std::errc::permission_denied, std::errc::operation_not_permitted, std::errc::read_only_file_system}) {
     if (why != forbidden) continue;
@@ -23,10 +23,10 @@ tl::unexpected<Error> disk_failure(const fs::path& path, std::error_code why, co
   out.retry_after_s = kRetryNever;
   out.what = is_disk_full(out) ? "the disk is full, and the partial copy was removed; free some space"
                                : "copying failed: " + why.message() + more;
-  return tl::unexpected<Error>(std::move(out));
+  return std::unexpected<Error>(std::move(out));
 }
 
-tl::unexpected<Error> place_failure(const std::string& path, std::error_code why) {
+std::unexpected<Error> place_failure(const std::string& path, std::error_code why) {
   for (const std::errc passing : {std::errc::no_space_on_device, std::errc::io_error, std::errc::not_enough_memory,
                                   std::errc::too_many_files_open, std::errc::too_many_files_open_in_system}) {
     if (why == passing) return disk_failure(path, why);

@@ -13,11 +13,11 @@
 namespace holdfast::storage {
 
 /// Of a copy that is being made, whoever reads it: the store itself is as it was. `more` goes behind the reason.
-tl::unexpected<Error> disk_failure(const std::filesystem::path& path, std::error_code why,
+std::unexpected<Error> disk_failure(const std::filesystem::path& path, std::error_code why,
                                    const std::string& more = {});
 /// Of a place where nothing can be made: invalid "storage.place". Trying again helps only where the disk or the process
 /// lacked something: then as disk_failure.
-tl::unexpected<Error> place_failure(const std::string& path, std::error_code why);
+std::unexpected<Error> place_failure(const std::string& path, std::error_code why);
 
 /// Errors: as disk_failure.
 Result<void> sync_copy(const std::filesystem::path& path);

@@ -64,7 +64,7 @@ void RocksLockers::fetch_family(std::size_t family, std::span<const LockerRead> 
   for (std::size_t n = 0; n < keys.size(); ++n) {
     Result<LockerContent>& content = out[readers[n]];
     if (!content) continue;
-    if (const Result<void> taken = take(n, *content); !taken) content = tl::unexpected<Error>(taken.error());
+    if (const Result<void> taken = take(n, *content); !taken) content = std::unexpected<Error>(taken.error());
   }
 }
 

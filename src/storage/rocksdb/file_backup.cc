@@ -31,7 +31,7 @@ Result<void> sync_uploads(FileFolder& copy, const std::vector<StoredFileId>& ids
   return disk_failure(copy.folder(), std::error_code(errno, std::system_category()));
 }
 
-tl::unexpected<Error> incomplete_backup(const fs::path& path) {
+std::unexpected<Error> incomplete_backup(const fs::path& path) {
   return fail(Code::corrupt, "storage.corrupt", path,
               "this part of the backup is missing or truncated, so nothing was restored. Copy the backup's folder "
               "'files' too, or use another backup");

@@ -344,7 +344,7 @@ void FileMonitor::note_whole(const std::string& table) {
 Result<void> FileMonitor::health() const {
   if (lost_ == 0) return {};
   const std::lock_guard lock(mutex_);
-  if (trouble_) return tl::unexpected<Error>(*trouble_);
+  if (trouble_) return std::unexpected<Error>(*trouble_);
   if (rotten_.empty()) return {};
   if (!is_table(rotten_.front())) {
     return fail(Code::unavailable, "storage.file.damaged", rotten_.front(),

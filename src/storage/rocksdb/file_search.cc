@@ -55,7 +55,7 @@ class File {
   int fd_;
 };
 
-tl::unexpected<Error> unreadable(const std::string& path) {
+std::unexpected<Error> unreadable(const std::string& path) {
   return fail(Code::unavailable, "storage.search", path,
               "the file cannot be read, so its contents cannot be checked (" + std::string(std::strerror(errno)) +
                   "); fix the cause and try again");

@@ -66,7 +66,7 @@ Result<Parts> parts_of(const fs::path& directory) {
     out.full_logs = out.full_logs || is_written(it->path());
   }
   if (failed && failed != std::errc::no_such_file_or_directory) {
-    return tl::unexpected<Error>(disk_error(failed.value(), directory));
+    return std::unexpected<Error>(disk_error(failed.value(), directory));
   }
   return out;
 }
@@ -113,7 +113,7 @@ Result<void> note_files_of(const std::string& directory, FileList list) {
     std::error_code failed;
     const fs::path file = fs::path(directory) / name;
     list[name] = fs::file_size(file, failed);
-    if (failed) return tl::unexpected<Error>(disk_error(failed.value(), file));
+    if (failed) return std::unexpected<Error>(disk_error(failed.value(), file));
   }
   return write_list(fs::path(directory) / kListFile, list);
 }
@@ -133,11 +133,11 @@ Result<std::vector<std::string>> empty_older_logs(const std::string& directory) 
 Result<std::string> current_manifest(const std::string& directory) {
   const std::string path = directory + "/CURRENT";
   auto read = read_file(path, kCurrentBytesMax);
-  if (!read && read.error().code == Code::invalid) return tl::unexpected<Error>(damage(path));
+  if (!read && read.error().code == Code::invalid) return std::unexpected<Error>(damage(path));
   HF_TRY(std::string current, std::move(read));
-  if (!current.ends_with('\n')) return tl::unexpected<Error>(damage(path));
+  if (!current.ends_with('\n')) return std::unexpected<Error>(damage(path));
   current.pop_back();
-  if (!is_manifest(current)) return tl::unexpected<Error>(damage(path));
+  if (!is_manifest(current)) return std::unexpected<Error>(damage(path));
   return current;
 }
 
@@ -152,19 +152,19 @@ Result<void> require_databases(std::span<const std::string> directories) {
     if (missing || fs::exists(directory / "CURRENT", unknown) || unknown) continue;
     missing = !fs::exists(directory, unknown) || fs::is_empty(directory, unknown) ? directory : directory / "CURRENT";
   }
-  if (used && missing) return tl::unexpected<Error>(part_missing(*missing));
+  if (used && missing) return std::unexpected<Error>(part_missing(*missing));
   return {};
 }
 
 Result<void> require_files(const std::string& directory) {
   const fs::path folder = directory;
   HF_TRY(const Parts parts, parts_of(folder));
-  const auto missing = [&](const std::string& name) { return tl::unexpected<Error>(part_missing(folder / name)); };
+  const auto missing = [&](const std::string& name) { return std::unexpected<Error>(part_missing(folder / name)); };
 
   const auto list = read_list(folder / kListFile);
-  if (!list && list.error().code != Code::not_found) return tl::unexpected<Error>(list.error());
+  if (!list && list.error().code != Code::not_found) return std::unexpected<Error>(list.error());
   const auto current = current_manifest(directory);
-  if (!current && current.error().code != Code::not_found) return tl::unexpected<Error>(current.error());
+  if (!current && current.error().code != Code::not_found) return std::unexpected<Error>(current.error());
   if (!current) {
     // Of one that was being made there may be the first manifest, and nothing else.
     const auto is_first = [](const std::string& name) { return name == kFirstManifest; };
@@ -174,11 +174,11 @@ Result<void> require_files(const std::string& directory) {
   }
   if (!parts.manifests.contains(*current)) {
     const bool was_there = parts.manifests.empty() || (list && list->contains(*current));
-    return was_there ? Result<void>(missing(*current)) : tl::unexpected<Error>(damage(folder / "CURRENT"));
+    return was_there ? Result<void>(missing(*current)) : std::unexpected<Error>(damage(folder / "CURRENT"));
   }
   if (!list) return missing(kListFile);
   // A manifest is in the list before it comes into force.
-  if (!list->contains(*current)) return tl::unexpected<Error>(damage(folder / kListFile));
+  if (!list->contains(*current)) return std::unexpected<Error>(damage(folder / kListFile));
   HF_CHECK(require_openable_tables(directory, *current));
   for (const auto& [name, bytes] : *list) {
     if (is_log(name) && !parts.logs.contains(name)) return missing(name);

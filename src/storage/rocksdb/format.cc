@@ -24,7 +24,7 @@ Result<void> check_format(const std::string& directory) {
   std::error_code unknown;
   const bool is_new = !std::filesystem::exists(directory + "/CURRENT", unknown) && !unknown;
   if (!text && text.error().code == Code::not_found && is_new) return write_format(directory);
-  if (!text && text.error().code == Code::unavailable) return tl::unexpected<Error>(text.error());
+  if (!text && text.error().code == Code::unavailable) return std::unexpected<Error>(text.error());
   unsigned format = 0;
   const bool ours = text && text->starts_with(kPrefix) && text->ends_with('\n');
   const char* const begin = ours ? text->data() + kPrefix.size() : nullptr;

@@ -40,7 +40,7 @@ std::uint64_t any_number() {
   return out;
 }
 
-tl::unexpected<Error> differ(const std::string& part, const std::string& what) {
+std::unexpected<Error> differ(const std::string& part, const std::string& what) {
   return fail(Code::corrupt, "storage.parts.differ", part, what);
 }
 

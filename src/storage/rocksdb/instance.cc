@@ -276,12 +276,12 @@ RocksShared RocksShared::create(const RocksOptions& options) {
 
 Result<void> RocksInstance::look(const std::string& path, const RocksShared& shared) {
   if (shared.read_only) {
-    if (is_locked(path + "/LOCK")) return tl::unexpected<Error>(busy(path));
+    if (is_locked(path + "/LOCK")) return std::unexpected<Error>(busy(path));
     std::error_code unknown;
     const bool is_made = std::filesystem::exists(path + "/CURRENT", unknown);
     if (is_made) HF_CHECK(check_format(path));
     HF_CHECK(require_files(path));
-    if (!is_made) return tl::unexpected<Error>(none_yet(path));
+    if (!is_made) return std::unexpected<Error>(none_yet(path));
     HF_CHECK(ends_of(path, shared.drop_damaged_tail));
     return {};
   }
@@ -297,11 +297,11 @@ Result<void> RocksInstance::look(const std::string& path, const RocksShared& sha
   // Not while another process writes them; one that begins to before the database is opened has the lock then.
   rocksdb::FileLock* lock = nullptr;
   const rocksdb::Status locked = rocksdb::Env::Default()->LockFile(path + "/LOCK", &lock);
-  if (!locked.ok()) return tl::unexpected<Error>(open_error(locked, path));
+  if (!locked.ok()) return std::unexpected<Error>(open_error(locked, path));
   Result<void> ended = require_files(path);
   if (ended) ended = end_logs(path, shared.drop_damaged_tail);
   const rocksdb::Status unlocked = rocksdb::Env::Default()->UnlockFile(lock);
-  if (ended && !unlocked.ok()) return tl::unexpected<Error>(error(unlocked, path));
+  if (ended && !unlocked.ok()) return std::unexpected<Error>(error(unlocked, path));
   return ended;
 }
 
@@ -322,8 +322,8 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
                                      ? rocksdb::DB::OpenForReadOnly(options, path, descriptors, &handles, &db)
                                      : rocksdb::DB::Open(options, path, descriptors, &handles, &db);
   // The families come last, and before anything is written.
-  if (shared.read_only && status.IsInvalidArgument()) return tl::unexpected<Error>(none_yet(path));
-  if (!status.ok()) return tl::unexpected<Error>(open_error(status, path));
+  if (shared.read_only && status.IsInvalidArgument()) return std::unexpected<Error>(none_yet(path));
+  if (!status.ok()) return std::unexpected<Error>(open_error(status, path));
   std::unique_ptr<RocksInstance> out(new RocksInstance(path, db, all));
   for (rocksdb::ColumnFamilyHandle* handle : handles) {
     const auto described = std::ranges::find(all, handle->GetName(), &rocksdb::ColumnFamilyDescriptor::name);
@@ -346,7 +346,7 @@ Result<void> RocksInstance::add_missing_families() {
     const rocksdb::Status status = db_->CreateColumnFamily(descriptors_[i].options, descriptors_[i].name, &created);
     // The family exists even if only the options file could not be written.
     if (created != nullptr) families_[i] = created;
-    if (!status.ok()) return tl::unexpected<Error>(error(status));
+    if (!status.ok()) return std::unexpected<Error>(error(status));
   }
   return {};
 }
@@ -361,7 +361,7 @@ Result<std::optional<Bytes>> RocksInstance::get(std::size_t family, ByteView key
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), families_[family], slice(key), &value);
   if (status.IsNotFound()) return std::optional<Bytes>();
-  if (!status.ok()) return tl::unexpected<Error>(error(status));
+  if (!status.ok()) return std::unexpected<Error>(error(status));
   return std::optional<Bytes>(Bytes(value.data(), value.size()));
 }
 
@@ -391,7 +391,7 @@ Result<void> RocksInstance::write(rocksdb::WriteBatch& batch) {
   if (status.ok()) status = db_->Write(options, &batch);
   if (!status.ok()) {
     failed_.set(error(status));
-    return tl::unexpected<Error>(error(status));
+    return std::unexpected<Error>(error(status));
   }
   // Not the number of the database, which one that fails after this may have raised.
   const std::uint64_t last = last_change_of(batch);
@@ -406,7 +406,7 @@ Result<void> RocksInstance::flush() {
   rocksdb::FlushOptions options;
   options.allow_write_stall = true;
   const rocksdb::Status status = db_->Flush(options, present_families());
-  if (!status.ok()) return tl::unexpected<Error>(error(status));
+  if (!status.ok()) return std::unexpected<Error>(error(status));
   return {};
 }
 
@@ -439,13 +439,13 @@ Result<void> RocksInstance::purge() {
   // The two count, so that a backup that forbids deletions meanwhile goes on forbidding them.
   rocksdb::Status status = db_->DisableFileDeletions();
   if (status.ok()) status = delete_files_again(*db_);
-  if (!status.ok()) return tl::unexpected<Error>(error(status));
+  if (!status.ok()) return std::unexpected<Error>(error(status));
   return {};
 }
 
 Result<void> RocksInstance::verify() const {
   const rocksdb::Status status = db_->VerifyChecksum();
-  if (!status.ok()) return tl::unexpected<Error>(error(status));
+  if (!status.ok()) return std::unexpected<Error>(error(status));
   return {};
 }
 
@@ -476,10 +476,10 @@ Result<void> RocksInstance::checkpoint(const std::string& path, const Around& ar
   rocksdb::Status status = rocksdb::Checkpoint::Create(around ? &source : db_.get(), &created);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(created);
   if (status.ok()) status = checkpoint->CreateCheckpoint(path);
-  if (!status.ok()) return tl::unexpected<Error>(error(status, status.IsCorruption() ? path_ : path));
+  if (!status.ok()) return std::unexpected<Error>(error(status, status.IsCorruption() ? path_ : path));
   std::error_code failed;
   std::filesystem::copy_file(path_ + "/" + kFormatFile, path + "/" + kFormatFile, failed);
-  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), path));
+  if (failed) return std::unexpected<Error>(disk_error(failed.value(), path));
   return {};
 }
 

@@ -39,7 +39,7 @@ Result<void> visit_leases(const RocksInstance& instance,
     HF_TRY(const StoredLease lease, decode_lease(view(it->value()), instance.path()));
     HF_CHECK(visit(view(it->key()), lease));
   }
-  if (!it->status().ok()) return tl::unexpected<Error>(instance.error(it->status()));
+  if (!it->status().ok()) return std::unexpected<Error>(instance.error(it->status()));
   return {};
 }
 

@@ -119,7 +119,7 @@ void RocksLockers::apply(std::span<const LockerChange> changes, std::span<const 
     Result<void> written = summary && !batched.empty() ? add_summary(batch, *summary, batched) : Result<void>();
     if (written) written = write(batch, states);
     for (const std::size_t i : batched) {
-      if (!written) results[i] = tl::unexpected<Error>(written.error());
+      if (!written) results[i] = std::unexpected<Error>(written.error());
     }
     batch.Clear();
     batched.clear();
@@ -149,7 +149,7 @@ Result<void> RocksLockers::scan(const LockerId& id, ByteView prefix, ByteView fr
     for (it->Seek(item_key(id, first)); it->Valid(); it->Next()) {
       if (!visit(view(it->key()).substr(LockerId::kSize), view(it->value()))) return false;
     }
-    if (!it->status().ok()) return tl::unexpected<Error>(instance_.error(it->status()));
+    if (!it->status().ok()) return std::unexpected<Error>(instance_.error(it->status()));
     return true;
   };
   // Hot items sort last, so only a scan without a prefix reads both families.
@@ -200,7 +200,7 @@ Result<std::vector<ListedLocker>> RocksLockers::list(std::optional<LockerId> aft
     HF_TRY(const LockerState state, decode_locker(view(it->value()), instance_.path()));
     if (state.exists) out.push_back({*id, state.version()});
   }
-  if (!it->status().ok()) return tl::unexpected<Error>(instance_.error(it->status()));
+  if (!it->status().ok()) return std::unexpected<Error>(instance_.error(it->status()));
   return out;
 }
 

@@ -49,7 +49,7 @@ Result<std::vector<std::string>> RocksLog::list_blobs(std::string_view prefix, s
   for (; it->Valid() && names.size() < count && view(it->key()).starts_with(prefix); it->Next()) {
     names.emplace_back(view(it->key()));
   }
-  if (!it->status().ok()) return tl::unexpected<Error>(instance_.error(it->status()));
+  if (!it->status().ok()) return std::unexpected<Error>(instance_.error(it->status()));
   return names;
 }
 
@@ -177,7 +177,7 @@ Result<FileList> RocksLog::checkpoint(const std::string& path) {
   const std::string folder = journals_of(path);
   std::error_code failed;
   if (!std::filesystem::create_directory(folder, failed)) {
-    return tl::unexpected<Error>(disk_error(failed.value(), folder));
+    return std::unexpected<Error>(disk_error(failed.value(), folder));
   }
   FileList reach;
   for (const auto& [name, journal] : *held) {

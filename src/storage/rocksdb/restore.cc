@@ -63,7 +63,7 @@ Result<void> require_copy(const fs::path& copy) {
   if (failed) return disk_failure(copy, failed);
   if (is_copy) HF_CHECK(check_format(copy.string()));
   if (is_copy && has_list) return {};
-  if (has_list) return tl::unexpected<Error>(of_backup(part_missing(copy / "CURRENT"), copy, copy));
+  if (has_list) return std::unexpected<Error>(of_backup(part_missing(copy / "CURRENT"), copy, copy));
   return fail(Code::not_found, "storage.restore.backup", is_copy ? copy / kListFile : copy,
               is_copy ? "this backup was not finished, or a part of it was not copied here; use another backup"
                       : "there is no backup here; specify the folders that were given to 'holdfast backup', and the "
@@ -75,7 +75,7 @@ Result<void> require_backup(const BackupCopies& copies) {
   for (const fs::path& copy : copies.all()) HF_CHECK(require_copy(copy));
   const std::string log = copies.log.string();
   if (auto whole = check_reach(log); !whole) {
-    return tl::unexpected<Error>(of_backup(std::move(whole).error(), log, log));
+    return std::unexpected<Error>(of_backup(std::move(whole).error(), log, log));
   }
   return require_one_backup(copies.records.string(), log, copies.keys.string());
 }
@@ -157,13 +157,13 @@ Result<void> restore_rocksdb(const std::string& directory, const std::string& ke
   if (auto made = private_directory(aside.string()); !made) {
     Error error = std::move(made).error();
     if (error.where == aside) error.where = target;
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   for (const fs::path& copy : copies.all()) HF_CHECK(copy_instance(copy, aside / copy.filename()));
   if (auto made = make_store(aside.string()); !made) {
     Error error = std::move(made).error();
     for (const fs::path& copy : copies.all()) error = of_backup(std::move(error), aside / copy.filename(), copy);
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   HF_TRY(FileList marks, read_list_if_any(copies.log / kListFile));
   HF_CHECK(restore_files(directory, marks[kFileCountMark], aside));

@@ -16,7 +16,7 @@ constexpr std::size_t kRangesMax = 8;
 /// A shutdown waits for the compaction of one range. Smaller ranges would rewrite the tables at their edges too often.
 constexpr std::uint64_t kBytesPerRange = 128u << 20;
 
-tl::unexpected<Error> values_left(const std::string& file) {
+std::unexpected<Error> values_left(const std::string& file) {
   return fail(Code::unavailable, "storage.shred.left", file,
               "removed values are still in this file; a reader or a backup may hold it, so try again", 5);
 }
@@ -61,7 +61,7 @@ Result<std::set<std::string>> RocksLockers::item_tables() const {
        it.increment(failed)) {
     if (it->path().extension() == ".sst" && !others.contains(it->path().filename())) out.insert(it->path().filename());
   }
-  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), instance_.path()));
+  if (failed) return std::unexpected<Error>(disk_error(failed.value(), instance_.path()));
   return out;
 }
 
@@ -106,7 +106,7 @@ Result<void> RocksLockers::compact(ByteView first, ByteView last) {
   for (std::size_t family = items_; family <= (has_hot_items_ ? states_ : items_); ++family) {
     const rocksdb::Status status = instance_.db().CompactRange(
         options, instance_.family(family), first.empty() ? nullptr : &from, last.empty() ? nullptr : &to);
-    if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
+    if (!status.ok()) return std::unexpected<Error>(instance_.error(status));
   }
   return {};
 }

@@ -35,7 +35,7 @@ Result<void> RocksSnapshot::walk(Shelf shelf, const Visitor& visit) {
     }
   }
   for (const rocksdb::Status& status : {items->status(), states->status()}) {
-    if (!status.ok()) return tl::unexpected<Error>(instance.error(status));
+    if (!status.ok()) return std::unexpected<Error>(instance.error(status));
   }
   if (!items->Valid()) return {};
   return fail(Code::corrupt, "storage.corrupt", instance.path(), "an item belongs to no locker; restore a backup");

@@ -84,7 +84,7 @@ class RocksStore final : public MovableStore {
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places,
                                      const Summary* summary = nullptr) {
     if (const auto begun = begin(); !begun) {
-      return std::vector<Result<Version>>(changes.size(), tl::unexpected<Error>(begun.error()));
+      return std::vector<Result<Version>>(changes.size(), std::unexpected<Error>(begun.error()));
     }
     std::vector<Result<Version>> results(changes.size(), Version{0});
     // Keys first: a crash between the two leaves a key without records rather than records without their key.
@@ -271,7 +271,7 @@ Result<void> look_at(const std::string& directory, RocksOptions options) {
   const auto parts = open_parts(directory, options);
   if (parts) return parts->require_marks();
   const bool tells = !is_never_made(parts.error()) && parts.error().code != Code::unavailable;
-  return tells ? tl::unexpected<Error>(parts.error()) : Result<void>();
+  return tells ? std::unexpected<Error>(parts.error()) : Result<void>();
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ Result<std::string> TableReader::read_next(const std::vector<std::string>& table
   auto next = std::ranges::upper_bound(tables, last_);
   if (next == tables.end()) next = tables.begin();
   last_ = *next;
-  if (would_end_the_engine(last_)) return tl::unexpected<Error>(damage(last_));
+  if (would_end_the_engine(last_)) return std::unexpected<Error>(damage(last_));
   const auto env = rocksdb::NewCompositeEnv(std::make_shared<SlowFiles>(stopping_));
   rocksdb::BlockBasedTableOptions uncached;
   uncached.no_block_cache = true;
@@ -73,7 +73,7 @@ Result<std::string> TableReader::read_next(const std::vector<std::string>& table
   rocksdb::SstFileReader reader(options);
   rocksdb::Status status = reader.Open(last_);
   if (status.ok()) status = reader.VerifyChecksum();
-  if (status.IsCorruption()) return tl::unexpected<Error>(damage(last_));
+  if (status.IsCorruption()) return std::unexpected<Error>(damage(last_));
   return status.ok() ? last_ : std::string();
 }
 

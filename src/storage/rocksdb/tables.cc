@@ -69,7 +69,7 @@ Result<void> require_openable_tables(const std::string& directory, const std::st
   for (const fs::path& table : tables_in(directory)) {
     if (!would_end_the_engine(table)) continue;
     HF_TRY(const Bytes taken_in, read_file(directory + "/" + manifest, kManifestBytesMax));
-    if (is_taken_in(table, taken_in)) return tl::unexpected<Error>(damage(table));
+    if (is_taken_in(table, taken_in)) return std::unexpected<Error>(damage(table));
   }
   return {};
 }

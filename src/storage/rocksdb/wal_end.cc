@@ -161,14 +161,14 @@ Result<void> zero_behind(const std::string& path, const LogEnd& end) {
   std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
   file.seekp(static_cast<std::streamoff>(end.at));
   file << Bytes(std::max(kBlock, end.behind), '\0') << std::flush;
-  if (!file) return tl::unexpected<Error>(disk_error(errno, path));
+  if (!file) return std::unexpected<Error>(disk_error(errno, path));
   return sync(path);
 }
 
 Result<void> cut_behind(const std::string& path, std::size_t end) {
   std::error_code failed;
   if (std::filesystem::file_size(path, failed) != end && !failed) std::filesystem::resize_file(path, end, failed);
-  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), path));
+  if (failed) return std::unexpected<Error>(disk_error(failed.value(), path));
   return {};
 }
 
@@ -176,8 +176,8 @@ Result<void> cut_behind(const std::string& path, std::size_t end) {
 Result<std::size_t> manifest_end(const std::string& path, std::uint64_t synced) {
   HF_TRY(const Bytes bytes, read_stored(path, kLogBytesMax));
   const std::size_t end = RecordLog(bytes).sound_end();
-  if (bytes.size() < synced) return tl::unexpected<Error>(cut_short(path));
-  if (end < synced) return tl::unexpected<Error>(damage(path));
+  if (bytes.size() < synced) return std::unexpected<Error>(cut_short(path));
+  if (end < synced) return std::unexpected<Error>(damage(path));
   return end;
 }
 
@@ -215,7 +215,7 @@ Result<LogEnds> ends_of(const std::string& directory, bool drop_damaged) {
   HF_TRY(const FileList noted, read_list_if_any(directory + "/" + kListFile));
   LogEnds out;
   const auto manifest = current_manifest(directory);
-  if (!manifest && manifest.error().code != Code::not_found) return tl::unexpected<Error>(manifest.error());
+  if (!manifest && manifest.error().code != Code::not_found) return std::unexpected<Error>(manifest.error());
   if (manifest) {
     const auto synced = noted.find(*manifest);
     HF_TRY(const std::size_t end,
@@ -228,12 +228,12 @@ Result<LogEnds> ends_of(const std::string& directory, bool drop_damaged) {
     const std::string name = it->path().filename();
     HF_TRY(out.logs[name], log_end(it->path(), noted));
   }
-  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), directory));
+  if (failed) return std::unexpected<Error>(disk_error(failed.value(), directory));
   judge_by_those_that_follow(out.logs);
   for (const auto& [name, end] : out.logs) {
     const std::string path = directory + "/" + name;
-    if (!drop_damaged && end.how == LogEnd::damaged) return tl::unexpected<Error>(damage(path));
-    if (!drop_damaged && end.how == LogEnd::cut) return tl::unexpected<Error>(cut_short(path));
+    if (!drop_damaged && end.how == LogEnd::damaged) return std::unexpected<Error>(damage(path));
+    if (!drop_damaged && end.how == LogEnd::cut) return std::unexpected<Error>(cut_short(path));
   }
   drop_what_follows_damage(out.logs);
   return out;

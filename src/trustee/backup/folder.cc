@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 constexpr const char* kLabelFile = "TIMER";
 constexpr const char* kTrash = ".pruned";
 
-tl::unexpected<Error> folder_failure(const fs::path& path, const std::error_code& why) {
+std::unexpected<Error> folder_failure(const fs::path& path, const std::error_code& why) {
   return fail(Code::unavailable, "backup.folder", path,
               "the server cannot use this folder: " + why.message() +
                   ". Its disk must be mounted, and the server's user needs write access (in holdfast.service: "

@@ -56,7 +56,7 @@ Result<void> OfflineLog::admit(const evidence::Entry& entry) const {
 Result<void> OfflineLog::follow(std::uint64_t index, const evidence::Entry& entry) {
   const agreement::PlanPtr before = ledger_.plan();
   ledger_.apply(index, entry);
-  if (const auto& unread = ledger_.unread()) return tl::unexpected(*unread);
+  if (const auto& unread = ledger_.unread()) return std::unexpected(*unread);
   for (auto& [name, bytes] : std::exchange(unstored_, {})) HF_CHECK(store_document(store_, {name, std::move(bytes)}));
   const bool is_new_adoption = log_ && before && before != ledger_.plan();
   return is_new_adoption && agreement::changes_log_key(*before, *ledger_.plan()) ? delete_checkpoints(store_)

@@ -58,7 +58,7 @@ Result<std::string> ask_witnesses(Trustee::Impl& self, const WitnessPolicy& poli
   std::vector<evidence::WitnessStanding> standing;
   if (self.role.leader().witnesses) {
     const Result<void> round = WitnessRound::start(self).get();
-    if (!round && !evidence::lacks_witnesses(round.error())) return tl::unexpected(round.error());
+    if (!round && !evidence::lacks_witnesses(round.error())) return std::unexpected(round.error());
     standing = self.role.leader().witnesses->standing();
   }
   std::vector<bool> is_configured, has_cosigned;

@@ -91,7 +91,7 @@ Result<void> Succession::authorise(const Caller& caller, Recipient recipient) {
                                      "only a keyholder can fetch backups; the agreement names them under 'escrow'")
                               : fail(Code::refused, "handover.successor", "",
                                      "no handover to this party is in progress; start one with 'holdfast takeover'");
-  impl_->refuse(caller, "escrow", {}, refusal.value());
+  impl_->refuse(caller, "escrow", {}, refusal.error());
   return refusal;
 }
 
@@ -135,7 +135,7 @@ Task<Succession::Stream> Succession::send_store(Caller caller, Recipient recipie
     if (!self->is_frozen) give_way();
     const auto sent = escrow::send_store(self->store, self->roots, *self->log_key, std::move(work),
                                          [&](Bytes piece) { return stream->write(std::move(piece)); });
-    static_cast<void>(stream->write(sent ? Result<Bytes>() : tl::unexpected(sent.error())).has_value());
+    static_cast<void>(stream->write(sent ? Result<Bytes>() : std::unexpected(sent.error())).has_value());
   });
   co_return out;
 }
@@ -192,7 +192,7 @@ Task<Bytes> Succession::start_handover(Caller caller, std::string version, std::
   auto started = co_await await_job(impl_->jobs, prepare);
   if (started && unlogged) {
     const auto logged = co_await Exit::release(*impl_, *unlogged);
-    if (!logged) started = tl::unexpected(logged.error());
+    if (!logged) started = std::unexpected(logged.error());
   }
   if (!started) impl_->refuse(caller, "escrow", {}, started.error());
   HF_CO_CHECK(started);

@@ -5,7 +5,7 @@
 namespace holdfast::trustee {
 namespace {
 
-tl::unexpected<Error> transfer_interrupted() {
+std::unexpected<Error> transfer_interrupted() {
   return fail(Code::unavailable, "escrow.interrupted", "", "the transfer was interrupted; run the command again", 1);
 }
 

@@ -21,7 +21,7 @@ constexpr std::chrono::minutes kOwnLinkLifetime{30}, kArchiveLinkLifetime{2};
 /// An export also has what is past its keep and not swept yet, and what no agreement declares any more.
 constexpr std::chrono::seconds kAnyAge = std::chrono::seconds::max();
 
-tl::unexpected<Error> no_file(const std::string& where) {
+std::unexpected<Error> no_file(const std::string& where) {
   return fail(Code::not_found, "file.none", where, "there is no such file; it was never uploaded, or has been removed");
 }
 
@@ -36,7 +36,7 @@ Result<std::optional<HeldFile>> read_held_file(const Trustee::Impl& self, const 
   const vault::Retention retention{address.collection, keep};
   auto stored = address.key.empty() ? self.vault->records().read(subject, retention)
                                     : self.vault->records().read_row(subject, retention, address.key);
-  if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
+  if (!stored && !vault::is_without_record(stored.error())) return std::unexpected<Error>(stored.error());
   const Bytes* const value = stored ? stored->record.find(address.field) : nullptr;
   auto file = value ? StoredFile::decode(*value) : std::nullopt;
   if (!file) return std::optional<HeldFile>();
@@ -47,11 +47,11 @@ Result<std::optional<HeldFile>> read_held_file(const Trustee::Impl& self, const 
 Result<HeldFile> read_again(const Trustee::Impl& self, const FileAddress& address, const StoredFileId& id,
                             std::chrono::seconds keep) {
   const auto subject = self.vault->open_locker(address.locker);
-  if (!subject && !vault::is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !vault::is_unknown(subject.error())) return std::unexpected<Error>(subject.error());
   if (!subject || subject->pseudonym() != address.owner) return link_ended();
   if (subject->is_hold() && keep != kAnyAge && !self.vault->lifecycle().read_hold(*subject)) return link_ended();
   auto held = read_held_file(self, *subject, address, keep);
-  if (!held && !vault::is_erased_since(held.error())) return tl::unexpected<Error>(held.error());
+  if (!held && !vault::is_erased_since(held.error())) return std::unexpected<Error>(held.error());
   std::optional<HeldFile> found = held ? *std::move(held) : std::nullopt;
   if (!found || found->file.id != id) return link_ended();
   return *std::move(found);
@@ -162,7 +162,7 @@ Task<Disclosure> release_file(Trustee::Impl& self, const FileRequest& request, P
     Result<PreparedFile> prepared = co_await self.readers.run(prepare);
     if (!prepared) {
       if (attempts.should_retry(prepared.error())) continue;
-      co_return tl::unexpected<Error>(prepared.error());
+      co_return std::unexpected<Error>(prepared.error());
     }
     file = *std::move(prepared);
     auto out = co_await Exit::release(self, file.prepared);

@@ -19,12 +19,12 @@ constexpr std::uint64_t kSetEntriesMax = 10'000, kDirectoryBytesMax = 8u << 20, 
 constexpr std::uint64_t kCompressedBytesMax = 64u << 20;
 constexpr std::uint64_t kEntryOverheadBytes = 400;
 
-tl::unexpected<Error> malformed_set(const std::string& why) {
+std::unexpected<Error> malformed_set(const std::string& why) {
   return fail(Code::invalid, "file.set.malformed", "",
               "this field holds a set of files, but " + why + "; pack the files as with 'zip -0 -r ../set.zip .'");
 }
 
-tl::unexpected<Error> large_set() {
+std::unexpected<Error> large_set() {
   return fail(Code::invalid, "file.set.large", "",
               "a set can have at most 10,000 entries and 5 GiB unpacked, and files above 64 MiB must be stored without "
               "compression (zip -0)");

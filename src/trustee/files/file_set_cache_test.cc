@@ -42,7 +42,7 @@ class FileSetCacheTest : public testing::Test {
     auto set = cache_.acquire(store.files(), archive);
     if (!set) return "not opened";
     const Result<void> selected = (*set)->select(name);
-    const auto parts = selected ? (*set)->read(offset, 7) : tl::unexpected<Error>(selected.error());
+    const auto parts = selected ? (*set)->read(offset, 7) : std::unexpected<Error>(selected.error());
     std::string out = parts ? parts->front() : std::string(parts.error().slug);
     cache_.release(archive.id, *std::move(set), start_);
     return out;

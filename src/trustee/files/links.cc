@@ -50,7 +50,7 @@ bool session_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMill
 
 }  // namespace
 
-tl::unexpected<Error> link_ended() {
+std::unexpected<Error> link_ended() {
   return fail(Code::not_found, "file.link.ended", "",
               "this link has expired or is no longer valid; get a new one from the app that gave it to you");
 }

@@ -35,7 +35,7 @@ struct Permit {
 };
 
 /// not_found "file.link.ended". A link's holder may be anybody, so it does not say why.
-tl::unexpected<Error> link_ended();
+std::unexpected<Error> link_ended();
 
 enum class LinkKind : char { file = 'f', upload = 'u', archive = 'a' };
 

@@ -43,7 +43,7 @@ void LossMonitor::run(const Trustee::Impl& self, const std::stop_token& stop) {
       missing_ = survey->missing.size();
     }
     const Result<void> complete =
-        survey ? vault::require_complete(*survey, "Their downloads fail.") : tl::unexpected<Error>(survey.error());
+        survey ? vault::require_complete(*survey, "Their downloads fail.") : std::unexpected<Error>(survey.error());
     const std::string failure = complete ? "" : complete.error().text();
     const bool is_new = std::exchange(last_failure, failure) != failure;
     if (is_new && !complete && !stop.stop_requested() && self.options.notice)

@@ -185,7 +185,7 @@ class RunningUpload final : public Upload {
     const bool can_retry =
         !deposited && (deposited.error().code == Code::unavailable || vault::is_overtaken(deposited.error()));
     if (!state_.wanted.is_resumable || (!deposited && !can_retry)) co_await drop_or_let_expire();
-    if (!deposited) co_return tl::unexpected<Error>(std::move(deposited).error());
+    if (!deposited) co_return std::unexpected<Error>(std::move(deposited).error());
     deposit_ = *deposited;
     if (!state_.wanted.is_resumable) co_return Result<void>{};
     // From now on the record has the only key, so that the file ends with the record.
@@ -303,7 +303,7 @@ Result<std::optional<vault::StoredRecord>> stored_record(const Trustee::Impl& se
                                                          const std::optional<std::string>& key) {
   auto record = key ? self.vault->records().read_row(owner, retention_of(collection), *key)
                     : self.vault->records().read(owner, retention_of(collection));
-  if (!record && !vault::is_without_record(record.error())) return tl::unexpected<Error>(record.error());
+  if (!record && !vault::is_without_record(record.error())) return std::unexpected<Error>(record.error());
   return record ? std::optional(*std::move(record)) : std::nullopt;
 }
 
@@ -316,7 +316,7 @@ Result<void> check_parent(const Trustee::Impl& self, const agreement::Collection
   if (appended) return {};
   if (vault::is_unknown_parent(appended.error()) && collection.parent && collection.parent->field)
     appended.error().what += ". Create the record with that field, and then upload to it";
-  return tl::unexpected<Error>(std::move(appended).error());
+  return std::unexpected<Error>(std::move(appended).error());
 }
 
 /// An upload stores only version numbers, so the stored version stands in for the ETag of a recipient's read.

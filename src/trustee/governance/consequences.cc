@@ -204,7 +204,7 @@ void report_conversions(const std::vector<HeldField>& converted, std::vector<Con
 Result<Consequences> count_consequences(const Trustee::Impl& self, const agreement::Plan& now,
                                         const agreement::Plan& next) {
   const auto declared = self.declared();
-  if (declared->unread) return tl::unexpected<Error>(*declared->unread);
+  if (declared->unread) return std::unexpected<Error>(*declared->unread);
   std::vector<CollectionTally> tallies = tallies_for(*declared, now, next, self.clock.now());
   RetypedCounter retyped(*declared, next);
   OrphanTally orphans(now, next, self.clock.now());

@@ -84,7 +84,7 @@ Task<std::string> Governance::ask_draft(Caller caller, std::string text) {
     }
     const auto completions = analysis::complete_question(*plan, question.text, kCompletionsMax);
     const auto answer = analysis::ask(analysis::analyse(plan), question.text);
-    if (!answer && completions.empty()) return tl::unexpected<Error>(answer.error());
+    if (!answer && completions.empty()) return std::unexpected<Error>(answer.error());
     json::value out = answer ? json::parse(analysis::answer_json(question.text, *answer)) : json::object();
     out.as_object()["completions"] = json::value_from(completions);
     return json::serialize(out);

@@ -95,7 +95,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     if (now) {
       if (const auto who = impl_->party(*now, caller); !who) {
         impl_->refuse(caller, "adopt", {}, who.error());
-        return tl::unexpected<Error>(who.error());
+        return std::unexpected<Error>(who.error());
       }
     }
     if (now && now->plan->hash == proposed->hash) {
@@ -110,7 +110,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
       Error refusal = judged.error();
       if (is_wrong_signature(refusal)) refusal.code = Code::refused;  // tampered with: that goes on record
       impl_->refuse(caller, "adopt", {}, refusal);
-      return tl::unexpected<Error>(judged.error());
+      return std::unexpected<Error>(judged.error());
     }
     HF_CHECK(impl_->check_decided(now ? now->plan.get() : nullptr, *proposed, note.text));
     Consequences consequences;

@@ -118,13 +118,13 @@ Task<OrderTaken> Governance::give_order(Caller caller, std::string text, std::st
         [&](const ledger::Ledger& ledger) { return ledger.judge_order(note, impl_->clock.now()); });
     if (judged) {
       if (auto fresh = require_signed_since_restore(*impl_->vault, note); !fresh)
-        judged = tl::unexpected(fresh.error());
+        judged = std::unexpected(fresh.error());
     }
     if (!judged) {
       Error refusal = std::move(judged).error();
       if (is_wrong_signature(refusal)) refusal.code = Code::refused;  // damage of the caller's, not ours
       impl_->refuse(caller, "order", {}, refusal);
-      return tl::unexpected<Error>(std::move(refusal));
+      return std::unexpected<Error>(std::move(refusal));
     }
     HF_CHECK(add_staff_name(note, staff_name, *judged));
     HF_TRY(std::string kept, only_of_signers(note, *judged));
@@ -159,7 +159,7 @@ Task<bool> Governance::log_certificate(std::string party, evidence::CertificateU
   evidence::Entry entry = impl_->entry(*active, party, used);
   const auto appended = co_await impl_->append(std::move(entry));
   // Another connection may have logged it meanwhile.
-  if (!appended && appended.error().slug != "certificate.known") co_return tl::unexpected<Error>(appended.error());
+  if (!appended && appended.error().slug != "certificate.known") co_return std::unexpected<Error>(appended.error());
   co_return true;
 }
 
@@ -230,7 +230,7 @@ Result<void> Trustee::may_renew(const Caller& caller) {
   if (caller.kind != Caller::Kind::party) {
     allowed = fail(Code::refused, "caller.party", "", "only a party can renew its certificate; ask for a new one");
   } else if (const auto active = impl_->state->active()) {
-    if (const auto party = impl_->party(*active, caller); !party) allowed = tl::unexpected(party.error());
+    if (const auto party = impl_->party(*active, caller); !party) allowed = std::unexpected(party.error());
   }
   if (allowed) return impl_->require_unsuspended(caller, "renew");
   impl_->refuse(caller, "renew", {}, allowed.error());

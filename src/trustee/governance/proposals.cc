@@ -238,8 +238,8 @@ json::object describe(const Proposal& proposal, const agreement::Plan& in_force,
   }
   out["signed-by"] = json::value_from(agreement::names_of(in_force, signed_by.value_or(Parties())));
   Result<void> complete =
-      plan ? agreement::check_quorum(in_force, **plan, proposal.note) : tl::unexpected(plan.error());
-  if (complete && !signed_by) complete = tl::unexpected(signed_by.error());
+      plan ? agreement::check_quorum(in_force, **plan, proposal.note) : std::unexpected(plan.error());
+  if (complete && !signed_by) complete = std::unexpected(signed_by.error());
   out["complete"] = complete.has_value();
   const auto waived = plan ? agreement::waived_signer(in_force, **plan, proposal.note.text) : std::nullopt;
   const Parties left = complete || !signed_by ? Parties() : to_sign(in_force, *signed_by, waived);
@@ -268,7 +268,7 @@ Result<std::vector<NoteSignature>> good_signatures(const Note& from, const agree
   auto good = from.verify(keys);
   if (!good) {
     good.error().code = Code::invalid;  // the caller's, not ours
-    return tl::unexpected(std::move(good).error());
+    return std::unexpected(std::move(good).error());
   }
   std::vector<NoteSignature> out;
   for (const NoteSignature& signature : from.signatures) {
@@ -312,7 +312,7 @@ Result<std::shared_ptr<const Active>> governing_proposal(const Trustee::Impl& se
   HF_TRY(const Proposal proposal, find_proposal(self.store, id));
   HF_TRY(auto own, governing_document(self, proposal.note.text));
   if (self.party(*own, caller)) return own;
-  return tl::unexpected(find_proposal(self.store, "").error());
+  return std::unexpected(find_proposal(self.store, "").error());
 }
 
 }  // namespace

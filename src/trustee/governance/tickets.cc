@@ -138,7 +138,7 @@ Task<TicketOpened> Governance::ask_ticket(Caller caller, std::string wanted) {
     }();
     if (asked) return asked;
     impl_->refuse(caller, "ticket", {}, asked.error());
-    return tl::unexpected<Error>(std::move(asked).error());
+    return std::unexpected<Error>(std::move(asked).error());
   });
 }
 
@@ -149,7 +149,7 @@ Task<std::uint64_t> Governance::end_ticket(Caller caller, std::uint64_t ticket) 
     const auto ended = impl_->append_now(caller.name, evidence::TicketEnded{ticket});
     if (ended) return ended->index;
     impl_->refuse(caller, "ticket", {}, ended.error());
-    return tl::unexpected<Error>(ended.error());
+    return std::unexpected<Error>(ended.error());
   });
 }
 

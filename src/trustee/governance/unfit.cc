@@ -42,7 +42,7 @@ Result<bool> breaks_find_by(const vault::Vault& vault, const vault::Subject& sub
                             const agreement::Collection& collection) {
   const auto stored = vault.records().read(subject, retention_of(collection));
   if (!stored && vault::is_without_record(stored.error())) return false;
-  if (!stored) return tl::unexpected<Error>(stored.error());
+  if (!stored) return std::unexpected<Error>(stored.error());
   vault::Record spare;
   const vault::Record& record = as_declared(collection.fields, stored->record, spare);
   if (!unfindable(collection, record).empty()) return true;
@@ -75,9 +75,9 @@ Result<Unfit> find_unfit(const Trustee::Impl& self, const agreement::Collection&
       before = std::exchange(after, locker);
       const auto subject = self.vault->open_locker(locker);
       if (!subject && subject.error().code == Code::not_found) continue;
-      if (!subject) return tl::unexpected<Error>(subject.error());
+      if (!subject) return std::unexpected<Error>(subject.error());
       const auto unfit = test(*subject);
-      if (!unfit && !vault::is_erased_since(unfit.error())) return tl::unexpected<Error>(unfit.error());
+      if (!unfit && !vault::is_erased_since(unfit.error())) return std::unexpected<Error>(unfit.error());
       if (!unfit || !*unfit) continue;
       if (!self.readable(subject->pseudonym())) {
         ++out.restricted;

@@ -17,7 +17,7 @@ constexpr std::size_t kLockersListed = 256;          // of one listing, and at m
 constexpr std::size_t kFrameBytesWanted = 4u << 20;  // then the frame is handed over
 constexpr std::chrono::milliseconds kIdle{60'000}, kRetry{5'000};
 
-tl::unexpected<Error> stopped() { return fail(Code::conflict, "sealed.run.stopped", "", "the job was asked to stop"); }
+std::unexpected<Error> stopped() { return fail(Code::conflict, "sealed.run.stopped", "", "the job was asked to stop"); }
 
 }  // namespace
 
@@ -144,7 +144,7 @@ class JobRun {
         if (gone.contains(taken)) continue;
         auto subject = self_.vault->open_locker(lockers[taken]);
         if (!subject && subject.error().code == Code::not_found) continue;
-        if (!subject) return tl::unexpected<Error>(std::move(subject).error());
+        if (!subject) return std::unexpected<Error>(std::move(subject).error());
         if (!self_.may_use(flow, *subject)) continue;
         const auto added = input.add(*self_.vault, self_.clock, *subject, writer, nullptr);
         if (!added && vault::is_erased_since(added.error())) {

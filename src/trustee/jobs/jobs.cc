@@ -75,7 +75,7 @@ json::object job_json(const Job& job, std::uint64_t number, const std::optional<
   return out;
 }
 
-tl::unexpected<Error> unknown_job(std::uint64_t id) {
+std::unexpected<Error> unknown_job(std::uint64_t id) {
   return fail(Code::not_found, "job.unknown", std::to_string(id),
               "there is no such job among the running jobs and the last " + std::to_string(ledger::Ledger::kJobsKept) +
                   "; the evidence log records every job: holdfast log entry " + std::to_string(id));
@@ -125,7 +125,7 @@ Task<std::uint64_t> Modules::start_job(Caller caller, std::string flow_name) {
     }();
     if (!started) {
       impl_->refuse(caller, "job", flow_name, started.error());
-      return tl::unexpected<Error>(std::move(started).error());
+      return std::unexpected<Error>(std::move(started).error());
     }
     impl_->role.leader().job_runner->wake();
     return started->index;

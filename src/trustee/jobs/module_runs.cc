@@ -67,7 +67,7 @@ Task<Disclosure> Modules::module_log(Caller caller, std::string module) {
   if (!plan.reads_module_logs(who)) {
     Error error{Code::refused, "caller.role", caller.name, "only the trustee and the overseer can read module logs"};
     impl_->refuse(caller, "module-log", {}, error);
-    co_return tl::unexpected<Error>(std::move(error));
+    co_return std::unexpected<Error>(std::move(error));
   }
   const bool known = std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) { return flow.runs(module); });
   if (!known) {

@@ -95,7 +95,7 @@ Result<Hash> parse_module_hash(std::string_view hex) {
               "a module is identified by its SHA-256, as 64 lower-case hex digits");
 }
 
-tl::unexpected<Error> unknown_module() {
+std::unexpected<Error> unknown_module() {
   return fail(Code::not_found, "module.unknown", "",
               "no module with this hash has been submitted, or it was withdrawn");
 }

@@ -98,7 +98,7 @@ Result<std::uint64_t> RunInput::add(const vault::Vault& vault, const TrustedCloc
     if (!source.table && withheld == nullptr) continue;
     HF_CHECK(read_held(vault, clock, subject, source.holding,
                        [&](const Held& held) { return held.is_on_hold() || take(source, held.record); }));
-    if (!added) return tl::unexpected<Error>(std::move(added).error());
+    if (!added) return std::unexpected<Error>(std::move(added).error());
   }
   return records;
 }

@@ -11,7 +11,7 @@ namespace holdfast::trustee {
 namespace {
 
 /// How a run ended that gave nothing: for the caller, and, without its beginning, for the evidence.
-tl::unexpected<Error> contained(std::string_view slug, const agreement::Flow& flow, const std::string& how) {
+std::unexpected<Error> contained(std::string_view slug, const agreement::Flow& flow, const std::string& how) {
   return fail(Code::internal, slug, flow.name,
               "the sealed module '" + flow.module + "' " + how +
                   "; no output was released, and the failure is in the audit log. The trustee and the overseer can see "
@@ -23,7 +23,7 @@ tl::unexpected<Error> contained(std::string_view slug, const agreement::Flow& fl
 Result<Bytes> output_of(const agreement::Flow& flow, Result<sealed::Answer>& answer) {
   if (!answer) {
     const auto end = sealed::worker_end(answer.error());
-    if (!end) return tl::unexpected<Error>(answer.error());
+    if (!end) return std::unexpected<Error>(answer.error());
     switch (*end) {
       case sealed::WorkerEnd::died:
         return contained("sealed.run.died", flow, "crashed its worker");
@@ -112,7 +112,7 @@ Task<Loadable> loaded(Trustee::Impl& self, const agreement::Flow& flow) {
   HF_CO_TRY(const Loadable what, in_force(self, flow));
   if (!self.runs->loaded(what)) {
     const auto loading = co_await await_job(self.jobs, [&self, &what] { return self.runs->load(what); });
-    if (!loading) co_return tl::unexpected<Error>(loading.error());
+    if (!loading) co_return std::unexpected<Error>(loading.error());
   }
   co_return what;
 }
@@ -163,7 +163,7 @@ Result<Prepared> prepare(const Trustee::Impl& self, const Caller& caller, const 
     out.entry.at = asked.now;
     return out;
   }
-  if (!is_contained_run(payload.error())) return tl::unexpected<Error>(std::move(payload).error());
+  if (!is_contained_run(payload.error())) return std::unexpected<Error>(std::move(payload).error());
   const std::string ending(payload.error().slug.substr(kContainedRun.size()));
   self.runs->note(flow.module, reading.run.module, asked.now, ending + how_it_ended(answer),
                   answer ? *answer : sealed::Answer{});
@@ -188,7 +188,7 @@ Async<std::vector<Result<Prepared>>> run_module(Trustee::Impl& self, const Calle
   std::vector<Result<Prepared>> out(asked.size());
   const auto what = co_await loaded(self, asked.front().flow());
   if (!what) {
-    for (auto& each : out) each = tl::unexpected<Error>(what.error());
+    for (auto& each : out) each = std::unexpected<Error>(what.error());
     co_return out;
   }
 
@@ -200,7 +200,7 @@ Async<std::vector<Result<Prepared>>> run_module(Trustee::Impl& self, const Calle
     const auto read = [&] { return read_for(self, asked[i], *what); };
     auto reading = co_await self.readers.run(read);
     if (!reading) {
-      out[i] = tl::unexpected<Error>(std::move(reading).error());
+      out[i] = std::unexpected<Error>(std::move(reading).error());
       continue;
     }
     requests.push_back(request_of(self, asked[i].flow(), reading->run, std::move(reading->read.frame)));

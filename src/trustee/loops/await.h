@@ -12,9 +12,7 @@
 
 namespace holdfast::trustee {
 
-// g++ 12 destroys some temporaries of a co_await expression twice (closures that own their captures, conversions to a
-// parameter's type), so what these take is built in a statement of its own and captures by reference where it can: the
-// awaiting coroutine's frame outlives the call.
+// What these take can capture by reference, because the awaiting coroutine's frame outlives the call.
 
 /// A suspended coroutine. It owns the coroutine's frames until `resume`.
 struct Suspended;

@@ -34,7 +34,7 @@ std::optional<std::uint64_t> job_of(std::string_view name) {
   return problem == std::errc() && end == name.data() + kJobDigits ? std::optional(job) : std::nullopt;
 }
 
-tl::unexpected<Error> damaged(const std::string& name) {
+std::unexpected<Error> damaged(const std::string& name) {
   return fail(Code::corrupt, "product.damaged", name,
               "a job's product is damaged; run the job again, or restore it from a backup");
 }

@@ -53,7 +53,7 @@ Result<void> Runs::load_in_turn(const Loadable& what) {
   const auto now = std::chrono::steady_clock::now();
   std::erase_if(failures_, [now](const auto& each) { return each.second.until <= now; });
   if (const auto failed = failures_.find(key); failed != failures_.end()) {
-    return tl::unexpected<Error>(failed->second.error);
+    return std::unexpected<Error>(failed->second.error);
   }
   auto loaded = [&]() -> Result<void> {
     HF_TRY(Parts parts, reader_(what));

@@ -82,7 +82,7 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const Asked& as
     out.version = held.version;
     return formed.has_value();
   }));
-  if (!formed) return tl::unexpected<Error>(std::move(formed).error());
+  if (!formed) return std::unexpected<Error>(std::move(formed).error());
   if (collection.append_only()) {
     json.push_back(']');
   } else if (given == 0) {
@@ -121,7 +121,7 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   auto opened = self.vault->open(subject_id);
   if (opened && opened->is_hold()) {
     const auto hold = access.flow().legal_hold ? self.vault->lifecycle().read_hold(*opened) : vault::unknown_subject();
-    if (!hold) opened = tl::unexpected<Error>(hold.error());
+    if (!hold) opened = std::unexpected<Error>(hold.error());
   }
   Result<void> allowed;
   if (opened) {
@@ -131,7 +131,7 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
     if (allowed) allowed = require_not_withheld(self, opened->pseudonym());
     // This costs a read of the store, so a request that is allowed asks it only if it finds no record.
     const auto known = allowed ? Result<void>() : self.require_known(opened->locker(), opened->pseudonym());
-    if (!known) opened = tl::unexpected<Error>(known.error());
+    if (!known) opened = std::unexpected<Error>(known.error());
   }
   if (!opened) HF_CHECK(has_room(self, access));  // whether somebody is there is something, too
   HF_TRY(vault::Subject subject, std::move(opened));
@@ -179,7 +179,7 @@ bool runs_module(const Result<Asked>& asked) { return asked && asked->flow().run
 /// Steps 4 to 6, of a flow that runs no module.
 Result<Prepared> form(const Trustee::Impl& self, const Caller& caller, const Result<Asked>& asked,
                       const std::optional<RecordsWanted>& wanted) {
-  if (!asked) return tl::unexpected<Error>(asked.error());
+  if (!asked) return std::unexpected<Error>(asked.error());
   return wanted ? form_page(self, caller, *asked, *wanted) : form_release(self, caller, *asked);
 }
 
@@ -210,7 +210,7 @@ Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string su
     }
     if (!prepared) {
       if (attempts.should_retry(prepared.error())) continue;
-      co_return tl::unexpected<Error>(std::move(prepared).error());
+      co_return std::unexpected<Error>(std::move(prepared).error());
     }
     auto out = co_await Exit::release(*impl_, *prepared);
     if (out || !attempts.should_retry(out.error())) co_return out;
@@ -233,7 +233,7 @@ Result<Prepared> form_with_links(const Trustee::Impl& self, const Caller& caller
   HF_TRY(const FlowAccess access,
          asked ? Result<FlowAccess>(*asked) : authorise(self, caller, flow, FlowOperation::read, ticket));
   HF_TRY(RecordLinks links, RecordLinks::create(self, access, wanted));
-  if (!asked) return tl::unexpected<Error>(asked.error());
+  if (!asked) return std::unexpected<Error>(asked.error());
   return form_release(self, caller, *asked, &links);
 }
 
@@ -288,14 +288,14 @@ Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string f
   out.reserve(items.size());
   auto next = released.begin();
   for (InBatch& item : items) {
-    Result<Disclosure> result = item.prepared ? std::move(*next++) : tl::unexpected<Error>(item.prepared.error());
+    Result<Disclosure> result = item.prepared ? std::move(*next++) : std::unexpected<Error>(item.prepared.error());
     for (Attempts attempts(*impl_, caller, "disclose", flow); !result && attempts.should_retry(result.error());) {
       std::vector<std::string> one(1, item.subject);
       auto again = co_await prepare_batch(*impl_, caller, flow, std::move(one), ticket, links);
       if (again.front().prepared) {
         result = co_await Exit::release(*impl_, *again.front().prepared);
       } else {
-        result = tl::unexpected<Error>(again.front().prepared.error());
+        result = std::unexpected<Error>(again.front().prepared.error());
       }
     }
     out.push_back({std::move(item.subject), std::move(result)});

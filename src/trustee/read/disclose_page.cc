@@ -121,7 +121,7 @@ class PageFormer {
 Result<Formed> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key, PageFormer& page) {
   HF_CHECK(page.require_known_keys());
   const auto stored = self.vault->records().read_row(asked.subject, retention_of(page.collection()), key);
-  if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
+  if (!stored && !vault::is_without_record(stored.error())) return std::unexpected<Error>(stored.error());
   if (!stored || !page.allows({key, stored->deposited, stored->record, stored->referenced})) {
     HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
     return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");

@@ -48,7 +48,7 @@ Async<std::vector<Result<evidence::Appended>>> record_all(Trustee::Impl& self, c
   for (const Prepared* const release : releases) {
     const auto own = next + static_cast<std::ptrdiff_t>(release->references.size());
     const auto refused = std::find_if(next, own, [](const auto& result) { return !result; });
-    out.push_back(refused == own || !*own ? *own : tl::unexpected<Error>(hide_referenced_status(refused->error())));
+    out.push_back(refused == own || !*own ? *own : std::unexpected<Error>(hide_referenced_status(refused->error())));
     next = own + 1;
   }
   co_return out;
@@ -63,7 +63,7 @@ Hash salt_payload(Formed& formed) {
 }
 
 Result<Disclosure> Exit::finish(Prepared& prepared, const evidence::Appended& appended) {
-  if (prepared.error) return tl::unexpected<Error>(*prepared.error);
+  if (prepared.error) return std::unexpected<Error>(*prepared.error);
   return Disclosure(std::move(prepared.formed), appended.index, appended.at);
 }
 
@@ -103,8 +103,8 @@ Async<std::vector<Result<Disclosure>>> Exit::release_all(Trustee::Impl& self, st
   std::vector<Result<Disclosure>> out;
   out.reserve(releases.size());
   for (std::size_t i = 0; i < releases.size(); ++i) {
-    if (recorded[i] && !cosigned) recorded[i] = tl::unexpected<Error>(cosigned.error());
-    out.push_back(recorded[i] ? finish(*releases[i], *recorded[i]) : tl::unexpected<Error>(recorded[i].error()));
+    if (recorded[i] && !cosigned) recorded[i] = std::unexpected<Error>(cosigned.error());
+    out.push_back(recorded[i] ? finish(*releases[i], *recorded[i]) : std::unexpected<Error>(recorded[i].error()));
   }
   co_return out;
 }
@@ -118,7 +118,7 @@ Task<Disclosure> Exit::prepare_and_release(Trustee::Impl& self, const std::funct
   }
 }
 
-tl::unexpected<Error> no_witnesses(const WitnessPolicy& policy) {
+std::unexpected<Error> no_witnesses(const WitnessPolicy& policy) {
   return fail(Code::unavailable, "witness.away", "",
               "witnesses must cosign the log entry before this data is released, but holdfast.yaml names none; the "
               "agreement requires " +

@@ -65,7 +65,7 @@ class Exit {
 };
 
 /// unavailable "witness.away", for a server that has none configured.
-tl::unexpected<Error> no_witnesses(const WitnessPolicy& policy);
+std::unexpected<Error> no_witnesses(const WitnessPolicy& policy);
 
 /// The code of a release in which a referenced person's state changed before its entries were admitted.
 inline constexpr std::string_view kReferenceChanged = "release.reference.changed";

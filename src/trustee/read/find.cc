@@ -46,12 +46,12 @@ Result<Wanted> read_one(const Plan& plan, const agreement::Flow& flow, std::stri
   auto encoded = disclosure::value_from_json(field.type, value);
   if (!encoded) {
     encoded.error().where = out.name;
-    return tl::unexpected<Error>(std::move(encoded).error());
+    return std::unexpected<Error>(std::move(encoded).error());
   }
   out.value = std::move(*encoded);
   if (auto findable = disclosure::check_findable(*field.find_by, *disclosure::text_of(out.value)); !findable) {
     findable.error().where = out.name;
-    return tl::unexpected<Error>(std::move(findable).error());
+    return std::unexpected<Error>(std::move(findable).error());
   }
   return out;
 }
@@ -157,21 +157,21 @@ Task<Found> find_once(Trustee::Impl& self, const Caller& caller, const Lookup& l
     auto released = co_await Exit::release(self, hit->prepared);
     if (released) co_return Found{*std::move(released), std::move(hit->id)};
     // The hit is logged already if only its witnesses are missing.
-    if (released.error().code == Code::unavailable) co_return tl::unexpected<Error>(std::move(released).error());
-    hit = tl::unexpected<Error>(std::move(released).error());
+    if (released.error().code == Code::unavailable) co_return std::unexpected<Error>(std::move(released).error());
+    hit = std::unexpected<Error>(std::move(released).error());
   }
   const Error& why = hit.error();
   // A fault, or an index that is not whole yet, says nothing of who is there.
   const bool tells = there || why.code == Code::not_found || vault::is_found_twice(why);
   // A follower's state may be a moment old, so only the leader records a miss. The session forwards the request.
-  if (!self.role.is_leader() || is_overtaken(why) || !tells) co_return tl::unexpected<Error>(why);
+  if (!self.role.is_leader() || is_overtaken(why) || !tells) co_return std::unexpected<Error>(why);
   HF_CO_CHECK(lookup.room);  // said of anybody who is not counted yet, there or not
   Prepared miss;
   miss.entry =
       self.entry(*lookup.active, caller.name, evidence::LookupMissed{lookup.flow().name, lookup.names, lookup.ticket});
   miss.error = answer_to_miss(why);
   const auto missed = co_await Exit::release(self, miss);
-  co_return tl::unexpected<Error>(missed.error());
+  co_return std::unexpected<Error>(missed.error());
 }
 
 }  // namespace
@@ -181,7 +181,7 @@ Task<Found> Reads::find(Caller caller, std::string flow, std::string wanted, std
     const auto lookup = judge(*impl_, caller, flow, wanted, ticket);
     if (!lookup) {
       if (attempts.should_retry(lookup.error())) continue;
-      co_return tl::unexpected<Error>(lookup.error());
+      co_return std::unexpected<Error>(lookup.error());
     }
     auto out = co_await find_once(*impl_, caller, *lookup);
     if (out || !attempts.should_retry(out.error())) co_return out;

@@ -25,12 +25,12 @@ bool is_own_entry(const Trustee::Impl& self, const Caller& caller, std::uint64_t
       [&](const ledger::Ledger& ledger) { return ledger.notices().waiting(caller.name).contains(index); });
 }
 
-tl::unexpected<Error> refuse_audit(Trustee::Impl& self, const Caller& caller) {
+std::unexpected<Error> refuse_audit(Trustee::Impl& self, const Caller& caller) {
   Error error{Code::refused, "caller.auditor", caller.kind == Caller::Kind::party ? caller.name : "",
               "only the agreement's 'auditors' can read the private parts of other parties' entries; anybody can "
               "check the public parts without them"};
   self.refuse(caller, "audit", {}, error);
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 }  // namespace

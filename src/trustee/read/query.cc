@@ -213,7 +213,7 @@ Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, con
       self.refuse(caller, "query", read.flow().name, prepared.error());
       continue;
     }
-    if (!prepared && out.results.empty()) return tl::unexpected<Error>(prepared.error());
+    if (!prepared && out.results.empty()) return std::unexpected<Error>(prepared.error());
     if (!prepared) {
       out.next = out.results.back().position;
       break;
@@ -250,7 +250,7 @@ Task<QueryResults> release_page(Trustee::Impl& self, const Caller& caller, const
   out.records.reserve(answers.size());
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i] && is_skipped(read, answers[i].error())) continue;
-    if (!answers[i] && out.records.empty()) co_return tl::unexpected<Error>(answers[i].error());
+    if (!answers[i] && out.records.empty()) co_return std::unexpected<Error>(answers[i].error());
     if (!answers[i]) {
       page.next = page.results[i - 1].position;
       break;
@@ -277,7 +277,7 @@ Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const I
   } else {
     page = co_await self.readers.run(prepare);
   }
-  if (!page) co_return tl::unexpected<Error>(page.error());
+  if (!page) co_return std::unexpected<Error>(page.error());
   HF_CO_TRY(QueryResults out, co_await release_page(self, caller, read, *page));
   if (const std::optional<Bytes>& next = page->next; next)
     out.next = seal_cursor(key, cursor_scope_of(read).view(), *next);
@@ -318,7 +318,7 @@ Task<QueryResults> Reads::query(Caller caller, std::string flow, std::string req
     const auto read = authorise_index_read(*impl_, caller, flow, request, ticket, false);
     if (!read) {
       if (attempts.should_retry(read.error())) continue;
-      co_return tl::unexpected<Error>(read.error());
+      co_return std::unexpected<Error>(read.error());
     }
     auto out = co_await query_once(*impl_, caller, *read);
     if (out || !attempts.should_retry(out.error())) co_return out;
@@ -331,7 +331,7 @@ Task<Disclosure> Reads::count(Caller caller, std::string flow, std::string reque
     const auto read = authorise_index_read(*impl_, caller, flow, request, ticket, true);
     if (!read) {
       if (attempts.should_retry(read.error())) continue;
-      co_return tl::unexpected<Error>(read.error());
+      co_return std::unexpected<Error>(read.error());
     }
     auto out = co_await count_once(*impl_, caller, *read, counts_);
     if (out || !attempts.should_retry(out.error())) co_return out;

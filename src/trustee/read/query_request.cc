@@ -15,7 +15,7 @@
 namespace holdfast::trustee {
 namespace {
 
-tl::unexpected<Error> malformed_query(std::string_view where, std::string what) {
+std::unexpected<Error> malformed_query(std::string_view where, std::string what) {
   return fail(Code::invalid, "query.malformed", std::string(where.substr(0, 64)), std::move(what));
 }
 
@@ -75,7 +75,7 @@ Result<void> read_where(const agreement::Collection& collection, const agreement
     std::vector<std::vector<Bytes>> longer;
     for (const boost::json::value& each : any ? std::span(any->data(), any->size()) : std::span(&given, 1)) {
       auto value = term_value(collection, term, each);
-      if (!value) return value.error().where = term.name, tl::unexpected<Error>(value.error());
+      if (!value) return value.error().where = term.name, std::unexpected<Error>(value.error());
       if (!any) out.single_values.push_back(*value);
       for (const std::vector<Bytes>& parts : out.values) longer.emplace_back(parts).push_back(*value);
     }
@@ -104,7 +104,7 @@ Result<void> read_range(const agreement::Collection& collection, const agreement
     if ((!is_lower && name != "lte" && name != "lt") || sides.find(name.front()) != std::string::npos) return wrong();
     sides += name.front();
     auto stored = disclosure::value_from_json(field.type, value, texts[sides.size() - 1]);
-    if (!stored) return stored.error().where = "range." + std::string(name), tl::unexpected<Error>(stored.error());
+    if (!stored) return stored.error().where = "range." + std::string(name), std::unexpected<Error>(stored.error());
     std::int64_t bound = sort_value(field, *stored);
     is_empty = is_empty || (is_open && bound == (is_lower ? all.high : all.low));
     if (is_open && !is_empty) bound += is_lower ? 1 : -1;

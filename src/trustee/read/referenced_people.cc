@@ -110,7 +110,7 @@ Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepare
     const auto allowed = self_.state->ledger([&, who = person](const ledger::Ledger& ledger) {
       return ledger.may_release(asked.index, who, 0, asked.now, asked.ticket);
     });
-    if (!allowed) return tl::unexpected<Error>(hide_referenced_status(allowed.error()));
+    if (!allowed) return std::unexpected<Error>(hide_referenced_status(allowed.error()));
     auto& event = std::get<evidence::Released>(prepared.references.emplace_back(prepared.entry).event);
     if (flow_.erase_within) prepared.formed.referenced.push_back(person);
     event.subject = person;

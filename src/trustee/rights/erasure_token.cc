@@ -180,7 +180,7 @@ Result<json::array> snapshot_ends_json(const Trustee::Impl& self, Snapshots& sna
 Result<std::string> erasure_progress_json(const Trustee::Impl& self, Snapshots& snapshots,
                                           const std::vector<TokenContent>& tokens) {
   const auto declared = self.declared();
-  if (declared->unread) return tl::unexpected<Error>(*declared->unread);
+  if (declared->unread) return std::unexpected<Error>(*declared->unread);
   std::set<std::string> unnotified;
   UnixMillis refused_until = 0;
   std::map<std::string, ledger::NoticeProgress> by_party;

@@ -57,7 +57,7 @@ class Together {
     std::vector<Leaving> good;
     for (std::size_t i = 0; i < leaving_.size(); ++i) {
       if (const Error* const error = failed(i)) {
-        settle(leaving_[i], tl::unexpected<Error>(*error));
+        settle(leaving_[i], std::unexpected<Error>(*error));
         self_.role.leader().key_upkeep.retry_erasures();
       } else {
         good.push_back(std::move(leaving_[i]));
@@ -88,7 +88,7 @@ class Together {
     const auto subject = self_.vault->open(id);
     const auto erasure = subject ? vault::Erasure{subject->locker(), subject->pseudonym()} : interrupted(id);
     if (!erasure) {
-      results_[place] = tl::unexpected<Error>(subject.error());
+      results_[place] = std::unexpected<Error>(subject.error());
       return !vault::is_unknown(subject.error());
     }
     const auto [known, is_new] = places_.emplace(id, leaving_.size());
@@ -149,12 +149,12 @@ class Together {
     for (std::size_t place = 0; place < asked_.size(); ++place) {
       const auto party = self_.speaks_for(asked_[place].caller, "erase", asked_[place].subject);
       if (!party) {
-        results_[place] = tl::unexpected<Error>(party.error());
+        results_[place] = std::unexpected<Error>(party.error());
         continue;
       }
       const auto is_retry = settle_retry(place);
       if (!is_retry) {
-        results_[place] = tl::unexpected<Error>(is_retry.error());
+        results_[place] = std::unexpected<Error>(is_retry.error());
       } else if (!*is_retry && !look(place, *party)) {
         unknown.emplace_back(place, *party);
         lockers.push_back(self_.vault->locker_of(asked_[place].subject));
@@ -166,7 +166,7 @@ class Together {
       if (noted) {
         look(place, party);
       } else {
-        results_[place] = tl::unexpected<Error>(noted.error());
+        results_[place] = std::unexpected<Error>(noted.error());
       }
     }
   }
@@ -236,7 +236,7 @@ class Together {
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
     auto kept = place_holds(self_, erasures);
     const auto finished = kept ? self_.vault->lifecycle().finish_erasures(erasures, self_.remember_erased())
-                               : tl::unexpected<Error>(kept.error());
+                               : std::unexpected<Error>(kept.error());
     if (!finished) return keep_good([&](std::size_t) { return &finished.error(); });
     self_.maintain_records();
     for (std::size_t i = 0; i < leaving_.size(); ++i) leaving_[i].receipts.kept = std::move((*kept)[i]);
@@ -357,7 +357,7 @@ Result<void> Trustee::Impl::record_begun_erasures() {
 
 Result<void> Trustee::Impl::finish_erasures() {
   // After a failed write, the ledger knows requests that are not on disk. Finishing one would leave no evidence of it.
-  if (const auto failure = log_failure.load()) return tl::unexpected<Error>(*failure);
+  if (const auto failure = log_failure.load()) return std::unexpected<Error>(*failure);
   HF_CHECK(record_failed_erasures(*this));
   const auto begun = vault->lifecycle().unfinished_erasures();
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });

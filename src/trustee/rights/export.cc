@@ -106,7 +106,7 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, E
     const auto party = impl_->serves(*active, caller, subject_id);
     if (!party) {
       impl_->refuse(caller, "export", {}, party.error());
-      return tl::unexpected<Error>(party.error());
+      return std::unexpected<Error>(party.error());
     }
     HF_TRY(const vault::Subject subject, impl_->open_known(subject_id));
     const agreement::Plan& plan = *active->plan;

@@ -137,7 +137,7 @@ Task<std::optional<CodeRecipient>> ConsoleSessions::release_address(std::string 
   prepared.entry = impl_->entry(*active, plan.parties[plan.trustee()].name, event);
   HF_CO_TRY(Disclosure released, co_await Exit::release(*impl_, prepared));
   if (!found && found.error().code == Code::not_found) co_return std::optional<CodeRecipient>();
-  if (!found) co_return tl::unexpected<Error>(found.error());
+  if (!found) co_return std::unexpected<Error>(found.error());
 
   SignIn sign_in{SignIn::How::mail, {}, mail_opener(plan)};
   sign_in.subject = found->pseudonym;

@@ -36,7 +36,7 @@ class ObjectionBatch {
     for (std::size_t n = 0; n < recorded.size(); ++n) {
       const std::size_t i = recorded[n];
       if (!appended[n]) {
-        results_[i] = tl::unexpected<Error>(appended[n].error());
+        results_[i] = std::unexpected<Error>(appended[n].error());
         continue;
       }
       results_[i]->receipt = appended[n]->index;
@@ -54,11 +54,11 @@ class ObjectionBatch {
     for (std::size_t i = 0; i < ids_.size(); ++i) {
       subjects_.push_back(self_.open_with_records(ids_[i]));
       if (auto allowed = subjects_[i] ? require_not_doubted(self_, subjects_[i]->pseudonym()) : Result<void>(); !allowed)
-        subjects_[i] = tl::unexpected<Error>(allowed.error());
+        subjects_[i] = std::unexpected<Error>(allowed.error());
       results_[i]->has_records = subjects_[i].has_value();
       const bool is_new = !subjects_[i] && vault::is_unknown(subjects_[i].error());
       const auto is_retry = settle_retry(i);
-      if (!is_retry) results_[i] = tl::unexpected<Error>(is_retry.error());
+      if (!is_retry) results_[i] = std::unexpected<Error>(is_retry.error());
       if (!is_retry || *is_retry) continue;
       fresh_.push_back(i);
       if (!is_new || whom == Whom::held) continue;
@@ -68,7 +68,7 @@ class ObjectionBatch {
     auto created = self_.vault->open_or_create(unknown);
     for (std::size_t n = 0; n < places.size(); ++n) subjects_[places[n]] = std::move(created[n]);
     std::erase_if(fresh_, [this](std::size_t i) {
-      if (!subjects_[i]) results_[i] = tl::unexpected<Error>(subjects_[i].error());
+      if (!subjects_[i]) results_[i] = std::unexpected<Error>(subjects_[i].error());
       return !subjects_[i];
     });
   }

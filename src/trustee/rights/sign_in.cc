@@ -58,7 +58,7 @@ Result<void> ConsoleSessions::require_power(const Caller& who, std::optional<agr
   if (power && delegation && delegation->has(*power)) return {};
   auto refusal = fail(Code::refused, "staff.route", who.name,
                       "your delegation does not cover this request; ask the holder of the party's key");
-  impl_->refuse(who, "staff", {}, refusal.value());
+  impl_->refuse(who, "staff", {}, refusal.error());
   return refusal;
 }
 

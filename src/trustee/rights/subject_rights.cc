@@ -85,7 +85,7 @@ Task<std::uint64_t> Rights::withdraw_choice(Caller caller, std::string subject, 
     const auto appended = impl_->append_all(entries);
     impl_->note_choice(asked.subject, subject);
     for (const auto& each : appended) {
-      if (!each) return tl::unexpected<Error>(each.error());
+      if (!each) return std::unexpected<Error>(each.error());
     }
     return appended.back()->index;
   });

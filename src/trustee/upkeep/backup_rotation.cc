@@ -250,8 +250,8 @@ Result<std::string> Backups::rotate(bool only_if_due, const std::atomic<bool>& s
   Rotation rotation(*this, stop);
   const Result<void> opened = rotation.open();
   if (!opened && opened.error().code == Code::conflict)
-    return tl::unexpected(opened.error());  // The other run reports.
-  Result<std::string> out = opened ? rotation.run(only_if_due) : Result<std::string>(tl::unexpected(opened.error()));
+    return std::unexpected(opened.error());  // The other run reports.
+  Result<std::string> out = opened ? rotation.run(only_if_due) : Result<std::string>(std::unexpected(opened.error()));
   change([&](backups::State& state) { state.failure = out ? "" : out.error().text(); });
   return out;
 }

@@ -98,7 +98,7 @@ Result<void> Backups::take_manual(const std::string& directory, const std::strin
       vault::check_completeness(self_.store, "The backup was written and can be restored, but it lacks these files."));
   if (auto checked = check_backup(self_, directory, keys_directory, [] { return Result<void>(); }); !checked) {
     checked.error().what = "the backup was written, but failed its check: " + checked.error().what;
-    return tl::unexpected(std::move(checked).error());
+    return std::unexpected(std::move(checked).error());
   }
   const bool shares_disk = backups::share_a_disk(directory, self_.options.backups.data);
   change([&](backups::State& state) {

@@ -37,7 +37,7 @@ Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, cons
     const auto subject = self.vault->open(id);
     if (subject && !subject->is_hold()) reports.staged.push_back(subject->pseudonym());
     if (subject || vault::is_unknown(subject.error()) || vault::is_being_erased(subject.error())) continue;
-    if (subject.error().code != Code::invalid) return tl::unexpected<Error>(subject.error());
+    if (subject.error().code != Code::invalid) return std::unexpected<Error>(subject.error());
   }
   reports.staged_ids = offset + page.ids.size();
   if (page.more) return {};

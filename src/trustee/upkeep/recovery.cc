@@ -52,7 +52,7 @@ Result<std::size_t> end_temporary_access(Trustee::Impl& self) {
   for (const evidence::Event& ending : endings) {
     const auto ended = self.append_now(self.own_name(), ending);
     // A ticket that expired a moment ago is no longer found.
-    if (!ended && ended.error().code != Code::not_found) return tl::unexpected<Error>(ended.error());
+    if (!ended && ended.error().code != Code::not_found) return std::unexpected<Error>(ended.error());
   }
   return endings.size();
 }

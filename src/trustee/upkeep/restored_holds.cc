@@ -30,7 +30,7 @@ Result<std::vector<vault::Erasure>> find_unlogged_holds(const Trustee::Impl& sel
 Result<bool> log_restored_hold(Trustee::Impl& self, const LockerId& locker) {
   HF_TRY(const vault::Subject subject, self.vault->open_locker(locker));
   const auto hold = self.vault->lifecycle().read_hold(subject);
-  if (!hold) return vault::is_unknown(hold.error()) ? Result<bool>(false) : tl::unexpected<Error>(hold.error());
+  if (!hold) return vault::is_unknown(hold.error()) ? Result<bool>(false) : std::unexpected<Error>(hold.error());
   if (!self.readable(hold->pseudonym)) return true;
   HF_TRY(const auto active, self.active());
   const auto& collections = active->plan->collections;
@@ -38,7 +38,7 @@ Result<bool> log_restored_hold(Trustee::Impl& self, const LockerId& locker) {
   if (collection == collections.end()) return false;
   const auto logged = self.append_now(
       self.own_name(), evidence::HoldPlaced{collection->name, hold->pseudonym, hold->records, hold->until});
-  if (!logged && logged.error().code != Code::refused) return tl::unexpected<Error>(logged.error());
+  if (!logged && logged.error().code != Code::refused) return std::unexpected<Error>(logged.error());
   return logged.has_value();
 }
 

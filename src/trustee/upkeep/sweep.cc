@@ -99,7 +99,7 @@ Result<void> Sweeper::sweep() {
     after = piece.next;
     if (self_.stopping) return {};
   } while (after);
-  if (failed) return tl::unexpected<Error>(*std::move(failed));
+  if (failed) return std::unexpected<Error>(*std::move(failed));
   return self_.vault->lifecycle().drop_ended_marks();
 }
 

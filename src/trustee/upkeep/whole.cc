@@ -15,7 +15,7 @@ class Onlooker final : public evidence::Follower {
   Result<void> admit(const evidence::Entry& entry) const override { return ledger_.admit(entry); }
   Result<void> follow(std::uint64_t index, const evidence::Entry& entry) override {
     ledger_.apply(index, entry);
-    if (const auto& unread = ledger_.unread()) return tl::unexpected<Error>(*unread);
+    if (const auto& unread = ledger_.unread()) return std::unexpected<Error>(*unread);
     return {};
   }
   const agreement::PlanPtr& plan() const { return ledger_.plan(); }

@@ -147,7 +147,7 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, protocol::Inst
     HF_CO_CHECK(own_workload(*active->plan, caller, id.workload));
     // A server that cannot log an order must not keep connections open either.
     HF_CO_CHECK(impl_->clock.known());
-    if (const auto failure = impl_->log_failure.load()) co_return tl::unexpected<Error>(*failure);
+    if (const auto failure = impl_->log_failure.load()) co_return std::unexpected<Error>(*failure);
     const std::uint64_t changes = count_changes();
     const UnixMillis now = impl_->clock.now();
     const auto read = [&](const ledger::Ledger& ledger) {
@@ -207,7 +207,7 @@ Task<std::string> Workloads::reserve(Caller caller, InstanceId id, bool connects
       co_return protocol::encode(protocol::Reserved{appended->receipt, bytes, window_end, window_end - appended->at});
     }
     if (!ledger::is_over_byte_limit(appended.error()) || bytes == 1 || tries == kReserveTriesMax) {
-      co_return tl::unexpected<Error>(appended.error());
+      co_return std::unexpected<Error>(appended.error());
     }
   }
 }
@@ -222,7 +222,7 @@ Task<void> Workloads::report(Caller caller, InstanceId id, std::string request) 
   for (evidence::Event& event : events) {
     if (auto* traffic = std::get_if<evidence::WorkloadTraffic>(&event)) cap_returned(*impl_, *workload, *traffic);
     const Result<std::uint64_t> appended = co_await append_for_workload(*impl_, caller, std::move(event));
-    if (!appended && out) out = tl::unexpected<Error>(appended.error());
+    if (!appended && out) out = std::unexpected<Error>(appended.error());
   }
   co_return out;
 }

@@ -13,7 +13,7 @@ namespace holdfast::trustee {
 /// A gateway prepares this many of a workload's newest proposals.
 inline constexpr std::size_t kProposalsPreparedMax = 8;
 
-inline tl::unexpected<Error> malformed_workload_request(const std::string& expected) {
+inline std::unexpected<Error> malformed_workload_request(const std::string& expected) {
   return fail(Code::invalid, "request.json", "", "expected " + expected);
 }
 

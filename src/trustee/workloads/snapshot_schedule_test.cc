@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <boost/describe/enum_to_string.hpp>
 
 namespace holdfast::trustee {

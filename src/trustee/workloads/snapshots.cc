@@ -68,7 +68,7 @@ std::uint32_t serving_version(const ledger::Ledger& ledger, const ledger::Worklo
   return found == ledger.submitted_modules().end() ? instance.version : found->second.version;
 }
 
-tl::unexpected<Error> unknown_snapshot() {
+std::unexpected<Error> unknown_snapshot() {
   return fail(Code::not_found, "workload.snapshot.unknown", "",
               "the store has no such snapshot or part; 'holdfast workload snapshot --list' shows those that it has");
 }

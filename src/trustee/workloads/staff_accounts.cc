@@ -48,7 +48,7 @@ bool has_running_instance(const ledger::Ledger& ledger, const std::string& workl
 
 Result<std::optional<Pseudonym>> StaffAccounts::pseudonym_of(const std::string& id) const {
   const auto subject = self_.vault->open(id);
-  if (!subject && !means_no_account(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !means_no_account(subject.error())) return std::unexpected<Error>(subject.error());
   if (!subject || subject->is_hold() || is_doubted(self_, subject->pseudonym())) return std::nullopt;
   return subject->pseudonym();
 }
@@ -59,7 +59,7 @@ Result<Pseudonym> StaffAccounts::prepare_ticket(const agreement::Workload& workl
                 "the agreement lists this service account under 'except'; name the engineer's own account");
   }
   const auto subject = self_.vault->open(id);
-  if (!subject && !means_no_account(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !means_no_account(subject.error())) return std::unexpected<Error>(subject.error());
   HF_TRY(const std::string stored, subject && !subject->is_hold() ? stored_id(self_, *subject) : std::string());
   if (stored.empty()) {
     return fail(Code::not_found, "ticket.account.unknown", workload.name,
@@ -89,7 +89,7 @@ Result<void> StaffAccounts::load_accounts() {
       const auto subject = self_.vault->open_locker(locker.value_or(LockerId()));
       if (!subject) {
         HF_CHECK(means_no_account(subject.error()) ? self_.store.delete_blobs({&name, 1})
-                                                   : tl::unexpected<Error>(subject.error()));
+                                                   : std::unexpected<Error>(subject.error()));
         continue;
       }
       HF_TRY(std::string id, stored_id(self_, *subject));

@@ -217,7 +217,7 @@ Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evid
   const Result<evidence::Appended> appended = co_await self.append(std::move(entry));
   if (appended) co_return appended->index;
   self.refuse(caller, "workload", {}, appended.error());
-  co_return tl::unexpected<Error>(appended.error());
+  co_return std::unexpected<Error>(appended.error());
 }
 
 Result<void> Trustee::check_confinement(const Caller& caller) const {
@@ -237,7 +237,7 @@ Result<void> Trustee::check_confinement(const Caller& caller) const {
                  "credentials inside the workload"};
   }
   impl_->refuse(caller, "workload", {}, error);
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 Workloads::Workloads(Trustee::Impl& impl)
@@ -293,7 +293,7 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
     Error error{Code::refused, "caller.auditor", caller.name,
                 "only the agreement's 'auditors' and the trustee see a workload's byte counts and blocked attempts"};
     impl_->refuse(caller, "audit", {}, error);
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   const agreement::Workload* declared = active->plan->find_workload(workload);
   if (!declared) {
@@ -367,7 +367,7 @@ Task<std::string> Workloads::rollout(Caller caller, std::string workload) {
     Error error{Code::refused, "caller.role", caller.name,
                 "only the operator, auditors and the trustee see a rollout's status"};
     impl_->refuse(caller, "workload", {}, error);
-    co_return tl::unexpected<Error>(std::move(error));
+    co_return std::unexpected<Error>(std::move(error));
   }
   const auto reported = reported_status(*declared);
   json::object out{{"version", reported.first}, {"status", reported.second}};

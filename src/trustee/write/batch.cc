@@ -40,7 +40,7 @@ class BatchSegment {
       if (outcome) {
         out.lines.emplace_back(std::move(*outcome));
       } else {
-        out.lines.emplace_back(tl::unexpected<Error>(std::move(outcome.error())));
+        out.lines.emplace_back(std::unexpected<Error>(std::move(outcome.error())));
       }
     };
     for (BatchLine& line : lines_)
@@ -88,9 +88,9 @@ class BatchSegment {
     }
     auto results = co_await rights_.erase_batch(batch_.caller, ids, request_);
     for (std::size_t i = 0; i < ids.size(); ++i) {
-      if (!results[i] && is_transient(results[i].error())) co_return tl::unexpected<Error>(results[i].error());
+      if (!results[i] && is_transient(results[i].error())) co_return std::unexpected<Error>(results[i].error());
       if (!results[i] && results[i].error().code == Code::refused) {
-        due[i]->outcome = tl::unexpected<Error>(results[i].error());
+        due[i]->outcome = std::unexpected<Error>(results[i].error());
         continue;
       }
       context_.erasures.just_erased.push_back(ids[i]);
@@ -107,7 +107,7 @@ class BatchSegment {
       yield_now_and_then();
       Result<SubjectWrite> parsed = batch_.parse(text);
       if (!parsed) {
-        lines_.push_back({{}, tl::unexpected<Error>(std::move(parsed).error())});
+        lines_.push_back({{}, std::unexpected<Error>(std::move(parsed).error())});
         continue;
       }
       if (erased_.contains(parsed->subject)) break;

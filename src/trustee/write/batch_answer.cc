@@ -72,9 +72,9 @@ Result<std::size_t> decode_outcomes(ByteView stored, std::span<BatchLine* const>
     if (kind < kNewError) {
       outcome = Deposit{static_cast<Deposit::Outcome>(kind), in.varint(), in.varint()};
     } else if (kind == kNewError) {
-      outcome = tl::unexpected<Error>(errors.emplace_back(decode_error(in)));
+      outcome = std::unexpected<Error>(errors.emplace_back(decode_error(in)));
     } else if (kind - kRepeatedError < errors.size()) {
-      outcome = tl::unexpected<Error>(errors[kind - kRepeatedError]);
+      outcome = std::unexpected<Error>(errors[kind - kRepeatedError]);
     } else {
       in.fail();
     }

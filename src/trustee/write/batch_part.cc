@@ -91,8 +91,8 @@ class BatchPart {
     for (BatchLine* const line : pending.first(std::min(pending.size(), kWritesMax))) {
       yield_now_and_then();
       const auto& checked = step.writes.emplace_back(check_write(self_, *active_, batch_.caller, line->request.write));
-      if (!checked && is_transient(checked.error())) return tl::unexpected<Error>(checked.error());
-      line->outcome = checked ? Result<Deposit>() : tl::unexpected<Error>(checked.error());
+      if (!checked && is_transient(checked.error())) return std::unexpected<Error>(checked.error());
+      line->outcome = checked ? Result<Deposit>() : std::unexpected<Error>(checked.error());
     }
     return {};
   }
@@ -122,7 +122,7 @@ class BatchPart {
     auto out = self_.vault->drafts().begin(requests);
     check.after_opening(out);
     for (std::size_t i = 0; i < steps.size(); ++i) {
-      if (!stays[i]) out[i] = tl::unexpected<Error>(stays[i].error());
+      if (!stays[i]) out[i] = std::unexpected<Error>(stays[i].error());
       if (!out[i] && vault::is_being_erased(out[i].error())) out[i] = erasure_requested();
     }
     return out;
@@ -170,9 +170,9 @@ class BatchPart {
 
   Result<Deposit> apply(const RecordWrite& write, Result<vault::Draft>& draft) const {
     if (draft ? !draft->has_records() : vault::is_unknown(draft.error())) {
-      if (auto error = write.if_unknown()) return tl::unexpected<Error>(*std::move(error));
+      if (auto error = write.if_unknown()) return std::unexpected<Error>(*std::move(error));
     }
-    if (!draft) return tl::unexpected<Error>(draft.error());
+    if (!draft) return std::unexpected<Error>(draft.error());
     return apply_write(self_, *active_, batch_.caller.name, write, *draft);
   }
 
@@ -227,7 +227,7 @@ class BatchPart {
       has_writes = has_writes || line.outcome;
       if (line.outcome) continue;
       const Error& error = line.outcome.error();
-      if (is_transient(error)) return tl::unexpected<Error>(error);
+      if (is_transient(error)) return std::unexpected<Error>(error);
       if (may_be_resolved(line, *step.writes[i], error)) {
         ++line.deferrals;
         while (step.writes.size() > i) step.writes.pop_back();

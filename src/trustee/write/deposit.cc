@@ -41,7 +41,7 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
 
 }  // namespace
 
-tl::unexpected<Error> key_reused() {
+std::unexpected<Error> key_reused() {
   return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
               "this idempotency key was already used for a different request; use a new one");
 }
@@ -116,11 +116,11 @@ struct DepositRequest {
 };
 
 /// Of several writes, says which one failed.
-tl::unexpected<Error> of_write(Error error, std::size_t index, std::size_t count) {
+std::unexpected<Error> of_write(Error error, std::size_t index, std::size_t count) {
   if (count > 1)
     error.what = "write " + std::to_string(index + 1) + " of " + std::to_string(count) +
                  " failed, so none was applied: " + error.what;
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, const std::string& subject,
@@ -262,7 +262,7 @@ Task<Deposit> deposit(Trustee::Impl& self, const DepositRequest& request) {
     if (committed) co_return out;
     // Another writer was quicker, or the subject was erased meanwhile and comes back as somebody new.
     const bool overtaken = vault::is_overtaken(committed.error()) || vault::is_erased_since(committed.error());
-    if (!overtaken || tries == kRedraftsMax) co_return tl::unexpected<Error>(committed.error());
+    if (!overtaken || tries == kRedraftsMax) co_return std::unexpected<Error>(committed.error());
   }
 }
 

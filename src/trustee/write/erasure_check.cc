@@ -31,7 +31,7 @@ Result<void> allow_recreation(Trustee::Impl& self, const std::string& party, con
   return self.vault->lifecycle().remove_marks(marked);
 }
 
-tl::unexpected<Error> erasure_requested() {
+std::unexpected<Error> erasure_requested() {
   return fail(Code::conflict, "subject.erased", "subject", "the subject's erasure has been requested");
 }
 
@@ -48,7 +48,7 @@ std::vector<Result<void>> ErasureCheck::before_opening() const {
   const auto erased = self_.vault->lifecycle().last_erasures(lockers_);
   for (std::size_t i = 0; i < lockers_.size(); ++i) {
     if (!erased) {
-      out[i] = tl::unexpected<Error>(erased.error());
+      out[i] = std::unexpected<Error>(erased.error());
     } else if ((*erased)[i].value_or(0) > since_[i]) {
       out[i] = fail(Code::conflict, "subject.erased", "subject",
                     fmt::format("this subject was erased after the {} began, and the {} does not recreate them; to "
@@ -64,7 +64,7 @@ std::vector<Result<void>> ErasureCheck::before_opening() const {
 void ErasureCheck::after_opening(std::span<Result<vault::Draft>> drafts) const {
   const auto stays = before_opening();  // An erasure may have ended meanwhile.
   for (std::size_t i = 0; i < drafts.size(); ++i) {
-    if (!stays[i]) drafts[i] = tl::unexpected<Error>(stays[i].error());
+    if (!stays[i]) drafts[i] = std::unexpected<Error>(stays[i].error());
   }
   // A shared entry names nobody, so the ledger cannot refuse a key that an old copy has brought back.
   self_.state->ledger([&](const ledger::Ledger& ledger) {

@@ -42,7 +42,7 @@ Result<void> allow_recreation(Trustee::Impl& self, const std::string& party, con
                               std::span<const LockerId> lockers);
 
 /// conflict "subject.erased".
-tl::unexpected<Error> erasure_requested();
+std::unexpected<Error> erasure_requested();
 
 /// True if the same write could succeed in a moment. The request must end then, or later writes would overtake it.
 inline bool is_transient(const Error& error) {

@@ -35,7 +35,7 @@ Result<void> check_findable(const agreement::Collection& collection, const vault
   if (faults.empty()) return {};
   Error out = std::move(faults.front());
   for (std::size_t i = 1; i < faults.size(); ++i) out.what += "; " + faults[i].where + ": " + faults[i].what;
-  return tl::unexpected<Error>(std::move(out));
+  return std::unexpected<Error>(std::move(out));
 }
 
 std::vector<UniqueValue> unique_values(const agreement::Collection& collection, const vault::Record& received) {

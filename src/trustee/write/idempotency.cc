@@ -20,12 +20,12 @@ Result<std::optional<vault::Subject>> owner_of(const vault::Vault& vault, const 
   auto subject = vault.open(*request.subject);
   if (subject) return std::optional(std::move(*subject));
   if (vault::is_unknown(subject.error())) return std::optional<vault::Subject>();
-  return tl::unexpected<Error>(std::move(subject).error());
+  return std::unexpected<Error>(std::move(subject).error());
 }
 
 }  // namespace
 
-tl::unexpected<Error> erased_since_first_request() {
+std::unexpected<Error> erased_since_first_request() {
   return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
               "an erasure of this id was requested when or after this key was first used, and a retry does not act on "
               "later data; use a new key for a new request");

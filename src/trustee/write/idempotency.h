@@ -50,7 +50,7 @@ class StoredResponses {
 };
 
 /// conflict "idempotency.erased".
-tl::unexpected<Error> erased_since_first_request();
+std::unexpected<Error> erased_since_first_request();
 inline bool is_erased_since_first_request(const Error& error) { return error.slug == "idempotency.erased"; }
 
 }  // namespace holdfast::trustee

@@ -212,7 +212,7 @@ class ImportStream final : public Import {
       known = index_of_.emplace(kept, static_cast<std::uint32_t>(subjects_.size() - 1)).first;
       pseudonyms_.push_back(*pseudonym);
     }
-    if (pseudonyms_[known->second] != *pseudonym) return reject(incoming.line, vault::unknown_subject().value());
+    if (pseudonyms_[known->second] != *pseudonym) return reject(incoming.line, vault::unknown_subject().error());
     for (std::string& value : unique_claims(collection_, incoming.record)) {
       claims_.push_back({static_cast<std::uint32_t>(rows_.size()), std::move(value)});
     }
@@ -549,7 +549,7 @@ class ImportStream final : public Import {
     auto results = self_.vault->drafts().commit(std::move(part.drafts));
     for (std::size_t i = 0; i < results.size(); ++i) {
       Result<Filled> filled = std::move(part.drafted[i].filled);
-      if (!results[i]) filled = tl::unexpected<Error>(std::move(results[i]).error());
+      if (!results[i]) filled = std::unexpected<Error>(std::move(results[i]).error());
       const Group& group = *part.drafted[i].group;
       // A draft that another writer overtook is drawn up anew, alone.
       for (int tries = 0; !filled && vault::is_overtaken(filled.error()) && tries < 8; ++tries) {
@@ -590,7 +590,7 @@ class ImportStream final : public Import {
 
   /// Of one subject alone, as that it is being erased: then the others' rows go on. What else is wrong ends the stream.
   Result<void> reject(const Group& group, const Error& error) {
-    if (is_transient(error)) return tl::unexpected<Error>(error);
+    if (is_transient(error)) return std::unexpected<Error>(error);
     if (depends_on_others(error) && !in_turn_) {
       rivals_.push_back(group);
       return {};
@@ -722,7 +722,7 @@ class ImportStream final : public Import {
         if (updated) continue;
         // As for a new row, these refusals leave the draft untouched, so the subject's other rows are stored.
         if (!depends_on_others(updated.error()) && !updated.error().slug.starts_with("vault.hold.")) {
-          return tl::unexpected(std::move(updated).error());
+          return std::unexpected(std::move(updated).error());
         }
         filled.refused.emplace_back(group.rows[i], std::move(updated).error());
         continue;

@@ -44,7 +44,7 @@ Result<void> respell_references(const vault::Vault& vault, const agreement::Coll
     auto id = find_spelling(vault, std::string(written));
     if (!id) {
       id.error().where = field.name;
-      return tl::unexpected(std::move(id).error());
+      return std::unexpected(std::move(id).error());
     }
     if (*id != written) record.set(field.tag, record.find(field.tag)->front() + *id);
   }

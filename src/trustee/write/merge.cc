@@ -51,7 +51,7 @@ Result<std::optional<vault::Record>> held_record(const vault::Vault& vault, cons
   auto held = vault.drafts().read(draft, retention_of(collection));
   if (held) return std::optional(std::move(held->record));
   if (vault::is_without_record(held.error())) return std::optional<vault::Record>();
-  return tl::unexpected<Error>(std::move(held).error());
+  return std::unexpected<Error>(std::move(held).error());
 }
 
 }  // namespace holdfast::trustee

@@ -28,7 +28,7 @@ bool expects_record(const vault::Expect& expect) {
 
 /// Of a deposit that wants a record to be there.
 Error nobody_there() {
-  Error out = vault::wrong_version().value();
+  Error out = vault::wrong_version().error();
   out.what =
       "this subject has no records and may have been erased, so nothing was deposited; without If-Match, the request "
       "creates the subject";
@@ -97,7 +97,7 @@ Result<vault::Record> attached(const agreement::Collection& collection, const At
 Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> read) {
   if (read) return std::optional(*std::move(read));
   if (vault::is_without_record(read.error())) return std::optional<vault::StoredRecord>();
-  return tl::unexpected<Error>(std::move(read).error());
+  return std::unexpected<Error>(std::move(read).error());
 }
 
 /// True if a flow of this collection to the writing party leaves out the reference to `person`.
@@ -203,7 +203,7 @@ evidence::Event RecordWrite::event(const Pseudonym& subject) const {
 
 Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held, const Shown& shown) const {
   if (write_->op == WriteOp::merge && !held && !says_anything(received_))
-    return tl::unexpected<Error>(nothing_to_change(write_->precondition.expect));
+    return std::unexpected<Error>(nothing_to_change(write_->precondition.expect));
   HF_TRY(const auto seen, evaluate(write_->precondition, held, shown));
   vault::Record received = received_;
   if (write_->op != WriteOp::attach) HF_CHECK(keep_named_files(collection(), held, received));

@@ -9,7 +9,7 @@
 namespace holdfast::trustee {
 
 /// conflict "idempotency.reused".
-tl::unexpected<Error> key_reused();
+std::unexpected<Error> key_reused();
 
 /// A write that has been checked against the agreement. It borrows the plan and the write.
 class RecordWrite {

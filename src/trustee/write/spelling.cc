@@ -87,7 +87,7 @@ Result<std::vector<std::string>> find_spellings(const vault::Vault& vault, std::
     if (opened) {
       held.push_back(spelling);
     } else if (opened.error().code != Code::not_found) {
-      return tl::unexpected<Error>(opened.error());
+      return std::unexpected<Error>(opened.error());
     }
   }
   if (!held.empty()) return held;

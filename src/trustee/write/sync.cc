@@ -145,7 +145,7 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   auto next = subjects.begin();
   for (auto& person : *people) {
     const Result<vault::Subject>& subject = *next++;
-    if (!subject && is_transient(subject.error())) return tl::unexpected<Error>(subject.error());
+    if (!subject && is_transient(subject.error())) return std::unexpected<Error>(subject.error());
     HF_TRY(const bool is_refused,
            subject && !subject->is_hold() ? pending.may_concern(subject->locker(), person.value()) : true);
     person.value() = nullptr;
@@ -160,7 +160,7 @@ Result<void> require_mirror(Trustee::Impl& self, const Active& active, const Cal
   if (active.plan->is_mirror(caller.name)) return {};
   auto refusal = fail(Code::refused, "caller.mirror", "",
                       "only the party that the agreement names in subjects.mirrored-by may do this");
-  self.refuse(caller, "deposit", {}, refusal.value());
+  self.refuse(caller, "deposit", {}, refusal.error());
   return refusal;
 }
 

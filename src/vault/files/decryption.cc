@@ -57,7 +57,7 @@ Result<Decrypted> decrypt_records(const storage::Store& store, const Vault& vaul
         out.keyless += is_hold_locker(locker) ? 0U : 1U;
         continue;
       }
-      if (!subject) return tl::unexpected(subject.error());
+      if (!subject) return std::unexpected(subject.error());
       HF_TRY(const bool has_records, decrypt_subject(store, vault, *subject, out));
       out.people += has_records && !subject->is_hold() ? 1U : 0U;
       HF_CHECK(on_subject(*subject, has_records));

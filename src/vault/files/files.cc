@@ -95,7 +95,7 @@ Result<std::optional<StoredUpload>> Files::load_upload(const StoredFileId& id) c
   HF_TRY(const auto status, impl_->upload_status(id));
   if (!status || status->expires <= impl_->clock.now()) return std::optional<StoredUpload>();
   auto owner = impl_->open(status->locker);
-  if (!owner && !is_unknown(owner.error())) return tl::unexpected<Error>(owner.error());
+  if (!owner && !is_unknown(owner.error())) return std::unexpected<Error>(owner.error());
   HF_TRY(const auto sealed, impl_->store.get(storage::Shelf::records, kIndexLocker, file_item('v', id)));
   if (!owner || !sealed || impl_->is_erasing(status->locker)) return std::optional<StoredUpload>();
   const Key256 key = owner->derive_secret(kUploadKeyPurpose);

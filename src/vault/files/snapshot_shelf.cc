@@ -28,7 +28,7 @@ constexpr char kHeaderExtension = '\n';
 Bytes header_item(const LockerId& locker) { return "h" + Bytes(locker.view()); }
 Bytes held_piece_item(ByteView id) { return "k" + Bytes(id) + "snapshot"; }
 
-tl::unexpected<Error> damaged_snapshot() {
+std::unexpected<Error> damaged_snapshot() {
   return fail(Code::corrupt, "vault.snapshot.damaged", "", "a workload's snapshot is damaged; use another snapshot");
 }
 
@@ -115,7 +115,7 @@ Result<SnapshotHeader> decode_snapshot_header(ByteView encoded) {
 
 }  // namespace
 
-tl::unexpected<Error> malformed_piece() {
+std::unexpected<Error> malformed_piece() {
   return fail(Code::invalid, "vault.snapshot.batch", "", "a piece is incomplete, or does not match its digest");
 }
 

@@ -41,7 +41,7 @@ using SnapshotContents = std::map<std::string, std::vector<SnapshotPiece>>;
 using SnapshotParts = std::map<std::string, std::vector<const SnapshotPiece*>>;
 
 /// invalid "vault.snapshot.batch".
-tl::unexpected<Error> malformed_piece();
+std::unexpected<Error> malformed_piece();
 
 /// A snapshot's key opens its header, which has the key of its contents, which have the key of each piece. Destroying
 /// that key therefore makes the pieces that no other snapshot has unreadable, also in backups of the records.

@@ -21,7 +21,7 @@ using storage::Shelf;
 
 bool finds_somebody(std::string_view plain) { return !plain.empty() && plain != kUnfindable; }
 
-tl::unexpected<Error> taken(const Lookup& lookup) {
+std::unexpected<Error> taken(const Lookup& lookup) {
   return fail(Code::conflict, "vault.find.taken", lookup.name,
               "another subject has this value, and the agreement makes it unique; nothing was changed");
 }
@@ -110,7 +110,7 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
       const auto others = unindexed[claim] ? Result<bool>(false) : is_taken(claims[claim], locker);
       ++claim;
       if (!others) {
-        out[i] = tl::unexpected<Error>(others.error());
+        out[i] = std::unexpected<Error>(others.error());
       } else if (*others) {
         out[i] = taken(each.each->lookup);
       } else if (!taking.insert(value_prefix(index_key, each.each->id, each.plain)).second) {
@@ -185,7 +185,7 @@ Result<std::vector<LockerId>> Vault::Impl::indexed(const PlainWanted& wanted) co
   Result<void> outcome;
   const auto collect = [&](ByteView item_key, ByteView value) {
     const auto locker = opened(index_key, item_key, value);
-    if (!locker) return outcome = tl::unexpected<Error>(locker.error()), false;
+    if (!locker) return outcome = std::unexpected<Error>(locker.error()), false;
     if (const auto id = LockerId::from(*locker)) found.insert(*id);
     return found.size() <= kSameMax;
   };
@@ -198,7 +198,7 @@ Result<std::vector<LockerId>> Vault::Impl::indexed(const PlainWanted& wanted) co
     }
     for (const std::string& key : plains) {
       HF_CHECK(store.scan(Shelf::records, kIndexLocker, value_prefix(index_key, id, key), {}, collect));
-      if (!outcome) return tl::unexpected<Error>(outcome.error());
+      if (!outcome) return std::unexpected<Error>(outcome.error());
     }
   }
   return std::vector<LockerId>(found.begin(), found.end());
@@ -210,7 +210,7 @@ Result<std::optional<Vault::Impl::Match>> Vault::Impl::match(const LockerId& loc
   // Gone, or somebody else by now.
   const auto nobody = [](const Error& error) {
     return error.code == Code::not_found || is_erased_since(error) ? Result<std::optional<Match>>(std::nullopt)
-                                                                   : tl::unexpected<Error>(error);
+                                                                   : std::unexpected<Error>(error);
   };
   if (is_erasing(locker) || is_hold_locker(locker)) return std::optional<Match>();
   auto subject = open(locker);

@@ -246,7 +246,7 @@ Result<std::optional<Bytes>> Vault::Impl::drop_unused(const std::shared_ptr<cons
       return false;
     }
     const auto locker = opened(index_key, item_key, value);
-    if (!locker) return outcome = tl::unexpected<Error>(locker.error()), false;
+    if (!locker) return outcome = std::unexpected<Error>(locker.error()), false;
     change.deletes.emplace_back(item_key);
     if (const auto whose = LockerId::from(*locker))
       change.deletes.push_back(backward_item(index_key, *whose, item_key));

@@ -124,7 +124,7 @@ Result<std::optional<FoundRecord>> Vault::Impl::read_named(
   if (!subject) return std::optional<FoundRecord>();
   std::uint64_t version = 0;
   auto opened = open_named(*subject, lookup, entry.name(), &version);
-  if (!opened && !is_erased_since(opened.error())) return tl::unexpected<Error>(opened.error());
+  if (!opened && !is_erased_since(opened.error())) return std::unexpected<Error>(opened.error());
   std::optional<OpenedRecord> record = opened ? *std::move(opened) : std::nullopt;
   if (!record || record->is_removed) return std::optional<FoundRecord>();
   HF_TRY(const bool is_match, matches(*subject, *record));
@@ -134,7 +134,7 @@ Result<std::optional<FoundRecord>> Vault::Impl::read_named(
   keys.find(entry.locker, [&id](const KeyCache::Key& key) { id->assign(key.id.data(), key.id_size); });
   if (id->empty()) {
     id = id_in(*subject, entry.collection);
-    if (!id && !is_erased_since(id.error())) return tl::unexpected<Error>(id.error());
+    if (!id && !is_erased_since(id.error())) return std::unexpected<Error>(id.error());
     if (!id) return std::optional<FoundRecord>();
     keys.keep_id(entry.locker, *id);
   }

@@ -241,7 +241,7 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
 
 Result<void> Vault::Impl::undo_entries(const Draft& draft, storage::LockerChange& change) const {
   const auto owner = owner_of(draft.subject());
-  if (!owner && !is_unknown(owner.error())) return tl::unexpected<Error>(owner.error());
+  if (!owner && !is_unknown(owner.error())) return std::unexpected<Error>(owner.error());
   for (const auto& [prefix, record] : draft.indexed_) {
     const RecordName name{record.collection, record.key, record.deposited};
     HF_TRY(const auto stored, open_named(draft.subject(), {}, name));
@@ -308,8 +308,8 @@ Result<void> Vault::Impl::sync_owner(const LockerId& locker, storage::LockerChan
   const auto now = schema_state.current.load();
   WantedEntries wanted;
   const auto subject = open(locker);
-  const Result<Owner> owner = subject ? owner_of(*subject) : Result<Owner>(tl::unexpected<Error>(subject.error()));
-  if (!owner && !is_unknown(owner.error())) return tl::unexpected<Error>(owner.error());
+  const Result<Owner> owner = subject ? owner_of(*subject) : Result<Owner>(std::unexpected<Error>(subject.error()));
+  if (!owner && !is_unknown(owner.error())) return std::unexpected<Error>(owner.error());
   const auto add = [&](const RecordName& name, std::uint64_t, const Record& stored) -> Result<bool> {
     const CollectionSchema* const declared = now ? now->find(name.collection) : nullptr;
     if (!declared && !has_envelope(stored) && !record_entries::holds_files(stored)) return true;

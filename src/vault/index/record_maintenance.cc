@@ -242,7 +242,7 @@ Result<bool> Vault::Impl::repair_once(Drafts& writer, ByteView pointers, const s
         }
         affected[entry.locker].insert(entry.collection);
         const auto dropped = repair_record(drafts.at(entry.locker), entry.name());
-        if (!dropped && !is_erased_since(dropped.error())) return tl::unexpected<Error>(dropped.error());
+        if (!dropped && !is_erased_since(dropped.error())) return std::unexpected<Error>(dropped.error());
         return true;
       }));
   HF_CHECK(commit_all());

@@ -28,7 +28,7 @@ std::optional<KeyNode> open_node(std::span<const Key256> keys, std::size_t index
 
 }  // namespace
 
-tl::unexpected<Error> key_tree_damaged(const LockerId& locker) {
+std::unexpected<Error> key_tree_damaged(const LockerId& locker) {
   return fail(Code::corrupt, "vault.key_tree.damaged", "locker " + to_hex(locker.view()),
               "a part of the key tree is missing or cannot be decrypted; restore the keys from a backup");
 }
@@ -160,7 +160,7 @@ Result<void> KeyBranches::write(std::vector<Replacement> replacements) {
       cache(each.index, std::make_shared<const Node>(std::move(each.node)), started);
     } else {
       cache(each.index, nullptr, started);  // a failed write may have been applied
-      out = tl::unexpected<Error>(applied[i].error());
+      out = std::unexpected<Error>(applied[i].error());
     }
   }
   return out;

@@ -15,7 +15,7 @@ inline constexpr std::array<LockerId, 2> kTreeRootLockers{
     {{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xf0}}, {{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xf1}}}};
 
 /// corrupt "vault.key_tree.damaged".
-tl::unexpected<Error> key_tree_damaged(const LockerId& locker);
+std::unexpected<Error> key_tree_damaged(const LockerId& locker);
 
 /// The levels of the key tree above the leaves, with a cache. A branch holds the keys of 256 leaves, the trunk holds
 /// the keys of the 256 branches, and the root is the key of the trunk.

@@ -14,7 +14,7 @@ LockerId leaf_of(const LockerId& id) {
 
 Bytes key_entry_context(ByteView id) { return "key tree entry " + Bytes(id); }
 
-tl::unexpected<Error> leaf_contended(const LockerId& leaf) {
+std::unexpected<Error> leaf_contended(const LockerId& leaf) {
   return fail(Code::unavailable, "vault.key_tree.contended", "locker " + to_hex(leaf.view()),
               "other requests kept changing this part of the key tree; try again", 1);
 }
@@ -34,7 +34,7 @@ std::vector<Result<std::optional<Bytes>>> KeyTree::find_all(std::span<const Lock
   std::vector<Result<std::optional<Bytes>>> out(ids.size());
   for (std::size_t i = 0; i < ids.size(); ++i) {
     if (!contents[i]) {
-      out[i] = tl::unexpected<Error>(contents[i].error());
+      out[i] = std::unexpected<Error>(contents[i].error());
     } else if (!contents[i]->items.empty()) {
       out[i] = open(ids[i], std::move(contents[i]->items.front().value));
     }
@@ -79,7 +79,7 @@ KeyTree::Positions KeyTree::try_update(const Positions& leaves, std::span<const 
     reads.push_back({leaf, std::move(keys)});
   }
   const auto fail_leaf = [&](const LockerId& leaf, const Error& error) {
-    for (const std::size_t i : leaves.at(leaf)) out[i] = tl::unexpected<Error>(error);
+    for (const std::size_t i : leaves.at(leaf)) out[i] = std::unexpected<Error>(error);
   };
   const auto contents = store_.fetch(storage::Shelf::key_tree, reads);
   std::vector<storage::LockerChange> changes;
@@ -165,7 +165,7 @@ Result<void> KeyTree::visit(const Visit& visit) {
         auto secret = open(*id, std::move(item.value));
         if (secret && !*secret) continue;
         ids.push_back(*id);
-        secrets.push_back(secret ? Result<Bytes>(std::move(*secret).value_or("")) : tl::unexpected(secret.error()));
+        secrets.push_back(secret ? Result<Bytes>(std::move(*secret).value_or("")) : std::unexpected(secret.error()));
       }
     }
     HF_TRY(const bool goes_on, visit(ids, secrets));

@@ -80,7 +80,7 @@ LockerId leaf_of(const LockerId& id);
 /// The associated data of an entry.
 Bytes key_entry_context(ByteView id);
 /// unavailable "vault.key_tree.contended".
-tl::unexpected<Error> leaf_contended(const LockerId& leaf);
+std::unexpected<Error> leaf_contended(const LockerId& leaf);
 
 /// A write to a leaf is retried this often while other writers change the leaf first.
 inline constexpr int kLeafTriesMax = 64;

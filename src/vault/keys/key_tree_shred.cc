@@ -77,7 +77,7 @@ Result<std::vector<LockerId>> KeyTree::apply_to_leaves(std::vector<storage::Lock
   const auto applied = store_.apply(changes);
   for (std::size_t n = 0; n < applied.size(); ++n) {
     if (applied[n]) continue;
-    if (applied[n].error().code != Code::conflict) return tl::unexpected<Error>(applied[n].error());
+    if (applied[n].error().code != Code::conflict) return std::unexpected<Error>(applied[n].error());
     overtaken.push_back(changes[n].locker);
   }
   return overtaken;

@@ -48,7 +48,7 @@ std::vector<Result<Bytes>> WrappedKeys::find_or_add(std::span<const LockerId> lo
         return stored ? std::nullopt : std::optional(std::move(wrapped));
       });
   for (std::size_t n = 0; n < updated.size(); ++n) {
-    if (!updated[n]) out[positions[n]] = tl::unexpected<Error>(updated[n].error());
+    if (!updated[n]) out[positions[n]] = std::unexpected<Error>(updated[n].error());
   }
   return out;
 }
@@ -75,7 +75,7 @@ Result<void> WrappedKeys::rewrap_own_key(const Rewrap& rewrap) {
         storage::Shelf::keys, kVaultLocker, content.version, {{Bytes(kKeyItem), *next}}, {}};
     const auto applied = store_.apply({&change, 1}).front();
     if (applied) return {};
-    if (applied.error().code != Code::conflict) return tl::unexpected<Error>(applied.error());
+    if (applied.error().code != Code::conflict) return std::unexpected<Error>(applied.error());
   }
   return fail(Code::unavailable, "vault.rotation.contended", place(kVaultLocker, kKeyItem),
               "a key kept changing during the rotation; run the rotation again");

@@ -24,7 +24,7 @@ UnixMillis end_of_mark(UnixMillis erased, std::chrono::seconds remember) {
   return std::chrono::milliseconds(std::chrono::ceil<std::chrono::days>(end)).count();
 }
 
-tl::unexpected<Error> marked_as_erased() {
+std::unexpected<Error> marked_as_erased() {
   return fail(Code::conflict, "subject.erased", "subject",
               "this subject was erased, and a write does not bring them back. Remove them from the source. If the id "
               "now belongs to a new sign-up, send 'Holdfast-Recreate: true', or import with --recreate");

@@ -35,7 +35,7 @@ std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> era
     // An interrupted erasure may have deleted the key, and not yet made it unrecoverable.
     const bool is_resumed = !now && is_unknown(now.error()) && impl_->is_erasing(erasure.locker);
     if (!now && !is_resumed) {
-      out[i] = tl::unexpected<Error>(now.error());
+      out[i] = std::unexpected<Error>(now.error());
     } else if (now && now->pseudonym() != erasure.pseudonym) {
       out[i] = fail(Code::not_found, "vault.subject.unknown", "", "this subject has already been erased");
     } else {
@@ -52,7 +52,7 @@ std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> era
   }
   const auto applied = impl_->store.apply({&change, 1});
   if (applied.front()) return out;
-  for (const std::size_t i : begun) out[i] = tl::unexpected<Error>(applied.front().error());
+  for (const std::size_t i : begun) out[i] = std::unexpected<Error>(applied.front().error());
   return out;
 }
 

@@ -78,7 +78,7 @@ Result<std::optional<StoredHold>> Vault::Impl::stored_hold(const Subject& hold, 
 
 Result<std::optional<StoredHold>> Vault::Impl::find_hold(const Pseudonym& subject, CollectionId collection) const {
   const auto hold = open(locker_of(hold_id(subject, collection)));
-  if (!hold && !is_unknown(hold.error())) return tl::unexpected<Error>(hold.error());
+  if (!hold && !is_unknown(hold.error())) return std::unexpected<Error>(hold.error());
   return hold ? stored_hold(*hold) : std::optional<StoredHold>();
 }
 
@@ -146,7 +146,7 @@ Result<std::optional<Hold>> Lifecycle::place_hold(const Erasure& erasure, const 
   HF_TRY(auto placed, impl_->find_hold(erasure.pseudonym, collection));
   if (placed) return std::optional(std::move(placed->hold));
   const auto subject = impl_->open(erasure.locker);
-  if (!subject && !is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !is_unknown(subject.error())) return std::unexpected<Error>(subject.error());
   if (!subject || subject->pseudonym() != erasure.pseudonym) return std::optional<Hold>();
   HF_TRY(const auto records, impl_->records_to_keep(*subject, rule.retention));
   HF_TRY(const std::uint64_t references, impl_->count_kept_references(erasure, rule));
@@ -175,13 +175,13 @@ Result<std::optional<Hold>> Lifecycle::place_hold(const Erasure& erasure, const 
     HF_CHECK(copy_hold(impl_->store, draft.subject().key_, stored, !records.empty(), references));
     const auto committed = Drafts(*impl_).commit(std::move(draft));
     if (committed) return std::optional(std::move(stored.hold));
-    if (!is_overtaken(committed.error()) || tries == 3) return tl::unexpected<Error>(committed.error());
+    if (!is_overtaken(committed.error()) || tries == 3) return std::unexpected<Error>(committed.error());
   }
 }
 
 Result<void> Vault::Impl::note_hold(const LockerId& locker, std::span<const Retention> rules, Sweep& sweep) const {
   const auto hold = open(locker);
-  if (!hold) return is_unknown(hold.error()) ? Result<void>() : tl::unexpected<Error>(hold.error());
+  if (!hold) return is_unknown(hold.error()) ? Result<void>() : std::unexpected<Error>(hold.error());
   HF_TRY(auto stored, stored_hold(*hold));
   if (!stored) return {};
   const auto rule = std::ranges::find(rules, stored->hold.collection, &Retention::collection);

@@ -45,7 +45,7 @@ Result<void> Vault::Impl::delete_orphans(Drafts& writer, const std::function<boo
   Result<void> outcome;  // One damaged child must not keep the other tasks waiting.
   for (const auto& [task, children] : tasks.items) {
     const auto is_complete = repair_records(writer, children, stop, changed);
-    if (!is_complete) outcome = tl::unexpected<Error>(is_complete.error());
+    if (!is_complete) outcome = std::unexpected<Error>(is_complete.error());
     if (is_complete.value_or(false)) done.deletes.push_back(task);
   }
   if (!done.deletes.empty()) schema_state.cleanup_due = true;  // The deleted children may have had children.

@@ -93,7 +93,7 @@ Result<std::vector<Erasure>> Lifecycle::find_orphans(const std::function<void(co
     after = lockers.back();
     for (const LockerId& locker : lockers) {
       const auto subject = impl_->open(locker);
-      if (!subject && !is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+      if (!subject && !is_unknown(subject.error())) return std::unexpected<Error>(subject.error());
       // One item that opens proves the key, so damage to another item never causes a removal.
       bool is_intact = subject.has_value();
       const auto try_item = [&](ByteView item_key, ByteView value) {

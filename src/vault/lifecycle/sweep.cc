@@ -36,7 +36,7 @@ Result<bool> Vault::Impl::any_expired(const LockerId& locker, std::span<const Re
     HF_CHECK(store.scan(Shelf::records, locker, chunks_prefix(rule.collection), {}, [&](ByteView key, ByteView chunk) {
       const auto header = read_chunk_header(locker, key, chunk);
       if (!header) {
-        found = tl::unexpected(header.error());
+        found = std::unexpected(header.error());
       } else {
         found = header->first <= expired_until(rule.keep);
         has_full_chunks = key != chunk_item(rule.collection, kTail) || header->number > 0;
@@ -49,7 +49,7 @@ Result<bool> Vault::Impl::any_expired(const LockerId& locker, std::span<const Re
   HF_CHECK(store.scan(Shelf::records, locker, "i", {}, [&](ByteView key, ByteView answer) {
     const auto created = read_answer_created(locker, key, answer);
     if (!created) {
-      found = tl::unexpected(created.error());
+      found = std::unexpected(created.error());
     } else {
       found = *created <= expired_until(kIdempotencyKept);
     }
@@ -116,8 +116,8 @@ Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& ru
   HF_CHECK(store.scan(Shelf::records, locker, chunks_prefix(rule.collection), {}, [&](ByteView key, ByteView value) {
     if (key == tail_key) return reaches_tail = true, false;
     const auto header = read_chunk_header(locker, key, value);
-    auto more = header ? expire(*header, key, value, std::nullopt) : tl::unexpected(header.error());
-    if (!more) count = tl::unexpected(std::move(more).error());
+    auto more = header ? expire(*header, key, value, std::nullopt) : std::unexpected(header.error());
+    if (!more) count = std::unexpected(std::move(more).error());
     return all = more && *more;
   }));
   HF_TRY(const auto last, reaches_tail ? load_tail(locker, nullptr, rule.collection) : std::optional<StoredTail>());
@@ -140,7 +140,7 @@ Result<std::uint64_t> Vault::Impl::expire_answers(Draft& draft) const {
   HF_CHECK(store.scan(Shelf::records, locker, "i", {}, [&](ByteView key, ByteView value) {
     const auto created = read_answer_created(locker, key, value);
     if (!created) {
-      count = tl::unexpected(created.error());
+      count = std::unexpected(created.error());
     } else if (*created <= expired_until(kIdempotencyKept)) {
       draft.change_.deletes.emplace_back(key);
       ++*count;

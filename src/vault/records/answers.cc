@@ -41,7 +41,7 @@ std::optional<std::uint64_t> decode_count(ByteView bytes) {
   return reader.done() ? std::optional(count) : std::nullopt;
 }
 
-tl::unexpected<Error> malformed(ByteView item_key) {
+std::unexpected<Error> malformed(ByteView item_key) {
   return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key),
               "a stored erasure count is truncated; restore a backup");
 }

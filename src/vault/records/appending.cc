@@ -115,7 +115,7 @@ Result<std::vector<AppendOutcome>> Drafts::append(Draft& draft, const Retention&
   for (std::size_t i = 0; i < rows.size(); ++i) {
     if (auto fine = encode_record(rows[i].record, records[i]); !fine) {
       fine.error().where = "row " + std::to_string(i);
-      return tl::unexpected(std::move(fine).error());
+      return std::unexpected(std::move(fine).error());
     }
     encoded[i] = {rows[i].key, records[i]};
   }
@@ -161,7 +161,7 @@ Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Re
     }
     if (!stored) {
       if (!refusals || !(is_taken(stored.error()) || is_unknown_reference(stored.error())))
-        return tl::unexpected<Error>(stored.error());
+        return std::unexpected<Error>(stored.error());
       refusals->push_back(std::move(stored).error());
       outcomes[i] = AppendOutcome::refused;
       continue;

@@ -9,7 +9,7 @@ namespace {
 /// Room for the rows of a head.
 constexpr std::size_t kRowsReserved = 512;
 
-tl::unexpected<Error> malformed() {
+std::unexpected<Error> malformed() {
   return fail(Code::corrupt, "vault.chunk.malformed", "", "stored rows are malformed");
 }
 

@@ -74,7 +74,7 @@ class Vault::Impl::ChunksBack {
                                [&](ByteView key, ByteView value) {
                                  const auto header = read_chunk_header(subject_.locker(), key, value);
                                  if (header) out = header->number;
-                                 if (!header) out = tl::unexpected(header.error());
+                                 if (!header) out = std::unexpected(header.error());
                                  return false;
                                }));
     return out;

@@ -38,7 +38,7 @@ struct Expect {
 };
 
 /// What a put answers that meets another: conflict "vault.record.version".
-tl::unexpected<Error> wrong_version();
+std::unexpected<Error> wrong_version();
 
 struct PutOutcome {
   /// unchanged: the same content is there already. Its retention starts anew (which is written once it would be off by

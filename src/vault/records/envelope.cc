@@ -12,7 +12,7 @@ constexpr std::string_view kValueContext = "reference", kFieldsContext = "refere
 /// Earlier builds take this for a reference with an unknown policy and fail, so they cannot show an orphan.
 constexpr std::string_view kParentMark = "\xff\xff\xff\xff\3";
 
-tl::unexpected<Error> malformed_envelope() {
+std::unexpected<Error> malformed_envelope() {
   return fail(Code::corrupt, "vault.envelope.malformed", "", "a record's references are damaged; restore a backup");
 }
 

@@ -75,7 +75,7 @@ Result<Holders> Records::holders(const Retention& retention, std::optional<Locke
       if (holder) {
         out.found.push_back(std::move(*holder));
       } else if (!is_unknown(holder.error()) && !is_erased_since(holder.error())) {  // erased just now
-        return tl::unexpected<Error>(std::move(holder).error());
+        return std::unexpected<Error>(std::move(holder).error());
       }
     }
   }

@@ -39,7 +39,7 @@ Result<Bytes> unseal_item(const Key256& key, const LockerId& locker, ByteView it
   return out;
 }
 
-tl::unexpected<Error> no_header(const LockerId& locker, ByteView item_key) {
+std::unexpected<Error> no_header(const LockerId& locker, ByteView item_key) {
   return fail(Code::corrupt, "vault.item.malformed", place(locker, item_key),
               "a stored value has an unrecognised header; restore it from a backup");
 }
@@ -130,7 +130,7 @@ Result<Chunk> unseal_chunk(const Key256& key, const LockerId& locker, ByteView i
   HF_TRY(const ChunkHeader header, read_chunk_header(locker, item_key, value));
   const Bytes sealed_as = chunk_item(collection_of(item_key), header.number);
   const auto plaintext = unseal_item(key, locker, sealed_as, kChunkHeaderBytes, value);
-  auto chunk = plaintext ? Chunk::decode(header, *plaintext) : tl::unexpected(plaintext.error());
+  auto chunk = plaintext ? Chunk::decode(header, *plaintext) : std::unexpected(plaintext.error());
   if (!chunk) chunk.error().where = place(locker, item_key);  // where it lies, not what it was sealed as
   return chunk;
 }
@@ -163,7 +163,7 @@ Result<Head> unseal_head(const Key256& key, const LockerId& locker, CollectionId
   auto rows = Chunk::decode(header.rows, plaintext);
   if (rows) return Head{*std::move(rows), header.tail};
   rows.error().where = place(locker, item_key);
-  return tl::unexpected(std::move(rows).error());
+  return std::unexpected(std::move(rows).error());
 }
 
 Bytes seal_fingerprints(const Key256& key, const LockerId& locker, CollectionId collection, std::uint32_t chunks,

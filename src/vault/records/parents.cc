@@ -16,7 +16,7 @@ const ParentRule* parent_rule(const Schema* schema, CollectionId collection) {
   return declared ? declared->parent.get() : nullptr;
 }
 
-tl::unexpected<Error> unknown_parent(const ParentRule& rule, bool is_named) {
+std::unexpected<Error> unknown_parent(const ParentRule& rule, bool is_named) {
   return fail(Code::conflict, "vault.parent.unknown", rule.field_name,
               "the parent is missing, so nothing was changed: " +
                   (is_named ? "'" + rule.collection_name + "' has no record with this key" +
@@ -46,7 +46,7 @@ Result<bool> Vault::Impl::parent_exists(const ParentLink& link, const ParentLook
   if (!owner) return false;
   const auto parent =
       open_named(*owner, {lookup.draft, lookup.cache, lookup.depth + 1}, {link.collection, link.key, link.deposited});
-  if (!parent && !is_erased_since(parent.error())) return tl::unexpected<Error>(parent.error());
+  if (!parent && !is_erased_since(parent.error())) return std::unexpected<Error>(parent.error());
   const auto is_shown = [](const std::optional<OpenedRecord>& opened) { return opened && opened->can_have_children(); };
   const bool exists = parent && is_shown(*parent);
   if (lookup.cache) lookup.cache->emplace(std::move(name), exists);

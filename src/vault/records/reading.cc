@@ -8,7 +8,7 @@ namespace {
 using storage::Shelf;
 
 /// A scan of a very large locker is no snapshot on every engine, so a gap counts as damage only if it is seen again.
-tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
+std::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
                                   ByteView gap_at) {
   std::optional<std::uint32_t> before;
   bool is_whole = true;
@@ -18,7 +18,7 @@ tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& l
     if (is_whole) before = header->number;
     return is_whole;
   });
-  if (!scanned) return tl::unexpected<Error>(scanned.error());
+  if (!scanned) return std::unexpected<Error>(scanned.error());
   if (!is_whole) return chunks_missing(locker, gap_at);
   return fail(Code::unavailable, "vault.rows.changed", "",
               "this subject's rows changed while they were read; try again", 1);
@@ -26,18 +26,18 @@ tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& l
 
 }  // namespace
 
-tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key) {
+std::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key) {
   return fail(Code::corrupt, "vault.chunk.gap", place(locker, item_key),
               "stored rows are missing or duplicated; restore them from a backup");
 }
 
-tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk) {
+std::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk) {
   return fail(Code::corrupt, "vault.chunk.malformed",
               "locker " + to_hex(locker.view()) + ", chunk " + std::to_string(chunk.header().number),
               "stored rows are malformed; restore them from a backup");
 }
 
-tl::unexpected<Error> unknown_record() {
+std::unexpected<Error> unknown_record() {
   return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record in this collection");
 }
 
@@ -70,7 +70,7 @@ Result<StoredRecord> Vault::Impl::stored_record(const Subject& subject, ByteView
   StoredRecord out{header.version, header.deposited, {}};
   if (auto decoded = decode_record(plaintext, out.record); !decoded) {
     decoded.error().where = place(locker, item_key);
-    return tl::unexpected(std::move(decoded).error());
+    return std::unexpected(std::move(decoded).error());
   }
   return out;
 }

@@ -7,11 +7,11 @@ namespace {
 
 constexpr std::uint8_t kRecordFormat = 1;
 
-tl::unexpected<Error> malformed_record() {
+std::unexpected<Error> malformed_record() {
   return fail(Code::corrupt, "vault.record.malformed", "", "a stored record is malformed");
 }
 
-tl::unexpected<Error> too_large() {
+std::unexpected<Error> too_large() {
   return fail(Code::invalid, "vault.record.large", "",
               "a record can have at most 1024 fields and 1 MiB; send a smaller one");
 }

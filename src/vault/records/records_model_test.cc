@@ -46,7 +46,7 @@ class RecordsModel : public EnginesTest {
     const auto record = post ? std::optional(record_for(*post)) : std::nullopt;
     const auto changed = vault->drafts().change_row(
         change, kPosts, key, [&](const Record&) -> Result<std::optional<Record>> { return record; });
-    if (!changed && (!record || !is_without_record(changed.error()))) return tl::unexpected<Error>(changed.error());
+    if (!changed && (!record || !is_without_record(changed.error()))) return std::unexpected<Error>(changed.error());
     if (!changed && record) HF_CHECK(vault->drafts().append(change, kPosts, std::vector<Row>{{key, *record}}));
     return vault->drafts().commit(std::move(change));
   }

@@ -7,7 +7,7 @@
 namespace holdfast::vault {
 namespace {
 
-tl::unexpected<Error> unknown_reference(const ReferenceField& field) {
+std::unexpected<Error> unknown_reference(const ReferenceField& field) {
   return fail(Code::conflict, "vault.reference.unknown", field.name,
               "no subject has this id, or they were erased, so nothing was changed. A reference never creates a "
               "subject: deposit a record for a new person first, or leave out the reference to an erased one");
@@ -42,7 +42,7 @@ Key256 Vault::Impl::reference_secret(const Subject& target, CollectionId collect
 
 Result<std::optional<Link>> Vault::Impl::follow(CollectionId collection, const Referenced& target) const {
   const auto subject = open(target.locker);
-  if (!subject && !is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !is_unknown(subject.error())) return std::unexpected<Error>(subject.error());
   // Somebody who returns under the same id has another pseudonym, and inherits no references.
   if (subject && subject->pseudonym() == target.pseudonym) {
     return std::optional(Link{target, target, reference_secret(*subject, collection, target.field)});
@@ -97,7 +97,7 @@ Result<OpenedRecord> Vault::Impl::link_references(Draft& draft, CollectionId col
     if (field == fields.end()) continue;
     const LockerId locker = locker_of(ByteView(value.value).substr(std::min<std::size_t>(1, value.value.size())));
     const auto target = open(locker);
-    if (!target && !is_unknown(target.error())) return tl::unexpected<Error>(target.error());
+    if (!target && !is_unknown(target.error())) return std::unexpected<Error>(target.error());
     if (!target || target->is_hold() || is_erasing(locker)) return unknown_reference(*field);
     HF_TRY(const storage::Version version, store.version(storage::Shelf::records, locker));
     if (version == 0 && locker != draft.subject().locker()) return unknown_reference(*field);
@@ -160,7 +160,7 @@ Result<std::optional<OpenedRecord>> Vault::Impl::open_named(const Subject& subje
 
 Result<std::optional<Subject>> Vault::Impl::open_owner(const LockerId& locker, const Pseudonym& pseudonym) const {
   auto subject = open(locker);
-  if (!subject && !is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject && !is_unknown(subject.error())) return std::unexpected<Error>(subject.error());
   if (!subject || subject->pseudonym() != pseudonym || is_erasing(locker)) return std::optional<Subject>();
   return std::optional(*std::move(subject));
 }

@@ -40,11 +40,11 @@ std::uint64_t count_dropped(ByteView before, ByteView after) {
 
 }  // namespace
 
-tl::unexpected<Error> stale_draft() {
+std::unexpected<Error> stale_draft() {
   return fail(Code::conflict, "vault.draft.stale", "", "another change to this subject came first; try again", 0);
 }
 
-tl::unexpected<Error> wrong_version() {
+std::unexpected<Error> wrong_version() {
   return fail(Code::conflict, "vault.record.version", "",
               "the record is not at the expected version; read it again before you retry");
 }
@@ -59,7 +59,7 @@ std::size_t Draft::size_bytes() const {
   return out;
 }
 
-tl::unexpected<Error> hold_closed() {
+std::unexpected<Error> hold_closed() {
   return fail(Code::refused, "vault.hold.closed", "subject",
               "this id names a legal hold, whose records can be corrected or removed but not added to");
 }
@@ -283,7 +283,7 @@ std::vector<Result<void>> Vault::Impl::commit(std::vector<Draft> drafts, const s
     if (applied[i].error().code == Code::conflict) {
       out[of[i]] = stale_draft();
     } else {
-      out[of[i]] = tl::unexpected(std::move(applied[i]).error());
+      out[of[i]] = std::unexpected(std::move(applied[i]).error());
     }
   }
   unique.reset();

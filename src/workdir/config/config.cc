@@ -494,7 +494,7 @@ Result<Config> parse_config(std::string_view text, std::string_view path) {
   } else {
     read_all(reader, *root, config);
   }
-  if (reader.error()) return tl::unexpected<Error>(*reader.error());
+  if (reader.error()) return std::unexpected<Error>(*reader.error());
   return config;
 }
 
@@ -506,7 +506,7 @@ Result<Config> load_config(const std::string& path) {
           "there is no such file; --dir or $HOLDFAST_DIR names the working directory, and 'holdfast init DIR' "
           "creates one";
     }
-    return tl::unexpected(std::move(text).error());
+    return std::unexpected(std::move(text).error());
   }
   return parse_config(*text, path);
 }

@@ -16,7 +16,7 @@
 namespace holdfast::pki {
 namespace {
 
-tl::unexpected<Error> damaged_record(const std::string& path) {
+std::unexpected<Error> damaged_record(const std::string& path) {
   return fail(Code::corrupt, "invitation.damaged", path,
               "this invitation record is damaged; remove its .json file, and invite the party again");
 }

@@ -28,7 +28,7 @@ Result<void> Succession::succeed() {
   if (!facts) {
     std::string& where = facts.error().where;
     where = where.empty() ? options_.certificate : options_.certificate + ": " + where;
-    return tl::unexpected(std::move(facts).error());
+    return std::unexpected(std::move(facts).error());
   }
   before_end_ = facts->not_after;
   const UnixMillis wanted = std::min(now_ + options_.overlap * kDayMs, before_end_);
@@ -41,7 +41,7 @@ Result<void> Succession::succeed() {
       old.error().what +=
           "; restore the file from your copy or, if it is lost, use --overlap 0 to invalidate all certificates that it "
           "issued";
-      return tl::unexpected(std::move(old).error());
+      return std::unexpected(std::move(old).error());
     }
     HF_TRY(const std::string shortened, old->vouch_for(*old, overlap_end_));
     HF_TRY(bridge_, old->vouch_for(*authority_, overlap_end_));
@@ -58,7 +58,7 @@ Result<void> Succession::succeed() {
 Result<void> Succession::renew_server() {
   const std::string& path = config_.tls.certificate;
   const auto present = read_file(path);
-  const auto facts = present ? read_certificate(*present) : tl::unexpected<Error>(present.error());
+  const auto facts = present ? read_certificate(*present) : std::unexpected<Error>(present.error());
   if (!facts || facts->names.empty() || !is_issued_by(*present, before_)) {
     left_.push_back({path, facts ? "issued by another authority" : facts.error().what});
     return {};
@@ -77,7 +77,7 @@ Result<void> Succession::renew_caller(const std::string& path) {
     return Result<void>{};
   };
   const auto present = read_file(path);
-  const auto facts = present ? read_certificate(*present) : tl::unexpected<Error>(present.error());
+  const auto facts = present ? read_certificate(*present) : std::unexpected<Error>(present.error());
   if (!facts) return leave(facts.error().what);
   if (!is_issued_by(*present, before_)) return leave("issued by another authority");
   if (facts->not_after < std::min(now_, before_end_))

@@ -79,7 +79,7 @@ Result<std::unique_ptr<storage::Store>> open_store(const server::Config& config,
   if (auto whole = storage::require_whole(*store); !whole) {
     Error error = std::move(whole).error();
     if (error.where.empty()) error.where = config.data;
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
   return store;
 }

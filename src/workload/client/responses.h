@@ -17,7 +17,7 @@ Result<boost::json::value> parse_response(const Result<fetch::Response>& respons
 template <class Message>
 Result<Message> decode_response(const Result<fetch::Response>& response) {
   HF_CHECK(response);
-  if (!response->ok()) return tl::unexpected<Error>(error_of(*response));
+  if (!response->ok()) return std::unexpected<Error>(error_of(*response));
   return protocol::decode<Message>(response->body);
 }
 /// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".

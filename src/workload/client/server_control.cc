@@ -40,7 +40,7 @@ Result<fetch::Response> ServerControl::exchange(const char* method, const std::s
   Result<fetch::Response> response = client.send({method, settings_.server + path, headers, std::move(body)});
   lock.lock();
   idle_.push_back(std::move(client));
-  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
+  if (response && !response->ok()) return std::unexpected<Error>(error_of(*response));
   return response;
 }
 

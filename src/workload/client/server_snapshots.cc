@@ -34,7 +34,7 @@ Result<fetch::Response> ServerSnapshots::call(const char* method, const std::str
   if (request.method == "POST") request.headers.emplace_back("Content-Type", media_type);
   const std::lock_guard lock(mutex_);
   HF_TRY(fetch::Response response, client_.send(request));
-  if (!response.ok()) return tl::unexpected<Error>(error_of(response));
+  if (!response.ok()) return std::unexpected<Error>(error_of(response));
   return response;
 }
 

@@ -6,7 +6,7 @@
 namespace holdfast::workload {
 namespace {
 
-tl::unexpected<Error> bad_gateway_flag(const char* option, const std::string& value, const char* expected) {
+std::unexpected<Error> bad_gateway_flag(const char* option, const std::string& value, const char* expected) {
   return fail(Code::invalid, "cli.usage", option,
               "expected " + std::string(expected) + ", found '" + to_plain(value) + "'");
 }

@@ -18,7 +18,7 @@ Result<void> Deployer::remove_withdrawn() {
     if (each.first == to_hex(wanted_.view())) continue;  // The gateway's policy tells of this one's withdrawal.
     const Result<std::string> known = setup_.fetch_manifests(each.first);
     if (known) continue;
-    if (known.error().slug != "module.unknown") return tl::unexpected<Error>(known.error());
+    if (known.error().slug != "module.unknown") return std::unexpected<Error>(known.error());
     if (!setup_.deploys) {
       awaits_removal_ = true;
       return fail(Code::conflict, "workload.cluster", kubectl_.kubeconfig,

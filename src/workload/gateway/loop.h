@@ -55,8 +55,7 @@ inline void start_task(const asio::any_io_executor& loop, Async<void> task) {
   });
 }
 
-/// Runs `work` on `pool` and resumes with its result. g++ 12 destroys some temporaries of a co_await expression twice,
-/// so callers pass a named function object.
+/// Runs `work` on `pool` and resumes with its result.
 template <class Work>
 auto run_blocking(asio::thread_pool& pool, const Work& work) -> Async<decltype(work())> {
   std::optional<decltype(work())> result;

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kPemBytesMax = 1U << 20;
 constexpr int kSecurityBitsMin = 112;
 
-tl::unexpected<Error> unusable(const std::string& file, const std::string& reason) {
+std::unexpected<Error> unusable(const std::string& file, const std::string& reason) {
   ERR_clear_error();
   return fail(Code::invalid, "workload.https.certificate", file, "this file cannot be used for HTTPS: " + reason);
 }

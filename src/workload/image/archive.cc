@@ -80,7 +80,7 @@ class LayoutReader {
       HF_CHECK(read_oci_document(index, 0));
     }
     if (!images_.empty()) return std::move(images_);
-    if (foreign_error_) return tl::unexpected<Error>(*foreign_error_);
+    if (foreign_error_) return std::unexpected<Error>(*foreign_error_);
     return fail(
         Code::invalid, "workload.image.format", "",
         "no image found; expected an OCI layout, or what 'docker save' or 'podman save' writes ('docker export' "
@@ -176,7 +176,7 @@ class LayoutReader {
       return {};
     }
     const Result<std::string> nested = read_blob(blob_name(descriptor));
-    Result<void> read = nested ? read_oci_document(*nested, depth + 1) : tl::unexpected<Error>(nested.error());
+    Result<void> read = nested ? read_oci_document(*nested, depth + 1) : std::unexpected<Error>(nested.error());
     const bool is_foreign = platform.is_object() && json_string(platform, "architecture") != host_architecture();
     if (read || !is_foreign) return read;
     foreign_error_ = read.error();
@@ -237,9 +237,9 @@ Result<ImageConfig> ImageConfig::parse(const std::string& text) {
   return out;
 }
 
-tl::unexpected<Error> ImageArchive::error_here(Error error) const {
+std::unexpected<Error> ImageArchive::error_here(Error error) const {
   error.where = path_;
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 Result<ImageArchive> ImageArchive::open(const std::string& path, const std::string& scratch, std::uint64_t bytes_max) {

@@ -46,7 +46,7 @@ class ImageArchive {
   Result<std::vector<std::uint64_t>> verify_layers(const Image& image, const std::string& folder = {}) const;
   std::uint64_t bytes_max() const { return bytes_max_; }
   /// Gives `error` this archive's path.
-  tl::unexpected<Error> error_here(Error error) const;
+  std::unexpected<Error> error_here(Error error) const;
 
  private:
   ImageArchive(std::string path, std::uint64_t bytes_max) : path_(std::move(path)), bytes_max_(bytes_max) {}

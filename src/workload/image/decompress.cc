@@ -63,7 +63,7 @@ std::optional<ByteView> Decompressor::next() {
   }
 }
 
-tl::unexpected<Error> damaged_image(const std::string& what) {
+std::unexpected<Error> damaged_image(const std::string& what) {
   return fail(Code::invalid, "workload.image.damaged", "",
               "the image is damaged: " + what + "; save it or copy it again");
 }

@@ -46,6 +46,6 @@ struct SizeBudget {
 /// budget and the sink.
 Result<void> read_decompressed(const std::string& path, SizeBudget& budget, const ByteSink& sink);
 
-tl::unexpected<Error> damaged_image(const std::string& what);
+std::unexpected<Error> damaged_image(const std::string& what);
 
 }  // namespace holdfast::workload

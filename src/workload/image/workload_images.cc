@@ -162,7 +162,7 @@ Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std
   }
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (each.is_mirror() || store_.has(each.image)) continue;
-    if (no_room) return tl::unexpected<Error>(*no_room);
+    if (no_room) return std::unexpected<Error>(*no_room);
     return fail(Code::invalid, "workload.image.digest", each.name,
                 fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with "
                             "--image, or copy it to {}/inbox. Nothing was started",

@@ -6,11 +6,11 @@
 
 namespace holdfast::workload {
 
-tl::unexpected<Error> wrong_input(const std::string& what) {
+std::unexpected<Error> wrong_input(const std::string& what) {
   return fail(Code::invalid, "workload.load.input", "", what);
 }
 
-tl::unexpected<Error> cut_input(const std::string& what) {
+std::unexpected<Error> cut_input(const std::string& what) {
   return fail(Code::invalid, "workload.load.input", "",
               what + " is cut short or damaged; make or copy it again. With Docker, use 'exec' without -t");
 }

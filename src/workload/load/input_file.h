@@ -14,8 +14,8 @@ namespace holdfast::workload {
 using ReadCount = std::atomic<std::uint64_t>;
 
 /// invalid "workload.load.input".
-tl::unexpected<Error> wrong_input(const std::string& what);
-tl::unexpected<Error> cut_input(const std::string& what);
+std::unexpected<Error> wrong_input(const std::string& what);
+std::unexpected<Error> cut_input(const std::string& what);
 
 /// The content of a file that is plain, or compressed with gzip, bzip2, xz or zstd. Errors: as wrong_input.
 class InputFile {

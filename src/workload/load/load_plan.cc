@@ -38,7 +38,7 @@ struct PathSurvey {
   }
 };
 
-tl::unexpected<Error> changed_input() {
+std::unexpected<Error> changed_input() {
   return wrong_input("this changed while it was read; stop the program that writes it, or load a copy");
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kAheadFrameBytesMax = 16U << 20;
 
-tl::unexpected<Error> broken_stream() {
+std::unexpected<Error> broken_stream() {
   return fail(Code::invalid, "workload.restore.stream", "",
               "standard input is not the complete output of 'holdfast takeover --copy-only --restore-ahead' for this "
               "workload; nothing was kept");

@@ -76,7 +76,7 @@ ByteSink count_progress(const std::function<void(const std::string&)>& notify, c
   };
 }
 
-tl::unexpected<Error> rollout_advanced() {
+std::unexpected<Error> rollout_advanced() {
   return fail(Code::unavailable, "workload.snapshot.rollout", "", "a migration or a rollout is changing the data");
 }
 

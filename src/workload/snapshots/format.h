@@ -26,7 +26,7 @@ Result<void> write_part(SnapshotWriter& writer, const std::string& part, ByteVie
 /// Counts bytes, and notifies their number every ten seconds.
 ByteSink count_progress(const std::function<void(const std::string&)>& notify, const std::string& what);
 /// unavailable "workload.snapshot.rollout".
-tl::unexpected<Error> rollout_advanced();
+std::unexpected<Error> rollout_advanced();
 
 /// Without --absolute-names, GNU tar 1.34 puts off each link with '..', and searches all of those for each further
 /// file. The option is safe only under WorkloadData::run_tool, where nothing outside the volume can be written.

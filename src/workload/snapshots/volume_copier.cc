@@ -62,7 +62,7 @@ void VolumeCopier::record(const sealed::VolumeSpec& volume, const char* step, co
 Result<void> VolumeCopier::check(const sealed::VolumeSpec& volume, const char* step, Result<CommandEnd> end) {
   if (!end) {
     if (end.error().where.empty()) end.error().where = volume.name;
-    return tl::unexpected<Error>(end.error());
+    return std::unexpected<Error>(end.error());
   }
   if (end->exit_code != 0) end->messages += fmt::format("\nexited with code {}", end->exit_code);
   record(volume, step, end->messages);

@@ -303,7 +303,7 @@ Result<bool> VolumeFiles::finish(Inventory& inventory) {
     const Error incomplete{
         Code::refused, "workload.snapshot.path", each.name,
         "a path of over 4,094 bytes cannot be saved; shorten or delete the one that the workload's output file names"};
-    if (is_final_) return tl::unexpected(incomplete);
+    if (is_final_) return std::unexpected(incomplete);
     setup_.notify(incomplete.text());
     is_complete = false;
   }

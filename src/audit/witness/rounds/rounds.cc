@@ -17,7 +17,7 @@ constexpr std::size_t kAnswerBytesMax = 64u << 10;
 constexpr unsigned kConflictsMax = 4;
 
 /// The witness saw something that this log's own tree does not hold.
-tl::unexpected<Error> other_history(const std::string& name, std::string what) {
+std::unexpected<Error> other_history(const std::string& name, std::string what) {
   return fail(Code::corrupt, "witness.history", name,
               std::move(what) +
                   ". Either an older copy of the store was restored, or another server signs with this log's key; find "
@@ -96,7 +96,7 @@ std::optional<Result<void>> Rounds::judge(const WitnessPolicy* policy) const {
       return std::ranges::all_of(peers_, [&](const auto& p) { return is(&*p); });
     };
     const auto none = std::ranges::none_of(peers_, [&](const auto& p) { return may_sign(&*p); });
-    if (none) return Result<void>(tl::unexpected<Error>(away_error(policy)));
+    if (none) return Result<void>(std::unexpected<Error>(away_error(policy)));
     if (all([&](const Peer* p) { return signed_now(p) || !may_sign(p); })) return Result<void>();
     return std::nullopt;
   }
@@ -107,7 +107,7 @@ std::optional<Result<void>> Rounds::judge(const WitnessPolicy* policy) const {
     may.push_back(may_sign(peer));
   }
   if (policy->is_met(has)) return Result<void>();
-  if (!policy->is_met(may)) return Result<void>(tl::unexpected<Error>(away_error(policy)));
+  if (!policy->is_met(may)) return Result<void>(std::unexpected<Error>(away_error(policy)));
   return std::nullopt;
 }
 
@@ -142,7 +142,7 @@ Result<void> Rounds::ready(const WitnessPolicy& policy) const {
     may.push_back(peer && !peer->away);
   }
   if (policy.is_met(may)) return {};
-  return tl::unexpected<Error>(away_error(&policy));
+  return std::unexpected<Error>(away_error(&policy));
 }
 
 void Rounds::settle() {
@@ -182,11 +182,11 @@ void Rounds::begin_rounds() {
     // Signed over all that is on disk by now, so over all who wait.
     auto note = log_.checkpoint();
     const auto tree = note ? evidence::open_checkpoint(*note, log_.key())
-                           : Result<evidence::Checkpoint>(tl::unexpected<Error>(note.error()));
+                           : Result<evidence::Checkpoint>(std::unexpected<Error>(note.error()));
     lock.lock();
     if (!tree) {
       give_back(next_, [&](Sight& sight) {
-        sight.result = tl::unexpected<Error>(tree.error());
+        sight.result = std::unexpected<Error>(tree.error());
         return true;
       });
       continue;

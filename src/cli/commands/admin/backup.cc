@@ -156,7 +156,7 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
   if (present) return repair_files(config, options.yes, as_json);
   const std::string where = present.error().where;
   if (!storage::is_mendable(present.error())) {
-    if (!storage::is_damage(present.error())) return tl::unexpected<Error>(present.error());
+    if (!storage::is_damage(present.error())) return std::unexpected<Error>(present.error());
     return fail(Code::corrupt, "cli.repair.vain", where,
                 "this file is damaged and cannot be repaired: repair can only drop the end of a write-ahead log or "
                 "journal. Nothing was dropped; make a copy of the folder, check the disk, and restore a backup");

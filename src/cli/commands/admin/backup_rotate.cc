@@ -23,7 +23,7 @@ Result<fetch::Response> read_own_metrics(const ClientOptions& options) {
   fetch::HttpOptions http;
   http.ca_file = options.ca.empty() ? default_authority(WorkDir(options.dir), "") : options.ca;
   HF_TRY(fetch::Response metrics, fetch::HttpClient(http).get(server + "/metrics"));
-  if (!metrics.ok()) return tl::unexpected(error_of(metrics));
+  if (!metrics.ok()) return std::unexpected(error_of(metrics));
   return metrics;
 }
 
@@ -64,7 +64,7 @@ Result<std::string> request_backup(const ClientOptions& options, const json::obj
   Progress progress("backing up", "", std::nullopt);
   while (pending.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) progress.update(0, 0);
   HF_TRY(const fetch::Response response, pending.get());
-  if (!response.ok()) return tl::unexpected(error_of(response));
+  if (!response.ok()) return std::unexpected(error_of(response));
   return response.body;
 }
 

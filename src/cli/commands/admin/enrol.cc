@@ -203,12 +203,12 @@ Result<void> Enrolment::run() {
           "authority; tell the trustee. The cause: " +
           error.what;
     }
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   if (!response->ok()) {
     // After an earlier attempt or a server fault, the server may have recorded these keys.
     if (is_first_attempt && response->status < 500) discard_pending();
-    return tl::unexpected(error_of(*response));
+    return std::unexpected(error_of(*response));
   }
   HF_TRY(const IssuedCertificate issued, read_issued(response->body, tls_public_key_, invitation_.authority));
   not_after_ = issued.not_after;

@@ -39,7 +39,7 @@ Result<std::string> witness_configuration(const WitnessPolicy& policy, const std
 
 Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOptions& options) {
   HF_TRY(const AgreementFile file, read_adopted(successor.in_force, successor.rules));
-  if (!file.checked.plan) return tl::unexpected(first_finding(file));
+  if (!file.checked.plan) return std::unexpected(first_finding(file));
   const agreement::Plan& plan = *file.checked.plan;
   if (!plan.log) {
     return fail(Code::invalid, "agreement.succession.none", successor.in_force,

@@ -130,7 +130,7 @@ Result<void> rotate_former_file_key(Client& client, const server::Config& config
       rotated.error().what +=
           ". The keys have moved, but the root key that was stored in a file is still in use: finish with 'holdfast "
           "key rotate-root'";
-      return tl::unexpected(rotated.error());
+      return std::unexpected(rotated.error());
     }
     HF_TRY(const KeyStatus status, ask_key_status(client, config));
     if (!status.is_rotation_due) break;
@@ -163,7 +163,7 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
   if (has_caller) {
     HF_TRY(client, Client::create(options.client));
     const auto status = ask_key_status(*client, config);
-    if (!status && !agreement::is_without_agreement(status.error())) return tl::unexpected(status.error());
+    if (!status && !agreement::is_without_agreement(status.error())) return std::unexpected(status.error());
     if (status) {
       earlier_problem = json_string(status->own, "problem");
     } else {
@@ -210,7 +210,7 @@ Result<int> log_in_to_token(const TokenLoginOptions& options, bool as_json) {
   // An init that failed on the PIN left no configuration, only the record of that login.
   std::error_code unknown;
   const std::string folder = keys::folder_of(config ? config->root_keys : dir.root_keys());
-  if (!config && !std::filesystem::is_directory(folder, unknown)) return tl::unexpected(config.error());
+  if (!config && !std::filesystem::is_directory(folder, unknown)) return std::unexpected(config.error());
   std::vector<pkcs11::Uri> uris;
   if (options.uri) {
     HF_TRY(pkcs11::Uri uri, of_file(pkcs11::Uri::parse(*options.uri), "--token"));

@@ -32,7 +32,7 @@ Result<analysis::Reach> read_reach(const std::string& path, const std::string& r
   const Error first = first_finding(file);
   if (fault) *fault = "this draft breaks its own prohibitions, so nobody should sign it: " + first.text();
   if (file.checked.broken) return analysis::analyse(file.checked.broken);
-  return tl::unexpected(first);
+  return std::unexpected(first);
 }
 
 Result<int> ask(const std::string& question, const std::string& path, const std::string& rules, bool as_json) {

@@ -56,7 +56,7 @@ Result<AgreementFile> with_signers(AgreementFile file) {
     Error error = std::move(signed_by).error();
     error.code = Code::invalid;  // the file is the caller's
     error.where = fmt::format("{}: {}", file.path, error.where);
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   file.signed_by = *std::move(signed_by);
   return file;
@@ -152,7 +152,7 @@ agreement::Checked check_without_keys(std::string_view document, const std::stri
 Result<agreement::PlanPtr> read_plan_without_keys(const std::string& path, const std::string& rules) {
   HF_TRY(const std::string document, read_document(path));
   AgreementFile file{path, {}, check_without_keys(document, rules), {}};
-  if (!file.checked.plan) return tl::unexpected(first_finding(file));
+  if (!file.checked.plan) return std::unexpected(first_finding(file));
   return file.checked.plan;
 }
 

@@ -38,7 +38,7 @@ Result<int> replace_key(const ReplaceKeyOptions& options, bool as_json) {
   HF_CHECK(require_public({options.new_key}));
   HF_CHECK(require_output(options.out, {options.file, options.new_key, options.old_key}));
   HF_TRY(const AgreementFile file, read_agreement(options.file, options.rules));
-  if (!file.checked.plan) return tl::unexpected(first_finding(file));
+  if (!file.checked.plan) return std::unexpected(first_finding(file));
   const agreement::Plan& plan = *file.checked.plan;
   const auto party = plan.find_party(options.party);
   if (!party) {

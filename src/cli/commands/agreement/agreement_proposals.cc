@@ -177,7 +177,7 @@ Result<Note> review_and_sign(Client& client, std::string text, const ProposalOpt
   HF_TRY(const SigningKey key, load_key(path));
   const auto was = read_in_force(client, options.rules);
   if (!was || !signer_with(**was, key, path)) HF_CHECK(signer_with(*plan, key, path));
-  if (!was && !agreement::is_without_agreement(was.error())) return tl::unexpected(was.error());
+  if (!was && !agreement::is_without_agreement(was.error())) return std::unexpected(was.error());
   HF_CHECK(agreement::check_decided(was ? was->get() : nullptr, *plan, note.text, server::packs_in(options.rules)));
   print_signing_preview(was.value_or(nullptr), plan);
   if (!was) {

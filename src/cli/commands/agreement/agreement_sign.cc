@@ -137,7 +137,7 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
   const std::string& path = options.file;
   HF_TRY(AgreementFile file, read_agreement(path, options.rules));
   const agreement::PlanPtr& plan = file.checked.plan;
-  if (!plan) return tl::unexpected(first_finding(file));
+  if (!plan) return std::unexpected(first_finding(file));
   HF_TRY(const agreement::PlanPtr in_force, read_governing(options.in_force, plan));
   std::string out = options.out;
   const bool itself = out.empty() && takes_signature_itself(path, file.note);
@@ -152,7 +152,7 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
   note.sign(key);
   HF_TRY(const auto signers, agreement::signers(*in_force, note));
   const Result<void> enough = agreement::check_quorum(*in_force, *plan, note);
-  if (!enough && enough.error().code != Code::refused) return tl::unexpected(enough.error());
+  if (!enough && enough.error().code != Code::refused) return std::unexpected(enough.error());
   HF_CHECK(write_output(out, note.encode()));
   if (itself) HF_CHECK(write_output(path, note.encode()));
   if (as_json) {

@@ -160,7 +160,7 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   HF_TRY(const FoundKeys found, find_keys(sources));
   const agreement::PackReader packs = server::packs_in(rules);
   AgreementFile file{path, {}, agreement::check_trial(document, packs, {}), {}};
-  if (!file.checked.plan) return tl::unexpected(first_finding(file));
+  if (!file.checked.plan) return std::unexpected(first_finding(file));
   const agreement::PlanPtr plan = file.checked.plan;
   const auto needs_key = [&](const agreement::Party& party) {
     return party.role != agreement::Role::recipient || plan->is_keyholder(party.name);
@@ -199,7 +199,7 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   file.note.text = out.document;
   file.checked = agreement::check(out.document, packs);
   if (!out.missing.empty()) excuse_missing_keys(file, rules);
-  if (!file.checked.plan) return tl::unexpected(first_finding(file));
+  if (!file.checked.plan) return std::unexpected(first_finding(file));
   return out;
 }
 

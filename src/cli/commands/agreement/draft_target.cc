@@ -22,7 +22,7 @@
 namespace holdfast::cli {
 namespace {
 
-tl::unexpected<Error> cannot_extend(const DraftTarget& target, const std::string& why) {
+std::unexpected<Error> cannot_extend(const DraftTarget& target, const std::string& why) {
   return fail(Code::invalid, "cli.draft.into", target.options.path, to_plain(why));
 }
 

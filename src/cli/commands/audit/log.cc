@@ -146,7 +146,7 @@ Result<void> check_payload(const LogOptions& options, ByteView salt, const Bytes
 Result<std::string> check_witnesses(const LogOptions& options, const std::string& checkpoint, const Bytes& entry) {
   if (options.agreement.empty()) return std::string();
   HF_TRY(const AgreementFile file, read_adopted(options.agreement, options.rules));
-  if (!file.checked.plan) return tl::unexpected<Error>(first_finding(file));
+  if (!file.checked.plan) return std::unexpected<Error>(first_finding(file));
   HF_TRY(const auto decoded, evidence::Entry::decode(entry));
   const WitnessPolicy& policy = file.checked.plan->witnesses;
   if (policy.empty() || decoded.agreement < file.checked.plan->version) return std::string();

@@ -34,7 +34,7 @@ Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
   HF_TRY(const auto keeper, CertificateKeeper::start(options.client, "", terminal_reporter().warn));
   const auto done = succession::fetch_copy(options.folder, keeper->client(), options.is_log_only, terminal_reporter());
   if (!done) {
-    return tl::unexpected(
+    return std::unexpected(
         with_move_advice(done.error(), options.client, "until then, no fetch or timer updates this escrow copy"));
   }
   const succession::Fetched& fetched = *done;

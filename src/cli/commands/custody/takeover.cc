@@ -85,7 +85,7 @@ Result<int> run_confirmation(const TakeoverArguments& options, bool as_json) {
   place.dir = options.predecessor.dir;
   auto own = open_evidence(place);
   if (!own) own.error().what += ". The new server must be running before the old one destroys its keys";
-  if (!own) return tl::unexpected(own.error());
+  if (!own) return std::unexpected(own.error());
   ClientOptions own_server;
   own_server.dir = place.dir;
   HF_CHECK(require_checked_backup(own_server));

@@ -138,7 +138,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
     return outcome;
   }
   HF_TRY(sum.read, std::move(read));
-  if (sum.read.broken) return tl::unexpected<Error>(*sum.read.broken);
+  if (sum.read.broken) return std::unexpected<Error>(*sum.read.broken);
   return database ? database->finish(clients[0], collection, options.database, sum) : Result<void>();
 }
 
@@ -283,7 +283,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
     sum.read.remarks.notes.emplace_back("a dry run does not check whether parents exist; import them first");
   // What came before a break is in custody, and is told as if the file had ended there; then the break.
   const bool begun = sum.read.broken || sum.rows > 0 || sum.cut_off;
-  if (!transferred && !begun) return tl::unexpected<Error>(transferred.error());
+  if (!transferred && !begun) return std::unexpected<Error>(transferred.error());
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   return tell_all(options, sum, as_json, seconds, std::move(transferred));
 }

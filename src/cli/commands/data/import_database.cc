@@ -43,7 +43,7 @@ Result<Snapshot> open_snapshot(const agreement::Collection& collection, const im
     const auto rows = count_with_progress(source);
     if (rows) return Snapshot{std::move(source), std::move(converter), *rows};
     if (!importer::postgres::is_rewritten(rows.error()) || attempt == kSnapshotsMax)
-      return tl::unexpected<Error>(rows.error());
+      return std::unexpected<Error>(rows.error());
   }
 }
 

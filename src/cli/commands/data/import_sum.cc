@@ -211,7 +211,7 @@ Result<void> write_rejects(const std::string& path, const Sum& sum) {
   Error error = std::move(written).error();
   error.what +=
       "; to get all reasons, import the file again with another --rejects file. Rows that are already stored do not change";
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, double seconds) {

@@ -89,7 +89,7 @@ Result<int> run_mirror(const MirrorOptions& options) {
   mirror::VaultClient vault([&](fetch::Request request) -> Result<std::string> {
     auto response = client.call(request.method, request.url, std::move(request.body), std::move(request.headers));
     if (response) return std::move(response->body);
-    return tl::unexpected(
+    return std::unexpected(
         with_move_advice(response.error(), options.client,
                          "then restart the mirror with the same state; inside a workload, it moves by itself"));
   });

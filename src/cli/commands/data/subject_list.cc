@@ -68,9 +68,9 @@ class ListSender {
   }
 
  private:
-  static tl::unexpected<Error> with_outcome(Error error, const std::string& outcome) {
+  static std::unexpected<Error> with_outcome(Error error, const std::string& outcome) {
     error.what += "; " + outcome;
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
   }
 
   std::string count_left() const { return fmt::format("{} of {} were not {}", total_ - settled_, total_, call_.done); }

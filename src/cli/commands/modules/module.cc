@@ -123,7 +123,7 @@ std::string member_text(const json::object& object, std::string_view name) {
   return out.empty() ? "none" : out;
 }
 
-tl::unexpected<Error> unreadable() {
+std::unexpected<Error> unreadable() {
   return fail(Code::corrupt, "cli.answer", "", "the server's response cannot be read; is this a Holdfast server?");
 }
 

@@ -48,7 +48,7 @@ Result<sealed::Envelope> state(const ModuleSourceOptions& options, const sealed:
   auto report = sealed::read_module(file);  // better told here than when it is submitted
   if (!report) {
     report.error().where = options.module + (report.error().where.empty() ? "" : ": " + report.error().where);
-    return tl::unexpected<Error>(std::move(report).error());
+    return std::unexpected<Error>(std::move(report).error());
   }
   sealed::ModuleStatement statement{options.name,    report->hash,     options.number, commitment,
                                     options.builder, options.compiler, options.flags};

@@ -60,7 +60,7 @@ class Reading {
     const auto read_chunks = importer::is_named_as_table(file.path) ? importer::read_csv_chunks : importer::read_ndjson_chunks;
     HF_TRY(const importer::ReadSummary summary, read_chunks(file.path, plan_.collections[file.collection], mapping, take));
     HF_CHECK(broken);
-    if (summary.broken) return of_file(Result<void>(tl::unexpected<Error>(*summary.broken)), file.path);
+    if (summary.broken) return of_file(Result<void>(std::unexpected<Error>(*summary.broken)), file.path);
     for (const auto* remarks : {&summary.remarks.warnings, &summary.remarks.notes}) {
       for (const std::string& remark : *remarks) out_.problems.push_back(file.path + ": " + remark);
     }

@@ -86,7 +86,7 @@ Result<std::string> Counter::call(const fetch::Request& request) {
     if (response.ok()) return std::move(response.body);
     const Error error = error_of(response);
     const bool passes = error.code == Code::unavailable || server::is_crowded_out(error);
-    if (!passes || error.slug == "handover.moved" || tries == 30) return tl::unexpected<Error>(error);
+    if (!passes || error.slug == "handover.moved" || tries == 30) return std::unexpected<Error>(error);
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }

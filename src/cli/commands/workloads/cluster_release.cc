@@ -97,7 +97,7 @@ Result<workload::ClusterRelease> read_checked_manifests(const workload::Workload
     HF_TRY(const std::string text, read_input(path, kManifestFileBytesMax));
     auto objects = workload::read_yaml_objects(text);
     if (!objects) objects.error().where.insert(0, path + ":");
-    if (!objects) return tl::unexpected<Error>(objects.error());
+    if (!objects) return std::unexpected<Error>(objects.error());
     // A failed `helm template > FILE` leaves an empty file, and its objects would be pruned.
     if (objects->empty() && text.find('#') == std::string::npos)
       return fail(Code::invalid, "workload.manifest", path, "this file is empty; render it again, or remove it");

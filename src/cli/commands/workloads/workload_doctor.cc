@@ -30,7 +30,7 @@ Result<std::vector<std::string>> collect_cluster_findings(Client& client, const 
         client.call("POST", path + "/output", boost::json::serialize(request), workload::json_body_headers()));
   };
   HF_TRY(std::vector<std::string> out, workload::listen_for_canaries(*address, endpoint->port, run_canaries));
-  if (!response && out.empty()) return tl::unexpected<Error>(response.error());
+  if (!response && out.empty()) return std::unexpected<Error>(response.error());
   if (!response || json_member(*response, "failed") == true) {
     out.push_back("canary: the check did not finish: " +
                   (response ? json_text(*response, "output") : response.error().text()));

@@ -282,7 +282,7 @@ Result<std::vector<workload::LoadOption>> load_options(const WorkloadRunOptions&
 /// A gateway that restarts after a handover starts nothing, but the successor may still ask it to delete the volumes.
 Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, workload::ServerControl& control, Error moved) {
   HF_TRY(const workload::VolumeState state, setup.data.read_state());
-  if (!workload::awaits_deletion(state)) return tl::unexpected<Error>(std::move(moved));
+  if (!workload::awaits_deletion(state)) return std::unexpected<Error>(std::move(moved));
   setup.notify("the workload has been handed over; its volumes stay until the successor asks for their deletion");
   while (!control.fetch_release()) {
     HF_TRY(const bool is_deleted, workload::delete_volumes_if_asked(setup, state));
