@@ -1,6 +1,6 @@
 """Builds an OCI image layout from Debian's packages and local files. It needs no registry, no daemon and no root.
 
-    oci_image.py OUT --package nodejs --copy build/app=/app --user 1000:1000 -- node /app/main.js
+    oci_image.py OUT --package python3 --copy build/app=/app --user 1000:1000 -- python3 /app/main.py
 
 Packages are unpacked, not installed, so their maintainer scripts do not run. Layers are not compressed, and the same input gives the same
 image ID. A layer of packages is cached in build/workload/layers; delete that folder to get newer versions.

@@ -17,9 +17,11 @@ cp examples/shortvideo/app/browser/node_modules/tus-js-client/dist/tus.min.js bu
 cp examples/shortvideo/app/browser/node_modules/hls.js/dist/hls.light.min.js build/app/public/hls.js
 as_root=()
 if [[ -n ${CONFINED:-} ]]; then
-  copies=()
+  # Debian's nodejs package is too old for the client. Node's own builds need only these two libraries besides libc.
+  packages=(--package libstdc++6 --package libatomic1 --package dash)
+  copies=(--copy "$(node -p process.execPath)=/usr/bin/node")
   for path in package.json sdk/typescript/{package.json,dist} node_modules/undici build/app; do copies+=(--copy "$path=/app/$path"); done
-  "${PYTHON:-/usr/bin/python3}" -B examples/workload/oci_image.py build/workload/app --package nodejs --package dash "${copies[@]}" \
+  "${PYTHON:-/usr/bin/python3}" -B examples/workload/oci_image.py build/workload/app "${packages[@]}" "${copies[@]}" \
     -- node /app/build/app/app.js >/dev/null
   ((EUID == 0)) || as_root=(sudo "--preserve-env=CONFINED,APP_PORT,DESK_PORT,APPROVALS_PORT")
 fi
