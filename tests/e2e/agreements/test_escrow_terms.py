@@ -33,8 +33,9 @@ workloads:
   site:
     runs-as: desk
     collects: [user.financial]
+    snapshots: none
 """
-SAVED = UNSAVED + "    snapshots: {keep: 7d}\n"
+SAVED = UNSAVED.replace("snapshots: none", "snapshots: {keep: 7d}")
 
 
 @pytest.fixture
