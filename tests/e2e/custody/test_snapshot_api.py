@@ -84,7 +84,7 @@ def test_a_receipt_says_when_the_last_snapshot_with_the_person_ends(gateway):
     server.adopt(2, edit=lambda text: text.replace("{keep: 7d}", "{every: 5m, keep: 7d, keep-last: true}")
                  .replace("site-account: {", "site-account: {erase-within: 30d, "))
     gateway.policy()
-    server.put("ida", name="Ida")
+    assert server.deposit(server.client("app-us"), "ida").status in (200, 201)
     assert disclose(gateway.client, "site-account", "ida").status == 200
     gateway.save(ROWS)
     erased = json.loads(server.cli("erase", "ida", "--yes", "--json").stdout)
