@@ -23,3 +23,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(--gcc-install-dir=${gcc_folder})
   add_link_options(--gcc-install-dir=${gcc_folder})
 endif()
+
+# A GCC that was built for an old glibc, such as conda-forge's, times these waits by the wall clock. Setting that clock back would
+# then prolong them. Debian's glibc has the calls for the steady clock.
+add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 _GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1 _GLIBCXX_USE_PTHREAD_RWLOCK_CLOCKLOCK=1)

@@ -262,13 +262,13 @@ bool Mapping::has_staff() const {
   return std::ranges::any_of(people(), [](const CollectionMapping& each) { return each.staff.has_value(); });
 }
 
-bool Mapping::ignores(std::string name) const {
-  std::erase(name, '"');
-  const std::string schema = engine() == Engine::mysql ? name.substr(0, name.find('.') + 1) : "public.";
+bool Mapping::ignores(std::string table) const {
+  std::erase(table, '"');
+  const std::string schema = engine() == Engine::mysql ? table.substr(0, table.find('.') + 1) : "public.";
   return std::ranges::any_of(ignored_tables, [&](std::string ignored) {
     std::erase(ignored, '"');
     std::erase(ignored, '`');
-    return ignored == name || schema + ignored == name;
+    return ignored == table || schema + ignored == table;
   });
 }
 

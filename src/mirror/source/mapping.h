@@ -110,7 +110,7 @@ struct Mapping {
     return ignores(table) || ignores(table + "." + column);
   }
   /// The same for exactly this table, or "table.column".
-  bool ignores(std::string name) const;
+  bool ignores(std::string table) const;
 };
 
 /// Call it before there are threads, because it loads a time zone. Errors: of read_file; invalid "mirror.mapping".
