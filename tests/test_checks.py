@@ -57,7 +57,7 @@ def test_a_level_whose_log_is_lost_repeats_every_suite(tmp_path):
     (tmp_path / "CMakeLists.txt").write_text("""cmake_minimum_required(VERSION 3.25)
         project(levels NONE)
         enable_testing()
-        add_test(NAME listing COMMAND ctest --show-only)""")
+        add_test(NAME listing COMMAND sh -c "cd Testing/Temporary && rm LastTest.log* && touch LastTest.log")""")
     subprocess.run(["cmake", "-G", "Ninja", "-S", tmp_path, "-B", tmp_path / "build"], check=True, capture_output=True)
     done = subprocess.run([sys.executable, "-B", SKIPS.with_name("levels.py"), tmp_path / "build", "quick"], capture_output=True, text=True)
     assert done.returncode == 1 and (tmp_path / "build/failed-quick.txt").read_text() == "listing\n", done.stdout

@@ -48,8 +48,9 @@ def start_first(old, **changes):
 
 
 def test_signers_see_how_each_volume_is_saved(old):
-    done = old.submit(containers=CONTAINERS, volumes={name: VOLUMES[name] for name in ("mirror", "uploads", "cache")})
-    assert re.findall(r"volume '(\w+)' is in no backup", done.stderr) == ["database"]
+    listed = {name: VOLUMES[name] for name in ("mirror", "uploads", "cache")}
+    assert "no snapshot would have these volumes: database." in old.submit(False, containers=CONTAINERS, volumes=listed).stderr
+    old.submit(containers=CONTAINERS, volumes=listed | {"database": "none"})
     shown = " ".join(old.cli("workload", "show", "site", profile="treasury").stdout.split())
     assert "needs storage restore-to own/state.db" in shown and "volume uploads: saved as files not saved cache, database" in shown
     for volumes, cause in (({"uplods": "files"}, "no container has"), ({"uploads": None}, "how the volume is saved"),

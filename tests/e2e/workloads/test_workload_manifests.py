@@ -8,7 +8,7 @@ import yaml
 
 from holdfast import ROOT, SMALLEST_MODULE, run
 from test_workload_api import Site
-from workload_api import KUBERNETES, SECTION, SERVICE, Release, approve, with_workload
+from workload_api import KUBERNETES, SECTION, SNAPSHOTS, SERVICE, Release, approve, with_workload
 from workload_rig import Image, tar_of
 
 MANIFESTS = (ROOT / "fuzz/corpus/manifests/deployment.yaml").read_text()
@@ -245,19 +245,26 @@ def test_submit_says_how_a_rollback_skips_its_migration(site):
     assert "rollback" not in warnings(b"faulty")
 
 
-def test_volumes_list_mounted_claims_and_find_the_container_of_postgresql(site):
+@pytest.fixture
+def saved_site(tmp_path):
+    one = ClusterSite(tmp_path, section=SECTION + SNAPSHOTS)
+    yield one
+    one.stop()
+
+
+def test_volumes_list_mounted_claims_and_find_the_container_of_postgresql(saved_site):
     def chart(replicas=1, mounted="photos"):
         containers = [{"name": name, "image": "web", "volumeMounts": [{"name": volume, "mountPath": "/data"}]}
                       for name, volume in (("side", mounted), ("postgres", "data"))]
         database = pod("StatefulSet", {"replicas": replicas, "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {}}]},
                        containers=containers, volumes=[{"name": "photos", "persistentVolumeClaim": {"claimName": "existing"}}])
         return yaml.safe_dump_all([*OBJECTS, database | {"metadata": {"name": "db"}}])
-    volumes = {"data-db-0": "postgresql"}
-    done = site.submit(chart(), volumes=volumes)
-    assert "PostgreSQL in StatefulSet/db/postgres" in done.stdout and "'existing' is in no backup" in done.stderr
-    assert "no backup" not in site.submit(chart(), volumes=volumes | {"existing": "files"}).stderr
+    site, volumes = saved_site, {"data-db-0": "postgresql"}
+    assert "no snapshot would have these volumes: existing." in site.refusal(chart(), volumes=volumes)
+    volumes["existing"] = "files"
+    assert "PostgreSQL in StatefulSet/db/postgres" in site.submit(chart(), volumes=volumes).stdout
     assert "under 'needs'" in site.refusal(chart(replicas=3), volumes=volumes)
-    assert "several containers" in site.refusal(chart(mounted="data"), volumes=volumes)
+    assert "several containers" in site.refusal(chart(mounted="data"), volumes={"data-db-0": "postgresql"})
     assert "TEMPLATE-NAME-0" in site.refusal(chart(), volumes={"data": "postgresql"})
 
 

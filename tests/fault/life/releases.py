@@ -1,6 +1,6 @@
 """The app's images, workload file and mapping.
 
-PostgreSQL, Python and the mirror have over 150 MB, and hashing them for each release, snapshot and handover would take most of a life's time.
+PostgreSQL and Python have over 100 MB, and hashing them for each release, snapshot and handover would take most of a life's time.
 Their containers therefore have an almost empty image, which each machine gets already unpacked, with a shared root that has the programs.
 The migration's image is an ordinary one, which gateways import, save and restore.
 """
@@ -16,7 +16,6 @@ import sysconfig
 
 import mariadb_cluster
 from app import MARIADB_LOGIN, mariadb_packet
-from holdfast import BINARY
 from postgres import INSTALLED
 from workload_rig import Image, digest, tar_of
 
@@ -59,12 +58,14 @@ def copy_programs(root):
     programs = [*(postgres / "bin" / name for name in ("postgres", "initdb", "psql", "pg_dump", "pg_dumpall", "pg_isready")),
                 *(postgres / f"lib/{name}.so" for name in ("pgoutput", "plpgsql", "dict_snowball")), *python.glob("lib-dynload/_ssl*"),
                 "/bin/sh", "/bin/cat", *mariadb_cluster.PROGRAMS]
-    libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", BINARY, sys.executable, *programs], capture_output=True, text=True).stdout)
+    libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", sys.executable, *programs], capture_output=True, text=True).stdout)
     shutil.copytree(python, f"{root}{python}", symlinks=True, ignore=shutil.ignore_patterns("test", "config-*"))
     data = ["/usr/share/zoneinfo/UTC", f"/usr/share/postgresql/{postgres.name}/timezonesets"]
     subprocess.run(["cp", "-RL", "--parents", *{*programs, *libraries}, *data, root], check=True)
     (root / "usr/bin").mkdir(exist_ok=True)
-    for source, name in (BINARY, "usr/bin/holdfast"), (sys.executable, "usr/bin/python3"), (pathlib.Path(__file__).with_name("app.py"), "app.py"):
+    # A newer GCC's libraries may lie where only this machine's loader looks.
+    outside = [(path, f"usr/lib/{pathlib.Path(path).name}") for path in set(libraries) if not path.startswith(("/lib", "/usr/lib"))]
+    for source, name in *outside, (sys.executable, "usr/bin/python3"), (pathlib.Path(__file__).with_name("app.py"), "app.py"):
         shutil.copy(source, root / name)
     write_files(root, {"etc/passwd": f"root:x:0:0::/:/bin/sh\napp:x:{USER}:{USER}::/:/bin/sh\n".encode()})
 

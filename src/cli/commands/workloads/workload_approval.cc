@@ -76,15 +76,12 @@ void print_saved_volumes(const sealed::WorkloadSpec& spec) {
     print_line(fmt::format("not saved     {}", fmt::join(unsaved, ", ")));
 }
 
-/// A cluster's manifests are private, so a statement that lists some claims also lists the others.
 Result<void> complete_claims(sealed::WorkloadSpec& spec, const boost::json::array& objects) {
   for (sealed::VolumeSpec& volume : spec.volumes) {
     if (volume.container != workload::kMountingContainer) continue;
     HF_TRY(volume.container, workload::container_of_claim(objects, volume.name));
   }
-  HF_CHECK(workload::check_saved_claims(objects, spec.volumes));
-
-  return {};
+  return workload::check_saved_claims(objects, spec.volumes);
 }
 
 void print_signed_file(const std::string& path, const sealed::FileSpec& file) {
