@@ -266,7 +266,6 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   # An installation has GCC's runtime libraries there. A path that CMake rewrote at installation would be padded with
   # colons until then, and the loader would search the working directory.
   set_target_properties(holdfast PROPERTIES INSTALL_RPATH $ORIGIN/../lib/holdfast BUILD_WITH_INSTALL_RPATH ON)
-  set_target_properties(holdfast-sealed-worker PROPERTIES INSTALL_RPATH $ORIGIN/../../lib/holdfast BUILD_WITH_INSTALL_RPATH ON)
   # Each start hashes the program's file, and debug information is four fifths of it. Function names stay in the
   # program.
   if(HOLDFAST_HARDEN)

@@ -16,6 +16,7 @@ function(holdfast_worker name)
 endfunction()
 
 holdfast_worker(holdfast-sealed-worker ${worker_sources})
+set_target_properties(holdfast-sealed-worker PROPERTIES INSTALL_RPATH $ORIGIN/../../lib/holdfast BUILD_WITH_INSTALL_RPATH ON)
 
 # For tests alone, and never installed: workers that turn on the trustee when told to, the second without seccomp.
 set(unfiltered_sources ${worker_sources})
