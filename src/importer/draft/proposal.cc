@@ -66,8 +66,9 @@ class CollectionBuilder {
     const bool stores_nobody = out_.rows.path.empty() && std::ranges::all_of(out_.fields, &ProposedField::is_reference);
     if (out_.fields.empty() || stores_nobody) add_only_field();
     out_.reason = reason();
-    if (!out_.rows.path.empty() && out_.rows.path.front().kind)
-      out_.where = sql_equals(table_, *out_.rows.path.front().kind);
+    if (!out_.rows.path.empty()) {
+      if (const auto& kind = out_.rows.path.front().kind) out_.where = sql_equals(table_, *kind);
+    }
     out_.hides_from_referenced = !topic_of(table_.name).is_shared;
     for (const std::string& doubt : table_.doubts) proposal_.doubts.push_back({table_.label, doubt});
     if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt, Harm::wrong_owner});

@@ -1,5 +1,6 @@
 #include "storage/rocksdb/store.h"
 
+#include <algorithm>
 #include <atomic>
 #include <filesystem>
 #include <optional>

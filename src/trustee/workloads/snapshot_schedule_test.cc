@@ -112,7 +112,7 @@ TEST_F(SnapshotScheduleTest, KeepsEachHourOfADayAndThenOneADay) {
   constexpr UnixMillis kHour = kDay / 24;
   std::vector<vault::SnapshotHeader> all;
   UnixMillis now = kStart;
-  for (std::uint64_t id = 1; id <= 10 * 24; ++id, now += kHour) {
+  for (std::uint64_t id = 1; id <= 240; ++id, now += kHour) {
     vault::SnapshotHeader next = newest;
     next.id = id;
     next.at = now;
