@@ -63,7 +63,7 @@ class Tracker(Mock):
 def trustee():
     with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, GiteaTrustee(pathlib.Path(folder)) as trustee:
         # The second release would wait for a snapshot of all images.
-        trustee.template.write_text(re.sub(r" +snapshots:.*\n", "", trustee.template.read_text()))
+        trustee.template.write_text(re.sub(r"snapshots: \{.*", "snapshots: none", trustee.template.read_text()))
         yield trustee.start()
 
 

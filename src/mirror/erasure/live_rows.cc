@@ -218,10 +218,9 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
                                    : mapped.is_people ? "false"
                                                       : "NOT " + is_attributed_sql(mapped);
       const std::string path = text_sql(mapped, file.sql);
-      Selection named =
-          file.is_list()
-              ? Selection{path + " IS NOT NULL", {}}
-              : select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
+      Selection named{path + " IS NOT NULL", {}};
+      if (!file.is_list())
+        named = select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
       const std::string prefix = text_sql(mapped, add_parameter(named.parameters, mapped.id_prefix));
       const std::string claiming = fmt::format(kClaimingRows, path, prefix, text_sql(mapped, mapped.subject), may_stay,
                                                from, named.where, add_parameter(named.parameters, subject));
@@ -324,8 +323,10 @@ Result<void> LiveRows::add_orphans(const RowIds& rows, RowsOfPerson& out) const 
   for (std::string id : rows.ids) {
     if (rows.is_polled && split_copy_line(id, cells) && cells.size() > 1) keys.emplace_back(cells[1].text);
   }
-  const Selection selection = rows.is_polled ? select_among(mapped.engine, {{text_sql(mapped, mapped.key), keys}})
-                                             : select_by_key(catalogue.at(mapped.table), "t", rows.ids);
+  const Selection selection = [&] {
+    if (rows.is_polled) return select_among(mapped.engine, {{text_sql(mapped, mapped.key), keys}});
+    return select_by_key(catalogue.at(mapped.table), "t", rows.ids);
+  }();
   HF_TRY(const auto count, database.query(fmt::format("SELECT count(*) FROM {} WHERE {} AND {}", from, selection.where,
                                                       is_orphan_sql(catalogue, mapped)),
                                           selection.parameters));
