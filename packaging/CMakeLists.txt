@@ -40,7 +40,7 @@ install(TARGETS holdfast)
 install(TARGETS holdfast-sealed-worker DESTINATION libexec/holdfast)
 add_dependencies(packaged_files holdfast-sealed-worker)
 # Debian's own versions of these are older than the compiler.
-foreach(name libstdc++.so.6 libgcc_s.so.1)
+foreach(name libstdc++.so.6 libgcc_s.so.1 libatomic.so.1)
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name}
     OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   file(REAL_PATH ${library} library)
