@@ -380,6 +380,7 @@ class Operations:
         site.start_watcher()
         self.replace_machine()
         self.restore(None)
+        self.until("the successor's backup", lambda: site.cli("backup", "--rotate"))
         self.until("the confirmation", lambda: new.take_over("--confirm", "--delete-volumes"))
         old["gateway"].stop()
         old["server"].stop()

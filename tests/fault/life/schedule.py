@@ -72,6 +72,9 @@ def choose_events(seed, count):
     for name in chance.choices(list(EVENTS), [weight for weight, _ in EVENTS.values()], k=count):
         if events and chance.random() < 0.08:
             events.append(Event("calm"))
+        # A life begins as far in the past as it lasts, and a new store refuses a clock that is three days behind its program.
+        if name == "pass-day" and sum(each.name == name for each in events) == 2:
+            continue
         events.append(Event(name, chance.choice(EVENTS[name][1]), round(min(chance.expovariate(1), 4), 1)))
     if not Setup.of(seed).has_staff:
         place = chance.randrange(len(events) // 2 + 1)
