@@ -7,6 +7,7 @@ from typing import Any
 from machine import scaled
 
 # Of the end-to-end tests and the example, which have no types.
+holdfast: Any = importlib.import_module("holdfast")
 rig: Any = importlib.import_module("snapshot_rig")
 oci_image: Any = importlib.import_module("oci_image")
 
@@ -24,8 +25,8 @@ def stored_mb(trustee: Any) -> float:
 
 def measure(bench: Any) -> None:
     def sql(statement: str) -> None:
-        trustee.cli("workload", "exec", "site", "db", "--state", machine.state, "--", "sh", "-c", TOOLS + 'psql -h /tmp -U shop postgres -c "$0"',
-                    statement, profile="oracle", input="", timeout=3600)
+        holdfast.run("workload", "exec", "site", "db", "--state", machine.state, "--dir", trustee.dir, "--as", "oracle", "--",
+                     "sh", "-c", TOOLS + 'psql -h /tmp -U shop postgres -c "$0"', statement, input="", timeout=3600)
 
     def snapshot() -> float:
         trustee.cli("workload", "snapshot", "site", profile="oracle", timeout=3600)

@@ -24,7 +24,8 @@ Result<Bytes> ModuleFiles::get(const Hash& module) const {
   Bytes out;
   if (!blob || !vault::unseal(key_, context_of(module), *blob, out)) {
     return fail(Code::corrupt, "module.missing", name,
-                "this sealed module's file is missing or damaged; restore it from a backup");
+                "this file of a sealed module or a release is missing or damaged. If it is newer than the restored "
+                "backup, the operator must submit the next version; otherwise restore it from a backup");
   }
   return out;
 }

@@ -242,9 +242,13 @@ class Operations:
             self.model.app_losses.append(Loss(self.site.clock.to_real(snapshot["at"]), time.time()))
         self.model.rights.note_restore(time.time())
         self.site.start_gateway(*options)
-        gateway = self.site.services["gateway"]
+        gateway, released = self.site.services["gateway"], []
 
         def is_restored():
+            # A log that is newer than the backup can name a release whose settings are lost.
+            if not released and any("[module.missing]" in line for line in gateway.lines[-3:]):
+                log("  the operator submits another release")
+                released.append(self.release())
             assert self.site.visit("files").status == 200, "".join(gateway.lines[-1:])
             return True
 
