@@ -297,7 +297,7 @@ class Operations:
         site.machine, site.spare = site.spare, site.machine
         site.start_gateway()
         self.until("the site on the other machine", lambda: site.visit("files").status == 200)
-        if site.services["gateway"].said("restoring snapshot"):
+        if any("restoring snapshot" in line and "test: " not in line for line in site.services["gateway"].lines):
             raise Violation(3, "a machine has restored a snapshot, although it had the disk")
 
     def roll_back_disk(self, change_vault):
