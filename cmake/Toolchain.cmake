@@ -15,11 +15,11 @@ if(gcc_version VERSION_LESS 16)
   message(FATAL_ERROR "Holdfast needs GCC 16 or newer, but ${HOLDFAST_GXX} is ${gcc_version}. Put a newer g++ first in PATH, and run 'make clean'.")
 endif()
 
-# clang would take the distribution's GCC, which is older. clang-tidy needs the same option.
-holdfast_ask_gxx(-print-libgcc-file-name libgcc)
-cmake_path(GET libgcc PARENT_PATH gcc_folder)
-file(REAL_PATH ${gcc_folder} gcc_folder)
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # clang would take the distribution's GCC, which is older. clang-tidy needs the same option.
+  holdfast_ask_gxx(-print-libgcc-file-name libgcc)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  file(REAL_PATH ${gcc_folder} gcc_folder)
   add_compile_options(--gcc-install-dir=${gcc_folder})
   add_link_options(--gcc-install-dir=${gcc_folder})
 endif()

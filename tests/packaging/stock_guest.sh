@@ -34,7 +34,7 @@ start_server() {
   systemctl restart holdfast
   expect "the sealed worker runs from the bundle" holdfast doctor "sandboxed by"
   expect "the worker's AppArmor profile is loaded" cat /sys/kernel/security/apparmor/profiles holdfast-sealed-worker
-  if ldd /opt/holdfast-*/bin/holdfast | grep '=>' | grep -vE '/opt/|lib(c|m|pthread|resolv|dl|rt|ssl|crypto)\.so'; then return 1; fi
+  if ldd /opt/holdfast-*/bin/holdfast | grep '=>' | grep -vE '/opt/|lib(c|m|pthread|resolv|dl|ssl|crypto)\.so'; then return 1; fi
 }
 
 adopt_agreement() {
