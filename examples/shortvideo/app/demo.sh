@@ -7,6 +7,7 @@ cd "$(dirname "$0")/../../.."
 mkdir -p build/app
 exec 9>build/app/.lock
 flock 9 # another demo or test may be building it
+export NODE_DISABLE_COMPILE_CACHE=1 # npm would leave its cache in the temporary folder
 for folder in . examples/shortvideo/app/browser; do
   [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] || (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error) ||
     { echo "npm could not install the packages of $folder/package.json: it needs its registry, or a filled cache" >&2; exit 1; }
