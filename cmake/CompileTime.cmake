@@ -47,5 +47,5 @@ holdfast_precompile(server OPTIONS ${for_speed}
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 holdfast_precompile(tools OPTIONS -Os HEADERS ${common_headers} agreement/agreement.h
   FOR workdir typegen importer_deferred importer_draft importer_observe analysis page config pki openid keys pkcs11 provenance witness witness_rounds
-      workload_cluster workload_databases workload_manifests workload_https workload_image workload_sandbox workdir_store doctor log_copy succession mirror_stores watch)
+      workload_cluster workload_databases workload_manifests workload_https workload_image workload_review workload_sandbox workdir_store doctor log_copy succession mirror_stores watch)
 holdfast_precompile(cli OPTIONS -Os HEADERS ${ledger_headers} cli/frame/command.h FOR cli cli_commands cli_evidence cli_frame)

@@ -2458,6 +2458,81 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/comparisons/{hash}:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/module'}]
+    get:
+      tags: [workloads]
+      operationId: workloadComparison
+      summary: Get what a release changes in its images (its signers and reviewers only)
+      description: A gateway compares them with those of the release that serves. The operator chooses the names, so treat them as untrusted text.
+      responses:
+        '200':
+          description: The comparison, or why there is none.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Comparison'}}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/comparisons/{hash}/reads:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/module'}]
+    post:
+      tags: [workloads]
+      operationId: readWorkloadCode
+      parameters: [{$ref: '#/components/parameters/Ticket'}]
+      summary: Read the differences of changed files (the trustee, or a party under `code` with its ticket)
+      description: The server logs the files' names before it responds. To continue, add the number of files to `skip`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [path, skip]
+              properties:
+                path: {type: string, description: 'A file or folder, as `/PATH` or `CONTAINER:/PATH`. Empty for all'}
+                skip: {type: integer, minimum: 0}
+      responses:
+        '200':
+          description: At most 100 files.
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [files, remaining]
+                properties:
+                  files: {type: array, items: {type: object, required: [file, text], properties: {file: {type: string}, text: {type: string}}}}
+                  remaining: {type: integer}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/unrehearsed:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: skipRehearsal
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Let the release in force start without passing a rehearsal (trustee only)
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, additionalProperties: false, required: [version], properties: {version: {type: integer}}}}}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/workloads/{workload}/manifests/{hash}:
     parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/module'}]
     get:
@@ -3035,6 +3110,7 @@ paths:
                 engineer: {type: string, minLength: 1, maxLength: 200, description: 'Who will use the ticket. Required for a workload, and refused for a flow. It is not public'}
                 account: {type: string, minLength: 1, description: 'For a workload with `rights: mirror`, the id of the account that becomes an administrator. It is not public'}
                 staff: {type: boolean, description: 'Asks for the staff ports of a workload that also has `logs`. `account` implies it'}
+                code: {type: boolean, description: Asks to read what a workload's releases change in their files}
                 purpose: {type: string, minLength: 1, maxLength: 500, description: 'A single line. It is public, so it must not identify a person'}
                 for: {type: string, pattern: '^[1-9][0-9]*[hm]$', description: 'The duration, counted from approval. Defaults to the maximum that the agreement allows'}
                 subjects: {type: integer, minimum: 1, description: 'For a flow, the maximum number of subjects. Defaults to 1'}
@@ -4420,6 +4496,12 @@ components:
           type: array
           description: The newest eight releases that wait for signatures
           items: {type: object, required: [version, hash, statement], properties: {version: {type: integer}, hash: {type: string}, statement: {type: string}}}
+        rehearsals: {enum: [required, waived, none]}
+        held: {enum: [pending, failed], description: 'Present while the release in force waits for its rehearsal, or has failed it'}
+        sees_comparisons: {type: boolean, description: True if the caller may read what releases change in their images}
+        serving:
+          type: object
+          description: 'The release that a gateway may start, with the members of `release`. It is an earlier one while that is held'
         release:
           type: object
           description: Present while a release is in force
@@ -4451,6 +4533,44 @@ components:
                     images: {enum: [present, importing, missing, unknown]}
                     secrets: {enum: [present, missing, unknown]}
               state: {enum: [running, no contact, stopped], description: '`no contact` means that its gateway has received no policy for five seconds. `running` describes the gateway; the workload''s activity has the states of the containers'}
+    ChangedValues:
+      type: array
+      items: {type: object, required: [name, before, after], properties: {name: {type: string}, before: {type: string}, after: {type: string}}}
+    Comparison:
+      type: object
+      required: [missing, compared_with, images]
+      properties:
+        missing: {type: string, description: Why there is no comparison. It is empty if there is one}
+        compared_with: {type: integer, description: The version that served}
+        images:
+          type: array
+          description: One for each changed image. The members that begin with `claimed` are the operator's own statements
+          items:
+            type: object
+            required: [containers, claimed_names, claimed_labels, claimed_packages, settings, files, folders, programs, left_out]
+            properties:
+              containers: {type: array, items: {type: string}}
+              claimed_names: {type: array, items: {type: string}}
+              claimed_labels: {$ref: '#/components/schemas/ChangedValues'}
+              claimed_packages: {$ref: '#/components/schemas/ChangedValues'}
+              settings: {$ref: '#/components/schemas/ChangedValues'}
+              files: {type: integer, description: In the new image}
+              folders:
+                type: array
+                items: {type: object, properties: {path: {type: string}, added: {type: integer}, changed: {type: integer}, removed: {type: integer}}}
+              programs: {type: array, items: {type: string}, description: The files that have become executable}
+              left_out: {type: array, items: {type: string}}
+        reads:
+          type: array
+          description: Who has read which files. Only operators, auditors and the trustee get it
+          items:
+            type: object
+            required: [party, ticket, last, files]
+            properties:
+              party: {type: string}
+              ticket: {type: [integer, 'null']}
+              last: {type: string, format: date-time}
+              files: {type: array, items: {type: string}}
     EndpointUsage:
       type: object
       required: [name, connections, sent_bytes, received_bytes]
@@ -4468,6 +4588,7 @@ components:
       required: [workload, instances, destinations, ports, blocked, tickets]
       properties:
         workload: {type: string}
+        failed_step: {type: string, description: The step at which the release in force has failed its rehearsal}
         tickets:
           type: array
           description: The waiting and open tickets for its output
@@ -4479,6 +4600,7 @@ components:
               party: {type: string}
               engineer: {type: string}
               staff: {type: boolean, description: The ticket is for administering the app}
+              code: {type: boolean, description: The ticket is for reading its code}
               account: {type: string, description: The id of the account that gets the rights}
               state: {enum: [waiting, open]}
         instances:
@@ -4489,6 +4611,7 @@ components:
             required: [instance, containers]
             properties:
               instance: {type: integer}
+              failing_ports: {type: array, items: {type: string}, description: The HTTPS ports that answer mostly with errors}
               containers:
                 type: array
                 items:
@@ -4545,6 +4668,7 @@ components:
         flow: {type: string}
         workload: {type: string, description: 'Present for a workload''s output or staff. `flow` then has the same name, and `subjects` is 0'}
         staff: {enum: [rights, port], description: 'The ticket gives an account administrator''s rights, or only opens the staff ports'}
+        code: {type: boolean, description: The ticket is for reading the workload's code}
         rights: {enum: [pending, granted, ending, ended], description: What the mirror has reported of an approved ticket's rights}
         party: {type: string, description: The party that requested the ticket}
         state: {enum: [waiting, open, refused, ended]}

@@ -191,6 +191,9 @@ holdfast_room(witness DIR audit/witness
 holdfast_room(workload_sandbox DIR workload/sandbox
   USES workload_image workload_host provenance base
   LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(workload_review DIR workload/review
+  USES workload_image protocol provenance base
+  LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_cluster DIR workload/cluster
   USES workload_manifests workload_image workload_host provenance base
   LIBS Boost::json fmt::fmt Threads::Threads)
@@ -202,7 +205,7 @@ holdfast_room(workload_load DIR workload/load
   LIBS PkgConfig::archive Boost::json fmt::fmt)
 holdfast_room(workload FOLDERS gateway snapshots exec
   USES workload_https workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter
-    workload_databases workload_load protocol ledger agreement provenance base
+    workload_databases workload_load protocol ledger evidence_formats agreement provenance base
   LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
@@ -211,7 +214,7 @@ holdfast_room(workdir_store DIR workdir/store
   LIBS fmt::fmt)
 # The gateway's calls to the server, its settings, and the workload file.
 holdfast_room(workload_client DIR workload/client FOLDERS compose
-  USES workload workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workdir config fetch
+  USES workload workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_review workdir config fetch
     protocol agreement mirror importer_sql importer_mysql importer_postgres provenance base
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
@@ -245,7 +248,7 @@ holdfast_room(cli_evidence DIR cli/evidence
   LIBS CLI11::CLI11 fmt::fmt)
 holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
   USES protocol dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
-    workload_client workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
+    workload_client workload_review workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_sql importer_mysql importer_observe
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee

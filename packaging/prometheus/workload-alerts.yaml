@@ -105,6 +105,13 @@ groups:
         annotations:
           summary: "nginx does not serve port {{ $labels.name }} of {{ $labels.workload }}"
           action: "the journal has the reason; check the certificate's files"
+      - alert: HoldfastWorkloadDegraded
+        expr: holdfast_workload_degraded_ports > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.workload }} answers mostly with errors"
+          action: "holdfast workload logs has its output; call the operator"
       - alert: HoldfastWorkloadHttpsFaults
         expr: holdfast_workload_https_change_refused == 1 or increase(holdfast_workload_nginx_restarts_total[1h]) > 0
         for: 10m

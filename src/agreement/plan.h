@@ -457,7 +457,7 @@ struct PublishedPort {
   bool is_for_subjects() const { return !party && !is_staff; }
 };
 
-/// Who may read a workload's output under a ticket.
+/// Who may read a workload's output, or its code, under a ticket.
 struct LogAccess {
   std::vector<PartyIndex> readers;
   std::string use;
@@ -497,6 +497,7 @@ struct Workload {
   bool answers_all_names = false;  ///< `dns: answer-all`: a name that is not agreed gets a made-up address.
   bool has_release_status = false;  ///< The operator learns whether each release succeeds. A cluster always has it.
   std::optional<LogAccess> logs;
+  std::optional<LogAccess> code;  ///< It has no `use`, because code is not personal data.
   std::optional<StaffAccess> staff;
   std::optional<SnapshotTerms> snapshots;
   bool declines_snapshots = false;  ///< `snapshots: none`
@@ -506,7 +507,12 @@ struct Workload {
   const Destination* find_destination(std::string_view wanted) const;
   const PublishedPort* find_port(std::string_view wanted) const;
   bool has_staff_port() const;
+  /// True if a new release waits for a good snapshot and, unless that is waived, for its rehearsal.
+  bool holds_releases() const { return snapshots && !is_kubernetes; }
 };
+
+/// What a ticket opens. `data` is a flow, or a workload's output.
+enum class TicketFor : std::uint8_t { data, staff, code };
 
 /// A category of data that a workload receives from users directly.
 struct Collected {
@@ -628,7 +634,7 @@ struct Objection {
 
 /// A protection that the parties do without, in words that they sign (checks/decisions.h).
 struct Waiver {
-  enum class Of : std::uint8_t { auditors, staff, isolated, erase_within, newest_rules };
+  enum class Of : std::uint8_t { auditors, staff, isolated, erase_within, newest_rules, rehearsal };
   Of of = Of::auditors;
   std::string target;  ///< the name of the workload, flow or rule pack; empty for `auditors`
   std::string reason;
@@ -748,7 +754,7 @@ struct Plan {
   const Workload* workload_with_rights() const;
   /// The terms for tickets of the flow with this name, or for the output or the staff of such a workload; null if it
   /// has none.
-  const Request* ticket_terms(std::string_view name, bool is_staff) const;
+  const Request* ticket_terms(std::string_view name, TicketFor what) const;
   /// When `flow` ends: by itself, or with the agreement if that is sooner. What shows people their own data does not
   /// end with the agreement.
   std::optional<Until> until_of(const Flow& flow) const;

@@ -13,6 +13,7 @@
 #include "agreement/taxonomy.h"
 #include "analysis/answers.h"
 #include "analysis/asked.h"
+#include "analysis/code_readers.h"
 #include "analysis/assurances.h"
 #include "analysis/notes.h"
 
@@ -248,6 +249,8 @@ Answer answer(const Asked& asked, const Reach& reach) {
       break;
     case Question::Kind::what_if:
       return answer_what_if(asked, reach);
+    case Question::Kind::code:
+      return answer_who_reads_code(*reach.plan);
   }
   Answer can = answer_can(asked, reach);
   if (can.yes) return can;
@@ -314,6 +317,7 @@ std::string ended_before(const Plan& plan, const Until& day) {
 
 Result<Answer> ask(const Reach& reach, std::string_view text) {
   HF_TRY(const Question question, parse_question(text));
+  if (question.kind == Question::Kind::code) return answer_who_reads_code(*reach.plan);
   Without without{std::nullopt, std::nullopt, question.on};
   if (!reach.plan->workloads.empty() && question.kind != Question::Kind::what_if) {
     without.workloads_but = reach.plan->find_flow(question.flow);

@@ -141,7 +141,7 @@ std::vector<Assurance> workload_assurances(const Plan& plan) {
   }
   out.push_back({false,
                  "It rests on the operator's word that a workload does not signal data through the number, order and "
-                 "times of its entries in the public log."});
+                 "times of its entries in the public log, or through the results of its tests and rehearsals."});
   if (plan.version > 1) {
     out.push_back({false,
                    "It rests on the trustee's word that a workload's volumes keep no data from earlier versions of the "

@@ -275,7 +275,9 @@ void compare_ticket_access(std::string_view what, const Plan& before, const LogA
   for (const PartyIndex reader : logs.readers) {
     const WorkloadChanges changes{access_of(after, reader), after, reader, logs.line, old.line, out};
     if (std::ranges::count(old_names, after.parties[reader].name) == 0) {
-      changes.add(Kind::opens, fmt::format("is new: for {}, under a ticket {}", logs.use, approval_text(after, logs)));
+      changes.add(Kind::opens,
+                  fmt::format("is new: {}under a ticket {}", logs.use.empty() ? "" : "for " + logs.use + ", ",
+                              approval_text(after, logs)));
       continue;
     }
     changes.add_if_other(Kind::opens, "is for", logs.use, old.use);
@@ -316,6 +318,8 @@ void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& 
   const std::string& name = now.name.empty() ? was.name : now.name;
   compare_ticket_access(fmt::format("the output of workload '{}'", name), before, was.logs.value_or(LogAccess()), after,
                         now.logs.value_or(LogAccess()), out);
+  compare_ticket_access(fmt::format("the code of workload '{}'", name), before, was.code.value_or(LogAccess()), after,
+                        now.code.value_or(LogAccess()), out);
   if (now.staff && has_uncounted_administrators(was)) return;  // compare_staff_rights reports the protection.
   compare_ticket_access(fmt::format("the administration of workload '{}'", name), before,
                         was.staff.value_or(StaffAccess()), after, now.staff.value_or(StaffAccess()), out);

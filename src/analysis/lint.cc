@@ -15,6 +15,7 @@
 #include "analysis/browser_border.h"
 #include "analysis/budgets.h"
 #include "analysis/custody_terms.h"
+#include "analysis/code_readers.h"
 #include "analysis/joint.h"
 #include "analysis/notes.h"
 #include "base/address.h"
@@ -348,6 +349,7 @@ std::vector<std::string> check_notes(const Plan& plan) {
     out.push_back(fmt::format("line {}: {}", each.line, each.text));
   if (auto note = log_note(plan)) out.push_back(*std::move(note));
   for (Assurance& each : workload_assurances(plan)) out.push_back(std::move(each.text));
+  for (Ground& each : code_readers(plan)) out.push_back(std::move(each.text));
   return out;
 }
 

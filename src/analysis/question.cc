@@ -104,6 +104,15 @@ Result<Question> parse_what(QuestionWords& words) {
   return out;
 }
 
+Result<Question> parse_code(QuestionWords& words) {
+  Question out;
+  out.kind = Question::Kind::code;
+  HF_CHECK(take_keyword(words, "the"));
+  HF_CHECK(take_keyword(words, "code"));
+  if (!words.done()) return expected(words, "the end");
+  return out;
+}
+
 Result<Question> parse_why(QuestionWords& words) {
   Question out;
   out.kind = Question::Kind::why;
@@ -146,6 +155,7 @@ Result<Question> parse_question(std::string_view text) {
   if (words.take_if("who")) {
     out.kind = Question::Kind::who;
     HF_CHECK(take_keyword(words, "can"));
+    if (words.take_if("read")) return parse_code(words);
     HF_CHECK(take_keyword(words, "learn"));
     HF_CHECK(take_category(words, out));
     return out;

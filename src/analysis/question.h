@@ -17,13 +17,14 @@ inline constexpr std::string_view kQuestionGrammar =
     "  what can PARTY|COUNTRY learn [by FLOW] [on DAY]\n"
     "  why can PARTY|COUNTRY learn CATEGORY [as FORM] [by FLOW] [on DAY]\n"
     "  why can PARTY|COUNTRY not learn CATEGORY [as FORM] [by FLOW] [on DAY]\n"
-    "  what if FLOW were removed";
+    "  what if FLOW were removed\n"
+    "  who can read the code";
 
 inline constexpr std::size_t kQuestionBytesMax = 1024;
 
 /// A question as it was put; its names are not looked up yet.
 struct Question {
-  enum class Kind { can, who, what, why, why_not, what_if };
+  enum class Kind { can, who, what, why, why_not, what_if, code };
   Kind kind = Kind::can;
   std::string who;                     ///< can, what, why, why_not: a party or a country
   std::string category;                ///< can, who, why, why_not

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/file.h"
+#include "base/json_access.h"
 #include "dev/dev_modules.h"
 #include "workload/client/release_checks.h"
 #include "workload/client/responses.h"
@@ -52,9 +53,15 @@ Result<std::uint32_t> release_for_dev(const workload::WorkloadFile& file, const 
     HF_CHECK(client.call("POST", "/v1/workloads", envelope.encode(), workload::json_body_headers()));
   }
   HF_CHECK(provide_to_gateway(file, dev_state_folder(folder.dir())));
-  if (is_in_force) return known.version;
-  HF_CHECK(show_and_release(file.name, statement.module, envelope, plan, as_trustee));
-  return statement.version;
+  if (!is_in_force) HF_CHECK(show_and_release(file.name, statement.module, envelope, plan, as_trustee));
+  const std::uint32_t version = is_in_force ? known.version : statement.version;
+  // Each saved file is a release that the developer waits for, and the data is made up.
+  HF_TRY(const auto all, workload::parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto listed, workload::find_listed_workload(all, file.name));
+  if (!json_string(listed, "held").empty())
+    HF_CHECK(client.call("POST", "/v1/workloads/" + file.name + "/unrehearsed",
+                         fmt::format(R"({{"version":{}}})", version), workload::json_body_headers()));
+  return version;
 }
 
 }  // namespace holdfast::dev

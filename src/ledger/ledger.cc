@@ -34,7 +34,8 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
                                  WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked, WorkloadSaved,
-                                 WorkloadRestored, WorkloadTested, WorkloadAccessed, WorkloadRights>;
+                                 WorkloadRestored, WorkloadTested, WorkloadAccessed, WorkloadRights, WorkloadRehearsed,
+                                 WorkloadCodeRead>;
 
 }  // namespace
 
@@ -102,7 +103,7 @@ class Effects {
     if (!state_.judge(entry_)) return;
     state_.take_module(entry_, event);
     state_.incidents.add(Incident::Kind::release, {position(), position(), event.module, "", event.version});
-    if (state_.workloads.has_run(event.module)) state_.custody.take_release(event.module, event.version);
+    if (state_.workloads.has_run(event.module)) state_.take_workload_release(event.module);
   }
   void operator()(const KindAmong<ModuleShown, ModuleWithdrawn> auto& event) const {
     if (state_.judge(entry_)) state_.take_module(entry_, event);

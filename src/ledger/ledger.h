@@ -162,12 +162,13 @@ class Ledger {
     std::string ended_by;              ///< a party that ended it early
     std::optional<Suspension> answer;  ///< the order that approved it, or else refused it
     std::string engineer;              ///< of a workload's ticket; private, and empty if it is withheld
-    /// What staff get: only the workload's staff ports, or also an account's rights.
-    enum class Access : std::uint8_t { none, port, rights } access = Access::none;
+    /// What staff get: only the workload's staff ports, or also an account's rights. A reviewer gets its code.
+    enum class Access : std::uint8_t { none, port, rights, code } access = Access::none;
     std::optional<Pseudonym> account;  ///< that gets the rights; private, and empty if it is withheld
-    /// True if `flow` names a workload, whose output or administration the ticket is for.
+    /// True if `flow` names a workload, whose output, code or administration the ticket is for.
     bool is_for_workload() const { return subjects_most == 0; }
-    bool is_for_staff() const { return access != Access::none; }
+    bool is_for_staff() const { return access == Access::port || access == Access::rights; }
+    agreement::TicketFor opens() const;
     bool waits(UnixMillis now) const { return state == State::asked && now < until; }
     bool stands(UnixMillis now) const { return state == State::approved && now < until; }
     std::string_view state_at(UnixMillis now) const;  ///< "waiting", "open", "refused", "ended"
@@ -289,6 +290,17 @@ class Ledger {
   const std::map<std::string, ReleasedModule, std::less<>>& module_releases() const;
   /// What flows that run `module` run: its newest release; null without one, and when it was withdrawn.
   const ReleasedModule* released_module(std::string_view module) const;
+  /// What a workload's gateway may start; null if nothing. It is an earlier release while the one in force waits for its
+  /// rehearsal, or has failed it. Its `at` is when it could first start.
+  const ReleasedModule* release_to_start(std::string_view workload) const;
+  /// The release in force, if `instance` keeps serving an earlier one; otherwise null.
+  const ReleasedModule* held_release(std::string_view workload, std::uint64_t instance) const;
+  /// The release in force, if no gateway may start it yet, or if an instance that has failed it still serves.
+  const ReleasedModule* held_anywhere(std::string_view workload) const;
+  /// True if some release of the workload may run on some machine.
+  bool may_run(std::string_view workload) const;
+  Result<void> may_read_code(std::string_view workload, std::string_view party, std::optional<std::uint64_t> ticket,
+                             UnixMillis now) const;
 
   /// ledger/modules/workloads.h. Their releases are among the modules above.
   const Workloads& workloads() const;

@@ -31,7 +31,7 @@ class LogTest : public ::testing::Test {
     const std::string text = "holdfast: 1\nagreement: test\nversion: " + std::to_string(number) + "\n" + terms +
                              "changes:\n  agreement: {signed-by: [operator, trustee, overseer]}\n" + changes;
     Note note = *Note::create(text);
-    AgreementAdopted adopted{sha256(text), "test", number, {}};
+    AgreementAdopted adopted{sha256(text), "test", number, {}, rules};
     for (const SigningKey& signer : keys) {
       note.sign(signer);
       adopted.signed_by.push_back(signer.verifier().text());
@@ -47,7 +47,8 @@ class LogTest : public ::testing::Test {
   }
   /// "" if it was right, and then it is in the log.
   std::string put(const std::string& party, Event event) {
-    const Entry entry{now, version, party, std::move(event)};
+    Entry entry{now, version, party, std::move(event)};
+    if (splits_entries && entry.has_private_members()) entry.salt.emplace();
     const auto right = ledger.admit(entry);
     if (right) ledger.apply(index++, entry);
     return right ? "" : std::string(right.error().slug);
@@ -63,6 +64,8 @@ class LogTest : public ::testing::Test {
   Ledger ledger{reader()};
   std::uint64_t index = 0;  ///< of the next entry
   std::uint32_t version = 0;
+  std::optional<std::uint32_t> rules;  ///< of the next adoption
+  bool splits_entries = false;         ///< as an agreement with auditors demands
   UnixMillis now = 1'795'392'000'000;  // 2026-11-23T00:00Z, a Monday
 };
 

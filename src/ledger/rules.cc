@@ -303,6 +303,8 @@ class Rules {
   Result<void> operator()(const WorkloadTested&) const { return of_workload(); }
   Result<void> operator()(const WorkloadAccessed&) const { return of_workload(); }
   Result<void> operator()(const WorkloadRights&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadRehearsed&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadCodeRead&) const { return of_workload(); }
   Result<void> operator()(const SignInMailed& mailed) const {
     HF_CHECK(version_in_force());
     HF_CHECK(by_trustee());

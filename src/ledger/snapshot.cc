@@ -15,7 +15,7 @@ namespace {
 
 /// Raise the number when any part's encoding or meaning changes. The log is then replayed once, so no reader of an
 /// earlier layout is needed.
-constexpr std::string_view kSnapshotTitle = "holdfast ledger 7\n";
+constexpr std::string_view kSnapshotTitle = "holdfast ledger 8\n";
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>

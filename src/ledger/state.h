@@ -169,7 +169,8 @@ struct Ledger::State {
   // tickets.cc: flows that give by request alone.
   Result<void> may_ask(const evidence::TicketAsked& asked, const evidence::Entry& entry) const;
   /// Checks that the ticket is open, and is for the flow or workload `name`.
-  Result<const Ticket*> open_ticket(const std::string& name, std::uint64_t number, UnixMillis at) const;
+  Result<const Ticket*> open_ticket(const std::string& name, std::uint64_t number, UnixMillis at,
+                                    agreement::TicketFor what) const;
   Result<void> may_answer(const Order& order, const std::vector<agreement::PartyIndex>& signed_by, UnixMillis at) const;
   Result<void> may_end(const evidence::TicketEnded& ended, std::string_view party, UnixMillis at) const;
   /// Does `flow` give by this ticket, or by none if it needs none?
@@ -183,6 +184,16 @@ struct Ledger::State {
   /// Refused if the agreement has ended, or `party` or the workload is suspended.
   Result<void> may_administer(std::string_view workload, std::string_view party, UnixMillis at) const;
   void end_suspended_staff(UnixMillis at);
+
+  // rollouts.cc: which release of a workload serves.
+  bool holds_releases(std::string_view workload) const;
+  const ReleasedModule* release_to_start(std::string_view workload) const;
+  const ReleasedModule* held_release(std::string_view workload, std::uint64_t instance) const;
+  const ReleasedModule* held_anywhere(std::string_view workload) const;
+  Result<void> may_end_hold(const evidence::WorkloadRehearsed& rehearsed) const;
+  /// Call it after take_module.
+  void take_workload_release(const std::string& workload);
+  void take_rehearsed(const evidence::WorkloadRehearsed& rehearsed, LogPosition now);
 
   // workload_rules.cc: entries of the kinds "workload.…".
   Result<void> judge_workload(const evidence::Entry& entry) const;

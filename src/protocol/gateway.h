@@ -59,10 +59,11 @@ struct InstanceState {
   std::map<std::string, Preparation> prepared{};       ///< by the hex hash of a release or proposal
   std::set<Validity> certificates{};                   ///< those in use for HTTPS, whose end the server announces
   std::map<std::string, std::uint16_t> staff_ports{};  ///< where each listens, for the links of tickets
+  std::map<std::string, UnixMillis> failing_ports{};   ///< since when each has answered mostly with errors
 };
 BOOST_DESCRIBE_STRUCT(InstanceState, (),
                       (machine, seen, containers, rollout, serving, outcome, unstartable, prepared, certificates,
-                       staff_ports))
+                       staff_ports, failing_ports))
 
 /// A destination or a published port, as the agreement in force defines it.
 struct EndpointRule {
@@ -87,6 +88,14 @@ struct StaffPasses {
 };
 BOOST_DESCRIBE_STRUCT(StaffPasses, (), (links, sessions))
 
+/// The release in force, while it waits for this instance's snapshot and rehearsal.
+struct HeldRelease {
+  std::uint32_t version = 0;
+  bool needs_rehearsal = true;  ///< False under a waiver.
+  bool operator==(const HeldRelease&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(HeldRelease, (), (version, needs_rehearsal))
+
 struct Policy {
   struct Entry {
     EndpointRule rule;
@@ -98,16 +107,17 @@ struct Policy {
   std::string tag;  ///< changes with the rest
   std::uint64_t agreement = 0;
   std::vector<Entry> endpoints;
-  /// A newer release is in force. The instance keeps its ports for a limited time, to prepare that release.
+  /// A newer release may start. The instance keeps its ports for a limited time, to prepare that release.
   bool is_superseded = false;
   std::vector<OutputRequest> reads{};  ///< Each comes only once.
   SnapshotDemand snapshot = SnapshotDemand::off;
   bool answers_all_names = false;
   bool is_cluster = false;
+  std::optional<HeldRelease> held{};
 };
 BOOST_DESCRIBE_STRUCT(Policy::Entry, (), (rule, closed, browser, staff))
 BOOST_DESCRIBE_STRUCT(Policy, (),
-                      (tag, agreement, endpoints, is_superseded, reads, snapshot, answers_all_names, is_cluster))
+                      (tag, agreement, endpoints, is_superseded, reads, snapshot, answers_all_names, is_cluster, held))
 
 struct ReserveRequest {
   std::string destination;

@@ -83,6 +83,8 @@ BOOST_DESCRIBE_STRUCT(ContainerCommand, (), (container, words))
 
 /// In the mirror's environment: the saved volumes of files that no store is in, with commas between them.
 inline constexpr const char* kUnmappedVolumesVariable = "HOLDFAST_UNMAPPED_VOLUMES";
+/// The gateway creates this file in the mirror's state folder, only in the copy on which it rehearses a release.
+inline constexpr const char* kRehearsalFile = "rehearsal";
 
 struct RightsReport {
   std::vector<std::string> holders;  ///< the ids of the accounts that have rights

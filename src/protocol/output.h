@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "protocol/review.h"
+
 namespace holdfast::protocol {
 
 struct Canary {
@@ -16,11 +18,12 @@ BOOST_DESCRIBE_STRUCT(Canary, (), (address, token, port))
 /// A read of the workload's output, which the server has authorised.
 struct OutputRequest {
   std::string id, pod, container;
-  std::uint64_t lines = 0;         ///< 0: all
-  bool is_previous = false;        ///< of the container's run before its last restart
-  std::optional<Canary> canary{};  ///< set: the findings of a check are wanted instead
+  std::uint64_t lines = 0;                ///< 0: all
+  bool is_previous = false;               ///< of the container's run before its last restart
+  std::optional<Canary> canary{};         ///< set: the findings of a check are wanted instead
+  std::optional<ReviewRequest> review{};  ///< set: a ReleaseComparison or FileDifferences is wanted instead
 };
-BOOST_DESCRIBE_STRUCT(OutputRequest, (), (id, pod, container, lines, is_previous, canary))
+BOOST_DESCRIBE_STRUCT(OutputRequest, (), (id, pod, container, lines, is_previous, canary, review))
 
 struct OutputDelivery {
   std::string output;  ///< or the error, if it has failed

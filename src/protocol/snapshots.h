@@ -85,6 +85,13 @@ struct SnapshotTest {
 };
 BOOST_DESCRIBE_STRUCT(SnapshotTest, (), (snapshot, result, untested, is_proven))
 
+/// As in the entry workload.rehearsed.
+struct RehearsalEnd {
+  std::uint32_t version = 0;
+  std::string result, step;
+};
+BOOST_DESCRIBE_STRUCT(RehearsalEnd, (), (version, result, step))
+
 /// A gateway under runc sends it before its containers start.
 struct VolumeClaim {
   std::string mount;                ///< the mount point of the volumes' file system
@@ -92,7 +99,7 @@ struct VolumeClaim {
 };
 BOOST_DESCRIBE_STRUCT(VolumeClaim, (), (mount, former))
 
-using SnapshotReport = std::variant<SnapshotEnd, SnapshotRestored, SnapshotTest, VolumeClaim>;
+using SnapshotReport = std::variant<SnapshotEnd, SnapshotRestored, SnapshotTest, VolumeClaim, RehearsalEnd>;
 
 /// Of the volumes of a final snapshot, after a handover.
 struct Deletion {

@@ -37,7 +37,7 @@ Result<boost::json::value> parsed_body(const Result<fetch::Response>& response) 
 Result<void> note_unsaved(const SuccessorDir& own, const std::string& workload, bool is_planned,
                           std::set<std::string>& out) {
   const ledger::Ledger& ledger = own.log->ledger();
-  const auto* release = ledger.released_module(workload);
+  const auto* release = ledger.release_to_start(workload);
   if (!release) {
     out.insert(fmt::format("Workload '{}' has no release in force, so only its earlier snapshots move.", workload));
     return {};
@@ -69,7 +69,7 @@ Result<void> note_unsaved(const SuccessorDir& own, const std::string& workload, 
 
 Result<std::set<std::string>> released_volumes(Client& client, const boost::json::value& workload) {
   std::set<std::string> out;
-  const std::string statement = json_text(json_member(workload, "release"), "statement");
+  const std::string statement = json_text(json_member(workload, "serving"), "statement");
   if (statement.empty()) return out;
   HF_TRY(const auto response, client.call("GET", "/log/statement/" + statement));
   HF_TRY(const sealed::WorkloadSpec spec, spec_in(response.body));
@@ -116,7 +116,7 @@ Result<boost::json::array> warn_of_data_left_behind(const TakeoverOptions& optio
 std::map<std::string, sealed::WorkloadSpec> released_specs(const SuccessorDir& own) {
   std::map<std::string, sealed::WorkloadSpec> out;
   for (const agreement::Workload& workload : own.plan->workloads) {
-    const auto* release = own.log->ledger().released_module(workload.name);
+    const auto* release = own.log->ledger().release_to_start(workload.name);
     if (!release) continue;
     if (auto spec = stored_spec(own, release->statement)) out[workload.name] = *std::move(spec);
   }

@@ -73,7 +73,7 @@ struct Trustee::Facades {
   Upkeep upkeep{impl};
   Modules modules{impl};
   Workloads workloads{impl};
-  Governance governance{impl, workloads.snapshots()};
+  Governance governance{impl, workloads};
   Evidence evidence{impl};
   Replication replication{impl};
   Succession succession{impl, workloads.snapshots()};

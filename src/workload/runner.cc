@@ -7,6 +7,7 @@
 #include "workload/exec/channel.h"
 #include "workload/exec/exec_server.h"
 #include "workload/instance_metrics.h"
+#include "workload/port_probe.h"
 #include "workload/sandbox.h"
 #include "workload/snapshots/agent.h"
 #include "workload/snapshots/disk_move.h"
@@ -19,7 +20,7 @@ using namespace std::chrono_literals;
 
 /// The server responds at least once a second. A policy is valid for this long after it was requested.
 constexpr auto kLease = 3s;
-constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms, kDiskCheckEvery = 1000ms;
+constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms, kDiskCheckEvery = 1000ms, kSiteCheckEvery = 5000ms;
 constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttemptsEveryMax{60}, kMetricsEvery{5};
 
 /// During an upgrade the policy is requested this often, so that the new release starts as soon as it is ready.
@@ -60,6 +61,7 @@ class Instance {
       start_task(sandbox_.loop().get_executor(), send_reports());
       start_task(sandbox_.loop().get_executor(), write_metrics());
       start_task(sandbox_.loop().get_executor(), watch_disk());
+      start_task(sandbox_.loop().get_executor(), watch_sites());
       if (launch_.gateway.dev.on_status) start_task(sandbox_.loop().get_executor(), report_dev_status());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
       start_containers();
@@ -104,8 +106,10 @@ class Instance {
   void serve_reads(const Policy& policy) {
     for (const OutputRequest& read : policy.reads) {
       // If the delivery fails, the reader gets a timeout.
-      asio::post(sandbox_.pools().output,
-                 [this, read] { static_cast<void>(control_.deliver(read.id, sandbox_.runtime().read(read))); });
+      asio::post(sandbox_.pools().output, [this, read] {
+        static_cast<void>(
+            control_.deliver(read.id, read.review ? launch_.review(*read.review) : sandbox_.runtime().read(read)));
+      });
     }
   }
 
@@ -198,13 +202,15 @@ class Instance {
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
     const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_,
-                        certificates = gateway_.certificate_validities(), staff_ports = gateway_.staff_port_numbers()] {
+                        certificates = gateway_.certificate_validities(), staff_ports = gateway_.staff_port_numbers(),
+                        failing_ports = gateway_.failing_ports()] {
       protocol::InstanceState reported = state();
       reported.seen = seen;
       reported.outcome = outcome;
       reported.unstartable = unstartable;
       reported.certificates = certificates;
       reported.staff_ports = staff_ports;
+      reported.failing_ports = failing_ports;
       return control_.policy(std::move(reported));
     };
     const auto register_again = [this] { return log_start(); };
@@ -224,6 +230,7 @@ class Instance {
         const bool has_kept = !sandbox_.runtime().containers().empty();
         may_fail_at_ = has_kept ? steady_now() + kKeptRecoverWithin : Moment();
         start_containers();
+        gateway_.forget_site_health();
         start_task(sandbox_.loop().get_executor(), admit_when_up(has_kept));
         gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
         seen_.clear();  // The server learns of the new containers at once.
@@ -307,9 +314,7 @@ class Instance {
       waiting.set(error, "a release that can start");
       if (const std::string cause = std::string(error.slug) + error.where; std::exchange(reported, cause) != cause) {
         launch_.gateway.notify(
-            "the new release cannot start yet, and the earlier one serves until ten minutes after "
-            "the release: " +
-            error.text());
+            "the new release cannot start yet, and the earlier one serves for ten minutes at most: " + error.text());
       }
       const Moment next_try = steady_now() + (unstartable_ ? kUnstartableCheckEvery : kMissingFileCheckEvery);
       while (has_grace_ && steady_now() < next_try) co_await pause_for(kUpgradeCheckEvery);
@@ -426,6 +431,18 @@ class Instance {
         if (snapshots_) snapshots_->retry_now();
       }
       co_await pause_for(kDiskCheckEvery);
+    }
+  }
+
+  Async<void> watch_sites() {
+    const auto is_front_page_broken = [this](const Policy::Entry& port) {
+      const int status = front_page_status(sandbox_.runtime(), sandbox_.network(), port);
+      // Behind a cluster's Ingress, the port may lead to no single Service.
+      return status >= 500 || (status == 0 && !launch_.cluster);
+    };
+    while (!gateway_.is_shut_down()) {
+      co_await gateway_.check_sites(is_front_page_broken);
+      co_await pause_for(kSiteCheckEvery);
     }
   }
 

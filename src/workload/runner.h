@@ -28,10 +28,12 @@ struct Launch {
   SnapshotSetup* snapshots = nullptr;     ///< null for a trial, and for a cluster's second gateway
   std::string machine;                    ///< its name in the log
   std::string metrics_file;               ///< empty for a trial
+  /// Answers a request about a release's images. Any thread may call it.
+  std::function<Result<std::string>(const protocol::ReviewRequest&)> review{};
 };
 
-/// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of
-/// its own while the old release serves.
+/// Fetches the release that may start, which the next Control::start names, and imports its images. It runs on a thread
+/// of its own while the old release serves.
 using NextRelease = std::function<Result<sealed::WorkloadSpec>()>;
 
 /// Runs `launch.spec` and each later release. Returns when a signal or the trustee has stopped it, or a release still

@@ -18,6 +18,7 @@ class Sandbox {
 
   /// Does everything that can fail because of the first release or the machine, and starts nothing.
   Result<void> prepare(PodEvents events);
+  const SandboxNetwork& network() const { return network_; }
   Runtime& runtime() { return *runtime_; }
 
   /// Runs the loop on a thread of its own, which ignores signals. The caller may then use only the runtime.

@@ -10,7 +10,7 @@ sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
 import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from holdfast import Holdfast, run  # noqa: E402
-from workload_api import JSON, KUBERNETES, LOGS, SERVICE, Gateway, Release, approve, container, with_workload  # noqa: E402
+from workload_api import JSON, KUBERNETES, LOGS, SERVICE, SNAPSHOTS, Gateway, Release, approve, container, with_workload  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
 SECTION = """workloads:
@@ -94,6 +94,27 @@ def add_cluster_history(holdfast):
     return gateway
 
 
+class FailingSite(Gateway):
+    def policy(self, seen=""):
+        return super().policy(seen, failing_ports={"web": 1})
+
+
+def add_rehearsal_history(holdfast):
+    """Version 1 answers with errors, and version 2 has failed its rehearsal. The trustee has read a file of version 3."""
+    gateway = FailingSite(holdfast)
+    gateway.start(approve(holdfast))
+    approve(holdfast, 2)
+    gateway.save(b"rows")
+    image = {"containers": ["web"], "claimed_names": [MARKUP], "claimed_labels": [], "settings": [], "files": 2535, "programs": ["/usr/bin/collect"],
+             "claimed_packages": [{"name": "curl", "before": "8.1", "after": "8.2"}], "left_out": [],
+             "folders": [{"path": "/app", "added": 1, "changed": 84, "removed": 0}]}
+    gateway.serve_reads(lambda: "", [image], [{"file": f"web:/app/{MARKUP}", "text": "+send()"}])
+    third = Release(holdfast, 3)
+    answers = [gateway.call("POST", f"{gateway.path}/snapshots", {"version": 2, "result": "failed", "step": "tasks"}), third.submit(),
+               holdfast.client("oracle").call("POST", f"/v1/workloads/site/comparisons/{third.hash}/reads", '{"path": "", "skip": 0}', JSON)]
+    assert [answer.body for answer in answers if answer.status >= 300] == []
+
+
 def browse(holdfast, script):
     given = {"chromium": CHROMIUM, "url": holdfast.url, "console": holdfast.ready["console_url"], "dir": str(holdfast.dir),
              "dist": str(ROOT / "console/dist"), "folder": str(holdfast.folder), "markup": MARKUP}
@@ -112,6 +133,18 @@ def test_workloads_in_a_browser(tmp_path):
         gateway.reconnect()
         assert gateway.policy().code == "workload.instance.stopped"
         assert holdfast.client("oracle").call("GET", "/v1/workloads").json()["workloads"][0]["release"]["version"] == 2
+    finally:
+        holdfast.stop()
+
+
+@needs_browser
+def test_a_comparison_and_a_failed_rehearsal_in_a_browser(tmp_path):
+    code = "    code: {to: [treasury], approved-by: trustee, for-at-most: 4h}\n"
+    holdfast = Holdfast(tmp_path).start(adopt=False)
+    try:
+        holdfast.adopt(edit=lambda text: with_destination_abroad(text).replace("    snapshots: none\n", SNAPSHOTS + code))
+        add_rehearsal_history(holdfast)
+        browse(holdfast, "releases.test.mjs")
     finally:
         holdfast.stop()
 

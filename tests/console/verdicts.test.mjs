@@ -13,7 +13,8 @@ const casesIn = (folder) => readdirSync(join(SOURCES, folder)).filter((name) => 
 const CASES = ["honest", ...casesIn("evidence")];
 
 /** The cases that the browser misses although it finds the same slug in others. Each needs a row with `isPartial`. */
-const PARTIAL_MISSES = ["agreement-breaks-its-prohibition-by-record-keys", "entry-with-a-wrong-type", "shown-two-ways"];
+const PARTIAL_MISSES = ["agreement-breaks-its-prohibition-by-record-keys", "entry-with-a-wrong-type", "shown-two-ways",
+  "release-without-rehearsal", "release-after-failed-rehearsal", "replaced-release-starts-again"];
 
 /** The slugs of `verify` that each finding of the browser stands for. */
 const SLUGS_OF_FINDING = {

@@ -190,7 +190,7 @@ class Gateway:
 
     def state(self, **other):
         return {"machine": self.machine, "seen": "", "containers": [], "rollout": "", "serving": self.serving, "outcome": "",
-                "unstartable": None, "prepared": {}, "certificates": [], "staff_ports": {}, **other}
+                "unstartable": None, "prepared": {}, "certificates": [], "staff_ports": {}, "failing_ports": {}, **other}
 
     def endpoints(self):
         return {each["rule"]["name"]: each for each in self.policy().json()["endpoints"]}
@@ -202,15 +202,21 @@ class Gateway:
             self.agreement = answer.json()["agreement"]
         return answer
 
-    def serve_reads(self, output):
-        """Delivers `output()` for each read, on a thread that ends with the instance or the server."""
+    def serve_reads(self, output, images=(), files=()):
+        """Delivers `output()` for each read, or a review's `images` and `files`, on a thread that ends with the instance or the server."""
+        def answer(review):
+            if not review:
+                return output()
+            return json.dumps({"files": files, "remaining": 0} if review.get("files") else {"missing": "", "compared_with": 1, "images": images})
+
         def serve(gateway):
             seen = ""
             with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(gateway.client):
                 while (policy := gateway.policy(seen)).status == 200:
                     seen = policy.json()["tag"]
                     for read in policy.json()["reads"]:
-                        gateway.call("PUT", f"/v1/workloads/{self.workload}/output/{read['id']}", {"output": output(), "failed": False})
+                        delivery = {"output": answer(read.get("review")), "failed": False}
+                        gateway.call("PUT", f"/v1/workloads/{self.workload}/output/{read['id']}", delivery)
         own = copy.copy(self)
         own.client = Client(self.server.url, self.server.context(self.profile))
         threading.Thread(target=serve, args=(own,), daemon=True).start()

@@ -16,8 +16,14 @@ export const mayWithdraw = (plan: Plan, name: string | undefined, party: string)
   (plan.workloads.some((one) => one.name === name) && plan.workloadSeenBy.includes(party)) ||
   isSignerOf(plan, releaseQuorumOf(plan, name), party);
 
-/** The terms for tickets of the flow or workload `name`, or with `isStaff` for administering that workload. */
-export const ticketTermsOf = ({ workloads, flows }: Plan, name: string, isStaff = false): TicketTerms | undefined =>
-  isStaff
-    ? workloads.find((one) => one.name === name)?.staff?.request
+/** Of a ticket, or of the entry that asks for one. Without either member, it is for a flow or a workload's output. */
+export interface TicketKind {
+  staff?: unknown;
+  code?: unknown;
+}
+
+/** The terms for such tickets of the flow or workload `name`. */
+export const ticketTermsOf = ({ workloads, flows }: Plan, name: string, { staff, code }: TicketKind = {}): TicketTerms | undefined =>
+  staff || code
+    ? workloads.find((one) => one.name === name)?.[code ? "code" : "staff"]?.request
     : [...workloads, ...flows].find((one) => one.name === name && one.request)?.request;

@@ -4,7 +4,7 @@ import { hasUncountedAdministrators, type Workload } from "./workloads";
 import { listAt, type Node, textAt } from "./yaml";
 
 export interface Waiver {
-  of: "auditors" | "staff" | "isolated" | "erase-within" | "newest-rules";
+  of: "auditors" | "staff" | "isolated" | "erase-within" | "newest-rules" | "rehearsal";
   /** Names of workloads, flows or rule packs. Empty if it covers all that lack the protection. */
   targets: string[];
   reason: string;

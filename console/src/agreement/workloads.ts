@@ -47,6 +47,8 @@ export interface Workload {
   snapshots?: { everyHours: number; keepHours: number; testEveryHours: number; keepsLast: boolean };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
+  /** Set if parties may read what its releases change in their files, under a ticket. */
+  code?: { request: TicketTerms; readers: string[] };
   /** Set if its app is administered only under a ticket. `except` has the ids of service accounts, which need none. */
   staff?: { request: TicketTerms; hasRights: boolean; except: string[]; confirmSeconds: number };
   /** Destinations first, then each port with its origins, then log readers, then the staff's parties. */
@@ -137,6 +139,7 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
       isKubernetes: textAt(value, "runs-on") === "kubernetes",
       hasReleaseStatus: textAt(value, "release-status") === "operator",
       ...(at(value, "logs") && { request: termsOf("logs") }),
+      ...(at(value, "code") && { code: { request: termsOf("code"), readers: listAt(value, "code", "to").map(({ text = "" }) => text) } }),
       ...(at(value, "staff")?.members && {
         staff: {
           request: termsOf("staff"),

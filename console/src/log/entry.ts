@@ -46,6 +46,8 @@ export interface Entry {
   minutes?: number;
   /** Of a ticket for a workload. `flow` then names the workload, and `subjects` is 0. */
   engineer?: string;
+  /** 1 if the ticket is for a workload's code. */
+  code?: number;
   notices?: number;
   /** Of `notices.reported`. */
   outcome?: string;

@@ -64,6 +64,8 @@ export const KINDS = [
   "workload.accessed",
   "workload.rights",
   "subjects.recreated",
+  "workload.rehearsed",
+  "workload.code-read",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -104,7 +106,7 @@ export const MEMBERS: Record<Kind, string> = {
   "session.opened": "how key? staff? subject? until private? salt?",
   "order.given": "document name_salt? order signed_by staff? private? salt?",
   "emergency.ended": "document flow",
-  "ticket.asked": "engineer? flow minutes purpose staff? subject? subjects ticket? private? salt?",
+  "ticket.asked": "code? engineer? flow minutes purpose staff? subject? subjects ticket? private? salt?",
   "ticket.ended": "ticket",
   "notices.acknowledged": "notices through private? salt?",
   "workload.started": "hash images machine mirror? version workload",
@@ -132,6 +134,8 @@ export const MEMBERS: Record<Kind, string> = {
   "workload.accessed": "digest machine operation workload",
   "workload.rights": "result subject? ticket? workload private? salt?",
   "subjects.recreated": "collection subjects",
+  "workload.rehearsed": "instance? result step version workload private? salt?",
+  "workload.code-read": "files hash ticket? version workload private? salt?",
 };
 
 /** The members that a split entry of each kind has in its private part. */
@@ -165,6 +169,8 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["workload.saved", ["size", "salt"]],
   ["sign-in.mailed", ["subject", "salt"]],
   ["workload.rights", ["subject", "salt"]],
+  ["workload.rehearsed", ["step", "salt"]],
+  ["workload.code-read", ["files", "salt"]],
 ]);
 
 /** The kinds that have private members although they name no subject. */
@@ -179,4 +185,6 @@ export const ALWAYS_PRIVATE: readonly string[] = [
   "workload.checked",
   "notices.reported",
   "workload.saved",
+  "workload.rehearsed",
+  "workload.code-read",
 ];

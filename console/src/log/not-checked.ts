@@ -18,6 +18,8 @@ export const NOT_CHECKED = {
   tickets: { slugs: ["ticket.*"] },
   modules: { slugs: ["module.*", "agreement.module.*", "release.module", "product.stale"] },
   workloads: { slugs: ["workload.images", "workload.runtime", "workload.limit", "workload.returned", "workload.attempts"] },
+  rehearsals: { slugs: ["workload.rehearsal"] },
+  heldReleases: { slugs: ["workload.release"], isPartial: true },
   notices: { slugs: ["notice.*"] },
   uses: { slugs: ["choice.use.unknown"] },
   // The browser does not compile agreements. These slugs stand for every error of `holdfast agreement check` that the next row does not cover.

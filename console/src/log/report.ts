@@ -279,7 +279,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped", "recovery.settled",
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "workload.code-read", "escrow.fetched", "handover.started", "handover.stopped", "recovery.settled",
   "subjects.recreated"];
 
 export class Reporter {
@@ -401,6 +401,9 @@ export class Reporter {
       case "escrow.rehearsed":
         if (entry.result === "saved") return; // Scheduled snapshots are routine.
         this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "" });
+        return;
+      case "workload.rehearsed":
+        this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "", version: entry.version ?? 0 });
         return;
       case "notices.reported":
         this.changes.push({ entry: index, kind, at, by: party, outcome: entry.outcome ?? "", ...(entry.erasures && { notices: entry.erasures.length }) });

@@ -1,4 +1,4 @@
-import { mayWithdraw, ticketTermsOf } from "../agreement/approvals";
+import { mayWithdraw, type TicketKind, ticketTermsOf } from "../agreement/approvals";
 import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import { findGivenFile } from "../agreement/files";
@@ -100,8 +100,9 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
 function judgeTicketRequest(plan: Plan, entry: Entry): Code {
   const flow = flowNamed(plan, entry.flow);
   if (flow) return flow.to === entry.party ? judgeTerm(plan, flow, entry) : "recipient";
-  if (!plan.workloads.some((one) => one.name === entry.flow && (entry.staff ? staffPartiesOf : logReadersOf)(one).includes(entry.party)))
-    return "recipient";
+  const workload = plan.workloads.find(({ name }) => name === entry.flow);
+  const readers = workload && (entry.code ? workload.code?.readers : (entry.staff ? staffPartiesOf : logReadersOf)(workload));
+  if (!readers?.includes(entry.party)) return "recipient";
   return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
 }
 
@@ -113,7 +114,7 @@ export class Rules {
   private readonly workloads = new WorkloadRules();
   /** The jobs that run, by the index of the entry that started them. */
   private readonly jobs = new Map<number, { flow: string; product: string; version: number }>();
-  private readonly tickets = new Map<number, { flow: string; party: string; isStaff: boolean }>();
+  private readonly tickets = new Map<number, { flow: string; party: string } & TicketKind>();
   /** False once a private part or an entry was not read. Rules that need it could then accuse an honest entry. */
   private knowsSubjects = true;
   private knowsEntries = true;
@@ -144,7 +145,7 @@ export class Rules {
     if (isRestore(entry)) this.staff.endAll();
     if (kind === "job.started") this.jobs.set(index, { flow, product: flowNamed(plan, flow)?.makes ?? "", version: entry.agreement });
     else if (started !== undefined) this.jobs.delete(started);
-    else if (kind === "ticket.asked") this.tickets.set(ticket ?? index, { flow, party, isStaff: entry.staff !== undefined });
+    else if (kind === "ticket.asked") this.tickets.set(ticket ?? index, { flow, party, staff: entry.staff, code: entry.code });
     else if (this.knowsSubjects) this.subjects.apply(entry);
   }
 
@@ -200,9 +201,10 @@ export class Rules {
         return party !== undefined && (party.key === entry.signed_by?.[0] || partyOfStaff(entry.signed_by?.[0] ?? "") === name);
       case "ticket.ended": {
         const asked = this.tickets.get(entry.ticket ?? -1);
-        return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow, asked.isStaff)?.approver === name;
+        return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow, asked)?.approver === name;
       }
-      case "workload.log-read": {
+      case "workload.log-read":
+      case "workload.code-read": {
         const asked = this.tickets.get(entry.ticket ?? -1);
         return !asked || asked.flow !== entry.workload || asked.party === name;
       }
@@ -230,6 +232,7 @@ export class Rules {
       case "workload.saved":
       case "workload.restored":
       case "workload.tested":
+      case "workload.rehearsed":
       case "workload.accessed":
         return true;
       // StaffRights checks it.

@@ -37,6 +37,7 @@ export interface TicketTold {
   /** Only a ticket for a workload has it, with one of the next two. Its `subjects` is null. */
   workload?: string;
   reads?: number;
+  code?: true;
   staff?: StaffTold;
 }
 
@@ -79,12 +80,12 @@ export class Tickets {
       const number = ticket < 0 ? index : ticket; // a restored log states the number
       this.all.set(number, { people: new Set(), answer: "",
                              told: { ticket: number, flow, party, purpose, state: "waiting", asked: at, until, signed_by: [], subjects_at_most: subjects, releases: 0,
-                                     ...(subjects === 0 && { workload: flow, ...(!entry.staff && { reads: 0 }) }) } });
+                                     ...(subjects === 0 && { workload: flow, ...(!entry.staff && { reads: 0 }), ...(entry.code && { code: true as const }) }) } });
     } else if (kind === "agreement.adopted") {
       this.all.forEach(end);
     } else if (kind === "ticket.ended" && named) {
       end(named);
-    } else if (kind === "workload.log-read" && named?.told.reads !== undefined) {
+    } else if ((kind === "workload.log-read" || kind === "workload.code-read") && named?.told.reads !== undefined) {
       named.told.reads++;
     } else if (kind === "released" && isWithheld(entry)) {
       for (const one of this.all.values()) one.isPartial ||= one.told.flow === flow && one.told.state === "open" && one.told.until >= at;

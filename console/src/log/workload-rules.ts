@@ -32,7 +32,8 @@ function isValidTest({ result, untested }: Entry): boolean {
 
 /** The rules of src/ledger/modules/workload_rules.cc, without those that not-checked.ts lists. */
 export class WorkloadRules {
-  private readonly releases = new Map<string | undefined, Release>();
+  /** Those that are not withdrawn, newest first. The first is undefined while none is in force. */
+  private readonly releases = new Map<string | undefined, (Release | undefined)[]>();
   /** The last instance on each machine, by the index of the entry that started it. */
   private readonly instances = new Map<number | undefined, Instance>();
   /** The index of each workload's last good snapshot. */
@@ -62,18 +63,23 @@ export class WorkloadRules {
       if (isTrustee && entry.ticket === undefined) return undefined;
       return logReadersOf(workload).includes(party) ? judgeTerm(plan, entry) : "party";
     }
+    if (kind === "workload.code-read")
+      return (isTrustee && entry.ticket === undefined) || workload.code?.readers.includes(party) ? undefined : "party";
+    if (kind === "workload.rehearsed") return (entry.result === "skipped" ? isTrustee : party === workload.party) ? undefined : "party";
     if (party !== workload.party) return "party";
     const endpoint = findEndpoint(workload, entry.destination ?? entry.endpoint);
     switch (kind) {
       case "workload.started":
-        return judgeTerm(plan, entry) ?? this.judgeRelease(entry, entry) ?? (MACHINE_NAME.test(entry.machine ?? "") ? undefined : "workload-machine");
+        return (
+          judgeTerm(plan, entry) ?? this.judgeRelease(workload, entry) ?? (MACHINE_NAME.test(entry.machine ?? "") ? undefined : "workload-machine")
+        );
       case "workload.stopped":
         return this.judgeRunning(entry);
       case "workload.connected":
       case "workload.reserved":
         return (
           this.judgeRunning(entry) ??
-          this.judgeRelease(entry, this.instances.get(entry.instance)) ??
+          this.judgeRelease(workload, this.instances.get(entry.instance)) ??
           (endpoint?.kind === "destination" && endpoint.party === entry.to ? judgeTerm(plan, entry) : "workload-destination")
         );
       case "workload.saved":
@@ -90,8 +96,13 @@ export class WorkloadRules {
 
   /** Records the effects of a valid entry of any kind. */
   apply(index: number, { kind, module, hash, version, workload, machine, instance, result }: Entry): void {
-    if (kind === "module.released") this.releases.set(module, { hash, version });
-    else if (kind === "module.withdrawn" && this.releases.get(module)?.hash === hash) this.releases.delete(module);
+    const releases = this.releases.get(module) ?? [];
+    if (kind === "module.released") this.releases.set(module, [{ hash, version }, ...releases]);
+    else if (kind === "module.withdrawn")
+      this.releases.set(
+        module,
+        releases.map((one) => (one?.hash === hash ? undefined : one)),
+      );
     else if (kind === "workload.saved") (result === "failed" ? this.failedSnapshots : this.snapshots).set(workload, index);
     else if (kind === "workload.started") {
       for (const [earlier, other] of this.instances) if (other.workload === workload && other.machine === machine) this.instances.delete(earlier);
@@ -110,9 +121,13 @@ export class WorkloadRules {
     return !this.knowsHistory || (snapshot > 0 && snapshot <= ((marked ? this.failedSnapshots : this.snapshots).get(workload) ?? 0));
   }
 
-  private judgeRelease({ workload }: Entry, running: Partial<Release> | undefined): Code {
-    const release = this.releases.get(workload);
-    return !this.knowsHistory || (release && release.hash === running?.hash && release.version === running?.version) ? undefined : "workload-release";
+  /** An earlier release may serve while the one in force waits for its rehearsal. */
+  private judgeRelease({ name, snapshots, isKubernetes }: Workload, running: Partial<Release> | undefined): Code {
+    // A hold outlasts the agreement that had the snapshots.
+    const mayBeHeld = !isKubernetes && (snapshots || this.snapshots.has(name) || this.failedSnapshots.has(name));
+    const allowed = (this.releases.get(name) ?? []).slice(0, mayBeHeld ? undefined : 1);
+    const isAllowed = allowed.some((one) => one && one.hash === running?.hash && one.version === running?.version);
+    return !this.knowsHistory || isAllowed ? undefined : "workload-release";
   }
 
   private judgeKnown({ workload, instance }: Entry): Code {

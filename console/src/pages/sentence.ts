@@ -72,6 +72,10 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
       return says.blocked(workload);
     case "workload.log-read":
       return says.logRead(workload, plain(entry.party), plain(String(entry.ticket ?? "")));
+    case "workload.code-read":
+      return t.workloads.code.read(workload, plain(entry.party), entry.version ?? 0);
+    case "workload.rehearsed":
+      return new Map(Object.entries(t.workloads.rehearsal.results)).get(entry.result ?? "")?.(workload, entry.version ?? 0);
     case "workload.accessed":
       return says[entry.operation === "load" ? "loaded" : "executed"](workload, plain(entry.party));
     case "workload.rights":
@@ -144,7 +148,7 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
       return t.says.emergency.ended(flow);
     case "ticket.asked":
       if (entry.staff) return t.admins.asked[entry.staff === "port" ? "port" : "rights"](party, flow, plain(entry.purpose ?? ""));
-      if (entry.subjects === 0) return t.workloads.logs.asked(party, flow, plain(entry.purpose ?? ""));
+      if (entry.subjects === 0) return t.workloads[entry.code ? "code" : "logs"].asked(party, flow, plain(entry.purpose ?? ""));
       return t.says.asked(party, flow, entry.subjects ?? 0, number(entry.subjects ?? 0), plain(entry.purpose ?? ""));
     case "ticket.ended":
       return t.says.endedTicket(party, plain(String(entry.ticket)));

@@ -14,6 +14,8 @@ export const notChecked = {
     modules: "that sealed modules and workloads are properly signed and released, and that only the current module and product are used",
     workloads:
       "that a workload starts the signed images on the agreed runtime and stays within its byte limits, and that its lists of blocked attempts and findings are well formed",
+    rehearsals: "that a rehearsal follows a good snapshot, and is left out only where that is allowed",
+    heldReleases: "that a workload’s release starts only after its rehearsal or the trustee’s decision, and that the earlier one then ends",
     notices: "that acknowledgements of erasure notices match the notices",
     uses: "that each objection and consent names a known use",
     language: "that an agreement is valid in the agreement language and complies with its rule packs",

@@ -14,6 +14,8 @@ export const notChecked: typeof english.notChecked = {
       "que les modules scellés et les services confinés sont dûment signés et autorisés, et que seuls le module et le produit en vigueur sont utilisés",
     workloads:
       "qu’un service confiné démarre les images signées dans l’environnement convenu et respecte ses limites d’octets, et que ses listes de tentatives bloquées et de constats sont bien formées",
+    rehearsals: "qu’une répétition suit un instantané valide, et n’est omise que lorsque c’est permis",
+    heldReleases: "qu’une version ne démarre qu’après sa répétition ou la décision du tiers de confiance, et que la précédente s’arrête alors",
     notices: "que les accusés de réception des avis d’effacement correspondent aux avis",
     uses: "que chaque opposition et chaque consentement nomme un usage connu",
     language: "qu’un accord est valide dans le langage des accords et respecte ses règles de loi",

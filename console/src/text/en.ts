@@ -595,6 +595,8 @@ export const en = {
     "workload.accessed": "Workload accessed",
     "workload.rights": "Administrator’s access",
     "workload.tested": "Snapshot tested",
+    "workload.rehearsed": "Rehearsal of a release",
+    "workload.code-read": "Code read",
     "escrow.fetched": "Keyholder’s backup fetched", "escrow.stored": "Keyholder’s backup stored", "handover.started": "Handover started", "handover.stopped": "Stopped for a handover",
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
     "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read", "workload.checked": "Cluster checked",

@@ -219,6 +219,17 @@ export const findings = {
       "A workload has no backup",
       "The last good snapshot of “{workload}” expired by {until}. The trustee must take a new one.",
     ],
+    "upgrade.failed": [
+      "A release failed its rehearsal",
+      "Version {version} of “{workload}” failed on a copy of the data, so it does not replace what serves.",
+    ],
+    "upgrade.held": ["A release is still waiting", "Version {version} of “{workload}” has waited for its snapshot or rehearsal since {since}."],
+    "upgrade.unrehearsed": [
+      "A release started without a rehearsal",
+      "The trustee let version {version} of “{workload}” start on the live data without passing a rehearsal.",
+    ],
+    "workload.degraded": ["A site answers mostly with errors", "The port “{port}” of “{workload}” is failing on {machine}."],
+    "code.read": ["Code was read", "{party} read code of “{workload}”, last of version {version}."],
     "snapshot.missed": [
       "A release went ahead without a snapshot",
       "No good snapshot of “{workload}” was taken just before version {version}. Going back to an older one loses the changes since.",

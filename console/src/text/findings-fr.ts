@@ -249,6 +249,20 @@ export const findings: typeof english = {
       "Un service n’a plus de sauvegarde",
       "Le dernier instantané réussi de « {workload} » a expiré au plus tard le {until}. Le tiers de confiance doit en prendre un autre.",
     ],
+    "upgrade.failed": [
+      "Une version a échoué à sa répétition",
+      "La version {version} de « {workload} » a échoué sur une copie des données, et ne remplace donc pas celle en service.",
+    ],
+    "upgrade.held": [
+      "Une version attend toujours",
+      "La version {version} de « {workload} » attend son instantané ou sa répétition depuis le {since}.",
+    ],
+    "upgrade.unrehearsed": [
+      "Une version a démarré sans répétition",
+      "Le tiers de confiance a laissé démarrer la version {version} de « {workload} » sur les données réelles, sans répétition réussie.",
+    ],
+    "workload.degraded": ["Un site répond surtout par des erreurs", "Le port « {port} » de « {workload} » est en panne sur {machine}."],
+    "code.read": ["Du code a été consulté", "{party} a lu du code de « {workload} », en dernier de la version {version}."],
     "snapshot.missed": [
       "Une version a été déployée sans instantané",
       "Aucun instantané de « {workload} » n’a réussi juste avant la version {version}. Revenir à un plus ancien fait perdre les modifications ultérieures.",

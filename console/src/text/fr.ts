@@ -587,6 +587,8 @@ const texts: Texts = {
     "workload.accessed": "Intervention dans un service",
     "workload.rights": "Accès d’un administrateur",
     "workload.tested": "Instantané testé",
+    "workload.rehearsed": "Répétition d’une version",
+    "workload.code-read": "Code consulté",
     "escrow.fetched": "Sauvegarde récupérée", "escrow.stored": "Sauvegarde conservée", "handover.started": "Transfert commencé", "handover.stopped": "Arrêt pour un transfert",
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
     "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue", "workload.checked": "Cluster contrôlé",

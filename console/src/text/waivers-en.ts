@@ -10,6 +10,7 @@ export const waivers = {
     "erase-within": (name: string): string =>
       `The recipient of ${name ? `the flow “${name}”` : "a flow without a deadline"} is not told when a person is erased.`,
     "newest-rules": (name: string): string => `${name ? `The rule pack “${name}”` : "A rule pack"} applies without its later corrections.`,
+    rehearsal: (name: string): string => `A new release of ${name ? `“${name}”` : "the app"} runs on the live data without a rehearsal on a copy.`,
   },
 };
 

@@ -11,6 +11,8 @@ export const waivers: typeof english.waivers = {
     "erase-within": (name) =>
       `Le destinataire ${name ? `du flux « ${name} »` : "d’un flux sans délai d’effacement"} n’est pas avisé quand une personne est effacée.`,
     "newest-rules": (name) => `${name ? `Le jeu de règles « ${name} »` : "Un jeu de règles"} s’applique sans ses corrections ultérieures.`,
+    rehearsal: (name) =>
+      `Une nouvelle version de ${name ? `« ${name} »` : "l’application"} s’exécute sur les données réelles sans répétition sur une copie.`,
   },
 };
 

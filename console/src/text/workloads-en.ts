@@ -197,6 +197,59 @@ export const workloads = {
     anybody: "not counted",
   },
 
+  code: {
+    name: "Code",
+    who: (readers: string, approver: string, lasts: string) =>
+      `${readers} can read what a release changes in its files, under a ticket that ${approver} approves for at most ${lasts}.`,
+    others: "The trustee and a successor can read the code, and that is not logged. With snapshots, so can a quorum of keyholders.",
+    of: (workload: string) => `Code of “${workload}”`,
+    asked: (party: string, workload: string, purpose: string) => `${party} asked to read the code of the workload “${workload}”: ${purpose}`,
+    extent: (workload: string, party: string, lasts: string) => `Code of “${workload}” to ${party}, for ${lasts}`,
+    gives: (party: string) => `${party} can then read each file that a proposed release changes. The operator sees which ones.`,
+    read: (workload: string, party: string, version: number) => `${party} read code of version ${version} of the workload “${workload}”`,
+  },
+
+  comparison: {
+    title: "Changes in the images",
+    text: (version: number) => `The trustee’s machine compared the files with those of version ${version}. Changed times do not count.`,
+    missing: "The images’ files are not compared. The server gives this reason:",
+    image: (containers: string, files: string) => `Image of ${containers}, with ${n(files, "file")}`,
+    unchanged: "No file has changed.",
+    claimed: "The operator’s own claim",
+    names: "Name",
+    labels: "Labels",
+    packages: "Packages",
+    settings: "Settings",
+    programs: "New programs",
+    leftOut: "Left out",
+    columns: { folder: "Folder", changed: "Changed", added: "Added", removed: "Removed" },
+    reads: "Who has read its files",
+    readBy: (party: string, files: string, last: string) => `${party} read ${n(files, "file")}, last on ${last}`,
+  },
+
+  rehearsal: {
+    stays: (version: number) => `The release that may run is still version ${version}.`,
+    pending: (version: number) => `Version ${version} is released, and waits for its snapshot or rehearsal.`,
+    failed: (version: number) => `Version ${version} is released, but failed its rehearsal. It starts only if the trustee decides so.`,
+    step: (step: string) => `The step that failed: ${step}.`,
+    steps: {
+      containers: "keeping the containers up",
+      tasks: "finishing the tasks and migrations",
+      ports: "answering on the ports",
+      mapping: "fitting the mirror’s mapping",
+      uploads: "finding the known uploads",
+      erasure: "erasing a person",
+    },
+    failingPort: (port: string) => `The port “${port}” answers mostly with errors.`,
+    results: {
+      passed: (workload: string, version: number) => `Version ${version} of “${workload}” passed its rehearsal`,
+      failed: (workload: string, version: number) => `Version ${version} of “${workload}” failed its rehearsal`,
+      saved: (workload: string, version: number) => `Version ${version} of “${workload}” may start after a snapshot, as rehearsals are waived`,
+      needless: (workload: string, version: number) => `Version ${version} of “${workload}” may start, as the workload has not served yet`,
+      skipped: (workload: string, version: number) => `The trustee let version ${version} of “${workload}” start without passing a rehearsal`,
+    },
+  },
+
   cluster: {
     rollout: "Rollout",
     rolloutPrivate: "Only the operator, auditors and the trustee see its status.",
@@ -316,7 +369,8 @@ export const workloads = {
     signedNow: "You have signed. This tab keeps your signature until the workload is released.",
     otherFile: "This file is not a statement for this release.",
     release: "Release the workload",
-    releaseText: "This version then replaces the one that runs. In a cluster, earlier pods can keep running until the rollout succeeds.",
+    releaseText:
+      "This version then replaces the one that runs, after any rehearsal. In a cluster, earlier pods can keep running until the rollout succeeds.",
     released: "This release is now in force.",
     withdrawText: "Instances of this version lose their connections, and it cannot be released again.",
     withdrawn: "The release was withdrawn.",

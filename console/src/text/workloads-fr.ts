@@ -202,6 +202,62 @@ export const workloads: typeof english.workloads = {
     anybody: "non comptées",
   },
 
+  code: {
+    name: "Code",
+    who: (readers, approver, lasts) =>
+      `${readers} : lecture de ce qu’une version change dans ses fichiers, avec un ticket approuvé par ${approver} pour ${lasts} au plus.`,
+    others:
+      "Le tiers de confiance et un successeur peuvent lire le code sans trace dans les preuves. Avec des instantanés, un quorum de dépositaires le peut aussi.",
+    of: (workload) => `Code de « ${workload} »`,
+    asked: (party, workload, purpose) => `${party} a demandé à lire le code du service « ${workload} » : ${purpose}`,
+    extent: (workload, party, lasts) => `Code de « ${workload} » pour ${party}, pendant ${lasts}`,
+    gives: (party) => `${party} pourra lire chaque fichier que modifie une version proposée. L’opérateur voit lesquels.`,
+    read: (workload, party, version) => `${party} a lu du code de la version ${version} du service « ${workload} »`,
+  },
+
+  comparison: {
+    title: "Modifications des images",
+    text: (version) => `La machine du tiers de confiance a comparé les fichiers à ceux de la version ${version}. Les dates ne comptent pas.`,
+    missing: "Les fichiers des images ne sont pas comparés. Le serveur donne ce motif :",
+    image: (containers, files) => `Image de ${containers}, avec ${n(files, "fichier")}`,
+    unchanged: "Aucun fichier n’a changé.",
+    claimed: "Déclaration de l’opérateur",
+    names: "Nom",
+    labels: "Étiquettes",
+    packages: "Paquets",
+    settings: "Réglages",
+    programs: "Nouveaux programmes",
+    leftOut: "Omis",
+    columns: { folder: "Dossier", changed: "Modifiés", added: "Ajoutés", removed: "Supprimés" },
+    reads: "Qui a lu ses fichiers",
+    readBy: (party, files, last) => `${party} a lu ${n(files, "fichier")}, en dernier le ${last}`,
+  },
+
+  rehearsal: {
+    stays: (version) => `La version ${version} reste celle qui peut s’exécuter.`,
+    pending: (version) => `La version ${version} est en vigueur, et attend son instantané ou sa répétition.`,
+    failed: (version) =>
+      `La version ${version} est en vigueur, mais a échoué à sa répétition. Elle ne démarre que si le tiers de confiance le décide.`,
+    step: (step) => `Étape en échec : ${step}.`,
+    steps: {
+      containers: "maintien des conteneurs",
+      tasks: "fin des tâches et des migrations",
+      ports: "réponse des ports",
+      mapping: "correspondance du miroir",
+      uploads: "présence des fichiers connus",
+      erasure: "effacement d’une personne",
+    },
+    failingPort: (port) => `Le port « ${port} » répond surtout par des erreurs.`,
+    results: {
+      passed: (workload, version) => `La version ${version} de « ${workload} » a réussi sa répétition`,
+      failed: (workload, version) => `La version ${version} de « ${workload} » a échoué à sa répétition`,
+      saved: (workload, version) =>
+        `La version ${version} de « ${workload} » peut démarrer après un instantané, les parties ayant renoncé aux répétitions`,
+      needless: (workload, version) => `La version ${version} de « ${workload} » peut démarrer, le service n’ayant pas encore servi`,
+      skipped: (workload, version) => `Le tiers de confiance a laissé démarrer la version ${version} de « ${workload} » sans répétition réussie`,
+    },
+  },
+
   cluster: {
     rollout: "Déploiement",
     rolloutPrivate: "Seuls l’opérateur, les auditeurs et le tiers de confiance voient son état.",
@@ -322,7 +378,7 @@ export const workloads: typeof english.workloads = {
     otherFile: "Ce fichier n’est pas une déclaration sur cette version.",
     release: "Approuver cette version",
     releaseText:
-      "Cette version remplace alors celle qui s’exécute. Dans un cluster, les anciens pods peuvent tourner jusqu’à la réussite du déploiement.",
+      "Cette version remplace alors celle qui s’exécute, après son éventuelle répétition. Dans un cluster, les anciens pods peuvent tourner jusqu’à la réussite du déploiement.",
     released: "Cette version est maintenant en vigueur.",
     withdrawText: "Les instances de cette version perdent leurs connexions, et elle ne peut plus être approuvée.",
     withdrawn: "La version a été retirée.",

@@ -30,6 +30,8 @@ std::string remedy_for(const Waiver& lacking) {
       return "Give the flow a deadline, such as 'erase-within: 30d'";
     case Waiver::Of::newest_rules:
       return "Adopt the newest version, which 'holdfast agreement check' shows";
+    case Waiver::Of::rehearsal:
+      break;
   }
   return {};
 }
@@ -69,6 +71,8 @@ std::string_view to_string(Waiver::Of of) {
       return "erase-within";
     case Waiver::Of::newest_rules:
       return "newest-rules";
+    case Waiver::Of::rehearsal:
+      return "rehearsal";
   }
   return {};
 }
@@ -100,6 +104,11 @@ std::vector<Waiver> list_unprotected(const Plan& plan, Waiver::Of of) {
     case Waiver::Of::newest_rules:
       for (const AdoptedPack& pack : plan.packs) out.push_back({of, pack.name, "", pack.line});
       break;
+    case Waiver::Of::rehearsal:
+      for (const Workload& workload : plan.workloads) {
+        if (workload.holds_releases()) out.push_back({of, workload.name, "", workload.line});
+      }
+      break;
   }
   return out;
 }
@@ -124,6 +133,9 @@ std::string consequence_of(const Waiver& waiver) {
                          waiver.target);
     case Waiver::Of::newest_rules:
       return fmt::format("the rule pack {} applies without the corrections of its later versions", waiver.target);
+    case Waiver::Of::rehearsal:
+      return fmt::format("a release of workload '{}' runs on the live data without a rehearsal on a copy",
+                         waiver.target);
   }
   return {};
 }
@@ -136,6 +148,7 @@ std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs) {
   using enum Waiver::Of;
   std::vector<Finding> out = plan.blanks;
   for (const Waiver::Of of : kWaivable) {
+    if (of == rehearsal) continue;
     for (const Waiver& each : list_unprotected(plan, of)) {
       if (find_waiver(plan, of, each.target) || (of == newest_rules && !is_superseded(plan, each.target, packs)))
         continue;

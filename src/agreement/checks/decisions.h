@@ -11,14 +11,15 @@
 
 namespace holdfast::agreement {
 
-inline constexpr std::array kWaivable{Waiver::Of::auditors, Waiver::Of::staff, Waiver::Of::isolated,
-                                      Waiver::Of::erase_within, Waiver::Of::newest_rules};
+inline constexpr std::array kWaivable{Waiver::Of::auditors,     Waiver::Of::staff,        Waiver::Of::isolated,
+                                      Waiver::Of::erase_within, Waiver::Of::newest_rules, Waiver::Of::rehearsal};
 
-/// The word in `waivers`: "auditors", "staff", "isolated", "erase-within" or "newest-rules".
+/// The word in `waivers`: "auditors", "staff", "isolated", "erase-within", "newest-rules" or "rehearsal".
 std::string_view to_string(Waiver::Of of);
 
 /// Everything in `plan` that lacks the protection `of`, as waivers without a reason. Each adopted pack counts for
-/// `newest_rules`, because the document does not show which packs exist.
+/// `newest_rules`, because the document does not show which packs exist. Only a waiver removes `rehearsal`, so each
+/// workload that has it counts.
 std::vector<Waiver> list_unprotected(const Plan& plan, Waiver::Of of);
 
 /// Null unless the parties have waived it.

@@ -68,7 +68,6 @@ void read_workload_tickets(const Terms& terms, Position at, const std::string& w
       if (const auto party = resolve_party(item, draft)) out.readers.push_back(*party);
     });
   }
-  out.use = read_use(terms, draft);
   out.request = read_approval(terms, out.readers, draft);
   if (draft.findings.count() != findings_before || out.readers.empty()) return;
   const PartyIndex approver = out.request.approver;
@@ -80,9 +79,10 @@ void read_workload_tickets(const Terms& terms, Position at, const std::string& w
     draft.findings.add(code, at, "a flow has this workload's name, so a ticket could mean either; rename the flow");
 }
 
-const Request* Plan::ticket_terms(std::string_view name, bool is_staff) const {
+const Request* Plan::ticket_terms(std::string_view name, TicketFor what) const {
   const Workload* const workload = find_workload(name);
-  if (is_staff) return workload && workload->staff ? &workload->staff->request : nullptr;
+  if (what == TicketFor::staff) return workload && workload->staff ? &workload->staff->request : nullptr;
+  if (what == TicketFor::code) return workload && workload->code ? &workload->code->request : nullptr;
   if (workload && workload->logs) return &workload->logs->request;
   const auto flow = find_flow(name);
   return flow && flows[*flow].request ? &*flows[*flow].request : nullptr;

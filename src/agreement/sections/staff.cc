@@ -84,6 +84,7 @@ void read_staff_access(const Node& node, Workload& workload, Draft& draft) {
                     {"to", "use", "approved-by", "for-at-most", "rights", "except", "confirm-within"}, draft.findings);
   StaffAccess& out = workload.staff.emplace();
   read_workload_tickets(terms, node.at, workload.name, "agreement.workload.staff", out, draft);
+  out.use = read_use(terms, draft);
   if (terms.is_map()) read_staff_rights(terms, out, draft);
   if (draft.findings.count() != findings_before) out.readers.clear();
 }

@@ -36,6 +36,7 @@ std::vector<std::string_view> waivable_names(const Plan& plan, Waiver::Of of) {
       break;
     case Waiver::Of::staff:
     case Waiver::Of::isolated:
+    case Waiver::Of::rehearsal:
       add(plan.workloads);
       break;
     case Waiver::Of::erase_within:

@@ -203,6 +203,14 @@ void read_runs_as(const Node& node, Workload& workload, Draft& draft) {
 void read_log_access(const Node& node, Workload& workload, Draft& draft) {
   const Terms terms(node, "access to logs", {"to", "use", "approved-by", "for-at-most"}, draft.findings);
   read_workload_tickets(terms, node.at, workload.name, "agreement.workload.logs", workload.logs.emplace(), draft);
+  workload.logs->use = read_use(terms, draft);
+}
+
+void read_code_access(const Node& node, Workload& workload, Draft& draft) {
+  const Terms terms(node, "access to code", {"to", "approved-by", "for-at-most"}, draft.findings);
+  read_workload_tickets(terms, node.at, workload.name, "agreement.workload.logs", workload.code.emplace(), draft);
+  if (workload.is_kubernetes)
+    draft.findings.add("agreement.workload.logs", node.at, "images are not compared on Kubernetes; remove 'code'");
 }
 
 void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
@@ -253,8 +261,8 @@ void read_workload(const Node::Member& member, Draft& draft) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
   }
   const Terms terms(member.value, "a workload",
-                    {"runs-as", "runs-on", "dns", "collects", "destinations", "ports", "logs", "staff", "snapshots",
-                     "release-status"},
+                    {"runs-as", "runs-on", "dns", "collects", "destinations", "ports", "logs", "code", "staff",
+                     "snapshots", "release-status"},
                     draft.findings);
   if (const Node* node = terms.required("runs-as", "the party whose flows the workload reads")) {
     read_runs_as(*node, out, draft);
@@ -276,6 +284,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
     add_expected("agreement.workload.status", *status, "the word operator", draft.findings);
   out.has_release_status = out.is_kubernetes || status != nullptr;
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
+  if (const Node* node = terms.optional("code")) read_code_access(*node, out, draft);
   if (const Node* node = terms.optional("staff"); node && !node->is_blank()) read_staff_access(*node, out, draft);
   if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);
@@ -300,9 +309,11 @@ void read_workloads(const Node& root, Draft& draft) {
   for (const Workload& each : draft.plan.workloads) {
     check_staff_access(each, draft);
     const auto is_confined = [&draft](PartyIndex party) { return draft.plan.workload_of(party) != nullptr; };
-    if (!each.logs || std::ranges::none_of(each.logs->readers, is_confined)) continue;
-    draft.findings.add("agreement.workload.logs", {each.logs->line, 1},
-                       "a workload's party cannot ask for tickets; add a party for the engineers who read the logs");
+    for (const std::optional<LogAccess>& access : {each.logs, each.code}) {
+      if (!access || std::ranges::none_of(access->readers, is_confined)) continue;
+      draft.findings.add("agreement.workload.logs", {access->line, 1},
+                         "a workload's party cannot ask for tickets; add a party for the engineers who read the logs");
+    }
   }
   if (draft.plan.auditors.empty()) {
     draft.findings.add("agreement.workload.auditors", section->at,

@@ -145,7 +145,7 @@ std::string learned_text(const Disclosure& disclosure) {
 }
 
 std::string ticket_use_text(const Ticket& ticket, bool is_partial) {
-  if (ticket.is_for_workload()) return counted(ticket.reads, "read", "reads") + " of the workload's output";
+  if (ticket.is_for_workload()) return counted(ticket.reads, "read", "reads") + " of the workload's " + (ticket.is_for_code ? "code" : "output");
   return fmt::format("{}{} {}", count_text(is_partial, ticket.subjects), is_partial ? "; at most" : " of",
                      counted(ticket.subjects_most, "subject", "subjects"));
 }
@@ -677,6 +677,8 @@ class Page {
                                     : doing.kind == "workload.saved"     ? "Snapshot"
                                     : doing.kind == "workload.restored"  ? "Snapshot restored"
                                     : doing.kind == "workload.tested"    ? "Snapshot tested"
+                                    : doing.kind == "workload.rehearsed" ? "Rehearsal of a release"
+                                    : doing.kind == "workload.code-read" ? "Code read"
                                     : doing.kind == "handover.started"   ? "Handover started"
                                     : doing.kind == "handover.stopped"   ? "Stopped for the handover"
                                                                          : std::string_view(doing.kind);

@@ -62,6 +62,7 @@ std::vector<EndpointRow> endpoint_rows(const agreement::Plan& plan, const agreem
     }
   }
   if (workload.logs) add_ticket_rows(plan, "logs", *workload.logs, "", out);
+  if (workload.code) add_ticket_rows(plan, "code", *workload.code, "", out);
   if (workload.staff) add_ticket_rows(plan, "staff", *workload.staff, rights_text(*workload.staff), out);
   return out;
 }

@@ -175,7 +175,7 @@ class AccessTracker final : public verify::Listener {
       WorkloadAccess& access = out_.workloads[workload.name];
       access.is_kubernetes = access.is_kubernetes || workload.is_kubernetes;
       for (const agreement::PartyIndex auditor : plan.auditors) access.auditors.insert(plan.parties[auditor].name);
-      if (!ledger.released_module(workload.name) || !ledger.may_send(workload, std::nullopt, at)) continue;
+      if (!ledger.may_run(workload.name) || !ledger.may_send(workload, std::nullopt, at)) continue;
       for (const agreement::PublishedPort& port : workload.ports) {
         if (port.is_for_subjects()) access.subject_ports.insert(port.name);
       }
@@ -218,7 +218,7 @@ class AccessTracker final : public verify::Listener {
         way.workload = workload.name;
         way.endpoint = endpoint;
         way.is_port = is_port;
-        if (way.shut.empty() && !ledger.released_module(workload.name)) way.shut = "the workload had no release";
+        if (way.shut.empty() && !ledger.may_run(workload.name)) way.shut = "the workload had no release";
         const auto release = modules_.find(workload.name);
         if (way.shut.empty() && release != modules_.end()) way.grounds.push_back(release->second);
       };
@@ -265,7 +265,8 @@ class AccessTracker final : public verify::Listener {
     AccessWay all = way;
     for (const auto& each : ledger.tickets()) {
       const bool is_its = way.workload.empty() ? each.flow == way.flow : each.flow == way.workload && each.party == way.party;
-      if (!is_its || each.is_for_staff() != way.is_staff || !each.stands(at) || !each.answer) continue;
+      const auto wanted = way.is_staff ? agreement::TicketFor::staff : agreement::TicketFor::data;
+      if (!is_its || each.opens() != wanted || !each.stands(at) || !each.answer) continue;
       out.push_back(way);
       out.back().ticket = each.number;
       out.back().grounds.push_back(ground_of(*each.answer, each.purpose));

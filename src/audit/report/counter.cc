@@ -624,6 +624,7 @@ void Counter::follow_ticket(const ledger::Ledger& ledger) {
   const auto known = std::ranges::lower_bound(report_.tickets, row.number, {}, &Ticket::number);
   const bool is_known = known != report_.tickets.end() && known->number == row.number;
   if (each->is_for_staff()) row.staff = staff_ticket(*each, is_known ? &*known : nullptr);
+  row.is_for_code = each->opens() == agreement::TicketFor::code;
   if (is_known) {
     row.reads = known->reads;
     *known = std::move(row);

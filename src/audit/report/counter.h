@@ -89,6 +89,8 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadLogRead& read);
   void count(const Heard& heard, const evidence::WorkloadChecked& checked);
   void count(const Heard& heard, const evidence::WorkloadAccessed& accessed);
+  void count(const Heard& heard, const evidence::WorkloadRehearsed& rehearsed);
+  void count(const Heard& heard, const evidence::WorkloadCodeRead& read);
   void count(const Heard& heard, const evidence::WorkloadRights& rights);
   void count(const Heard& heard, const evidence::EscrowFetched&);
   void count(const Heard&, const evidence::EscrowStored&) {}  // The ledger has each copy's age.

@@ -323,6 +323,7 @@ json::object ticket_json(const Ticket& ticket, bool partial) {
   if (ticket.is_for_workload()) {
     out["workload"] = ticket.flow;
     if (ticket.staff) out["staff"] = staff_ticket_json(*ticket.staff);
+    if (ticket.is_for_code) out["code"] = true;
     if (!ticket.staff) out["reads"] = ticket.reads;
     out["subjects"] = nullptr;  // The output can be about anybody.
   }

@@ -218,8 +218,9 @@ struct Ticket {
   std::vector<std::string> signed_by;  ///< who approved or refused it; empty: nobody
   std::string reason;
   std::uint64_t subjects = 0, subjects_most = 0, releases = 0;
-  std::uint64_t reads = 0;  ///< of a workload's output
+  std::uint64_t reads = 0;  ///< of a workload's output or code
   std::optional<StaffTicket> staff{};
+  bool is_for_code = false;
 
   /// True if `flow` names a workload, whose output or administration the ticket is for.
   bool is_for_workload() const { return subjects_most == 0; }

@@ -175,6 +175,19 @@ void Counter::count(const Heard& heard, const evidence::WorkloadAccessed& access
                                                  is_load ? "began to load data" : "ran a command", accessed.machine)));
 }
 
+void Counter::count(const Heard& heard, const evidence::WorkloadRehearsed& rehearsed) {
+  upkeep(heard, verify::bounded_text(
+                    fmt::format("{} version {}: {}", rehearsed.workload, rehearsed.version, rehearsed.result)));
+}
+
+/// A report is made to be passed on, so it names no file.
+void Counter::count(const Heard& heard, const evidence::WorkloadCodeRead& read) {
+  const auto ticket = std::ranges::find(report_.tickets, read.ticket.value_or(0), &Ticket::number);
+  if (ticket != report_.tickets.end()) ++ticket->reads;
+  upkeep(heard,
+         verify::bounded_text(fmt::format("{} version {}: by {}", read.workload, read.version, heard.entry.party)));
+}
+
 void Counter::add_traffic() {
   for (std::size_t i = 0; i < traffic_.rows().size(); ++i) report_.workloads.endpoints[i].traffic = traffic_.rows()[i];
 }

@@ -15,7 +15,7 @@ namespace holdfast::verify {
 namespace {
 
 constexpr const char* kCases = HOLDFAST_SOURCE_DIR "/tests/cases/evidence";
-constexpr std::array kHistories{"honest", "workloads", "social", "kubernetes", "custody", "snapshots", "staff", "codes", "admins"};
+constexpr std::array kHistories{"honest", "workloads", "social", "kubernetes", "custody", "snapshots", "staff", "codes", "admins", "rehearsals"};
 
 class EvidenceCase : public testing::TestWithParam<std::filesystem::path> {};
 

@@ -74,7 +74,9 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                                   "workload.tested",
                                                                                   "workload.accessed",
                                                                                   "workload.rights",
-                                                                                  "subjects.recreated"};
+                                                                                  "subjects.recreated",
+                                                                                  "workload.rehearsed",
+                                                                                  "workload.code-read"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -553,6 +555,7 @@ void members(Json& json, E& entry, T& event) {
 template <class Json, class E, Is<TicketAsked> T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
+  json.flag("code", event.is_for_code);
   json.secret("engineer", event.engineer);
   json("flow", event.flow);
   middle(json, entry);
@@ -728,6 +731,34 @@ void members(Json& json, E& entry, T& event) {
   json("workload", event.workload);
 }
 
+template <class Json, class E, Is<WorkloadRehearsed> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json("result", event.result);
+  json.salt();
+  json.secret("step", event.step);
+  json("version", event.version);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadCodeRead> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("files", event.files);
+  json("hash", event.hash);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json("ticket", event.ticket);
+  json("version", event.version);
+  json("workload", event.workload);
+}
+
 template <class Json, class E, Is<WorkloadRights> T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
@@ -805,7 +836,8 @@ void members(Json& json, E& entry, T& event) {
 /// The kinds that have private members although they name no subject.
 template <class T>
 concept AlwaysPrivate = Is<T, NoticesAcknowledged> || Reserves<T> || Is<T, WorkloadTraffic> || Is<T, WorkloadBlocked> ||
-    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked> || Is<T, NoticesReported> || Is<T, WorkloadSaved>;
+    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked> || Is<T, NoticesReported> || Is<T, WorkloadSaved> ||
+    Is<T, WorkloadRehearsed> || Is<T, WorkloadCodeRead>;
 
 /// The kind named in `json`, before anything else of it is known. The last occurrence is the entry's own: what comes
 /// after it are strings, in which a quotation mark has a backslash before it.

@@ -287,6 +287,7 @@ struct TicketAsked {
   /// Set if the ticket is for administering the workload. It gives an account its rights, or only opens the staff ports.
   std::optional<std::string> staff = {};
   std::optional<Pseudonym> subject = {};  ///< private: the account that gets the rights
+  bool is_for_code = false;               ///< It is for reading what a workload's releases change in their images.
 
   static constexpr std::string_view kRights = "rights", kPort = "port";
 };
@@ -381,6 +382,26 @@ struct WorkloadTested {  // "workload.tested": the gateway has tried to restore 
   /// The restored data equalled what was saved, and the snapshot lacks nothing. It needs the term `test-every`.
   bool is_proven = false;
 };
+/// "workload.rehearsed": decides whether the release in force may replace the one that serves.
+struct WorkloadRehearsed {
+  std::string workload;
+  std::uint32_t version = 0;
+  std::string result;
+  std::optional<std::uint64_t> instance = {};  ///< Only `skipped` has none.
+  std::string step{};                          ///< private: the one that has failed
+
+  /// `saved`: the agreement waives the rehearsal, and the snapshot is taken. `needless`: the workload has never served.
+  /// `skipped`: the trustee goes ahead.
+  static constexpr std::string_view kPassed = "passed", kFailed = "failed", kSaved = "saved", kNeedless = "needless",
+                                    kSkipped = "skipped";
+};
+struct WorkloadCodeRead {  // "workload.code-read": a party read what a release changes in files of its images
+  std::string workload;
+  std::uint32_t version = 0;
+  Hash hash;                                 ///< of the release
+  std::vector<std::string> files;            ///< private: "CONTAINER:PATH"
+  std::optional<std::uint64_t> ticket = {};  ///< Only the trustee needs none.
+};
 /// "workload.accessed": the trustee is about to act on a workload in a way that no release describes.
 struct WorkloadAccessed {
   std::string workload, machine;
@@ -440,7 +461,8 @@ using EventKinds = std::variant<
     NoticesAcknowledged, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic,
     WorkloadBlocked, WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
     EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored, EscrowRehearsed,
-    RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights, SubjectsRecreated>;
+    RecoverySettled, SignInMailed, WorkloadTested, WorkloadAccessed, WorkloadRights, SubjectsRecreated,
+    WorkloadRehearsed, WorkloadCodeRead>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

@@ -159,7 +159,9 @@ const std::vector<Event>& one_of_each() {
       WorkloadRestored{"web", 90, 80, true},
       WorkloadTested{"web", 90, 80, "passed", {"vault", "ports"}},
       WorkloadRights{"web", "granted", 1041, kSubject},
-      WorkloadAccessed{"web", "east-1", "exec", kDigest}};
+      WorkloadAccessed{"web", "east-1", "exec", kDigest},
+      WorkloadRehearsed{"web", 2, "failed", 41, "tasks"},
+      WorkloadCodeRead{"web", 2, kDigest, {"app:/srv/main.py"}, 1041}};
   return events;
 }
 
@@ -247,6 +249,8 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.tested", ""},
       {"workload.accessed", ""},
       {"workload.rights", "salt subject "},
+      {"workload.rehearsed", "salt step "},
+      {"workload.code-read", "files salt "},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);

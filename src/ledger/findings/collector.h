@@ -53,6 +53,7 @@ struct Collector {
 void collect_governance(Collector& out);  ///< orders, tickets, agreements and releases
 void collect_data(Collector& out);        ///< erasures, refusals, limits and workloads
 void collect_custody(Collector& out);     ///< escrow, snapshots, trustees and the log
+void collect_releases(Collector& out);    ///< workloads' rehearsals, and reads of their code
 void collect_staff(Collector& out);       ///< the administrators of confined apps
 
 }  // namespace holdfast::findings

@@ -29,6 +29,7 @@ std::vector<Finding> collect(const ledger::Ledger& ledger, UnixMillis now, UnixM
   collect_governance(out);
   collect_data(out);
   collect_custody(out);
+  collect_releases(out);
   collect_staff(out);
   add_unknowns(out);
   sort(out.found);

@@ -50,6 +50,14 @@ void add_proposals(std::vector<Finding>& findings, const agreement::Plan& plan, 
 void add_lost_snapshots(std::vector<Finding>& findings, const ledger::Ledger& ledger, UnixMillis now,
                         const std::function<bool(std::uint64_t snapshot)>& is_missing);
 
+/// An HTTPS port whose app answers mostly with errors. Only the server knows of it, from the gateway.
+struct FailingPort {
+  std::string workload, port, machine;
+  UnixMillis since = 0;
+};
+/// Adds "workload.degraded" for each.
+void add_failing_ports(std::vector<Finding>& findings, const agreement::Plan& plan, std::span<const FailingPort> ports);
+
 /// Marks a finding as over, so that it asks nobody to act.
 void resolve(Finding& finding);
 

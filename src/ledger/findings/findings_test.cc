@@ -331,6 +331,7 @@ class SnapshotFindingsTest : public FindingsTest {
     append("acme", ModuleSubmitted{"web", number, statement.module, hash, 1});
     append("acme", ModuleReleased{
                        "web", number, statement.module, hash, {public_key("acme", 'a'), public_key("treasury", 't')}});
+    if (ledger.held_anywhere("web")) append("oak", WorkloadRehearsed{"web", number, "skipped"});
     instance = append("site", WorkloadStarted{"web", number, statement.module, {image}, "east"});
     since = ++now;
   }

@@ -88,7 +88,7 @@ void add_emergencies(Collector& out) {
 
 void add_tickets(Collector& out) {
   for (const auto& each : out.ledger.tickets()) {
-    const agreement::Request* const terms = out.plan.ticket_terms(each.flow, each.is_for_staff());
+    const agreement::Request* const terms = out.plan.ticket_terms(each.flow, each.opens());
     if (!terms || !each.waits(out.now)) continue;
     const std::string number = std::to_string(each.number);
     const std::uint64_t entry = each.number < ledger::kAboveAnyIndex ? each.number : 0;

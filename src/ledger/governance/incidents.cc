@@ -297,6 +297,8 @@ void Incidents::take_workload(const evidence::Entry& entry, const Workloads& wor
   } else if (const auto* accessed = std::get_if<evidence::WorkloadAccessed>(&entry.event)) {
     // A watcher reports a run only once, so a harmless command could hide the next one.
     add(Kind::workload_access, {now, now, accessed->workload, accessed->operation});
+  } else if (const auto* read = std::get_if<evidence::WorkloadCodeRead>(&entry.event)) {
+    extend(Kind::code_read, read->workload, entry.party, now).number = read->version;
   } else if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&entry.event)) {
     take_saved(*saved, custody, now);
   } else if (const auto* tested = std::get_if<evidence::WorkloadTested>(&entry.event)) {

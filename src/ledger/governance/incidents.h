@@ -55,8 +55,10 @@ struct Incident {
     condition,             ///< a word of conditions.h, party
     workload_access,       ///< workload, operation
     unticketed_rights,     ///< workload, -, accounts
+    release_unrehearsed,   ///< workload, -, version
+    code_read,             ///< workload, party, the last version
   };
-  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::unticketed_rights) + 1;
+  static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::code_read) + 1;
 
   LogPosition first{}, last{};
   std::string name{}, detail{};

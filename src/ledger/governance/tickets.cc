@@ -39,7 +39,7 @@ Result<void> may_ask_for_flow(const agreement::Plan& plan, const evidence::Ticke
     return fail(Code::refused, "ticket.needless", asked.flow,
                 "this flow does not use tickets: only a flow with 'by: request' in the agreement does");
   }
-  if (!entry.has_private_members() && !asked.staff) return {};
+  if (!entry.has_private_members() && !asked.staff && !asked.is_for_code) return {};
   return fail(Code::invalid, "ticket.engineer", asked.flow, "only a ticket for a workload names an engineer or an account");
 }
 
@@ -62,14 +62,16 @@ Result<void> may_ask_for_workload(const agreement::Plan& plan, const agreement::
   const auto party = plan.find_party(entry.party);
   const agreement::LogAccess* terms = workload.logs ? &*workload.logs : nullptr;
   if (asked.staff) terms = workload.staff ? &*workload.staff : nullptr;
+  if (asked.is_for_code) terms = workload.code && !asked.staff ? &*workload.code : nullptr;
   if (!party || !terms || std::ranges::count(terms->readers, *party) == 0) {
     return fail(Code::refused, "release.recipient", workload.name,
                 std::string("the agreement in force does not list this party under the workload's ") +
-                    (asked.staff ? "'staff'" : "'logs'"));
+                    (asked.is_for_code ? "'code'" : asked.staff ? "'staff'" : "'logs'"));
   }
   HF_CHECK(check_staff_access(workload, asked, entry));
   const std::string engineer = asked.engineer.value_or("");
-  if (entry.is_withheld() || (!engineer.empty() && engineer.size() <= kEngineerBytesMax && is_plain_line(engineer))) {
+  const bool is_named = !engineer.empty() || asked.is_for_code;
+  if (entry.is_withheld() || (is_named && engineer.size() <= kEngineerBytesMax && is_plain_line(engineer))) {
     return {};
   }
   return fail(Code::invalid, "ticket.engineer", workload.name,
@@ -214,7 +216,7 @@ void Tickets::decode(SnapshotReader& in) {
     const std::uint8_t packed = in.u8();
     each.state = static_cast<State>(packed % 16);
     each.access = static_cast<Ticket::Access>(packed / 16);
-    if (each.state > State::ended || each.access > Ticket::Access::rights) return in.fail();
+    if (each.state > State::ended || each.access > Ticket::Access::code) return in.fail();
     each.ended_by = in.sized();
     const std::uint8_t answered = in.u8();
     if (answered > 1) return in.fail();
@@ -242,7 +244,7 @@ Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, const ev
                 "state the purpose on one line of at most " + std::to_string(kPurposeBytesMax) +
                     " bytes; it is public in the evidence, so do not name anybody");
   }
-  const agreement::Request& terms = *plan->ticket_terms(asked.flow, asked.staff.has_value());
+  const agreement::Request& terms = *plan->ticket_terms(asked.flow, opened_by(asked));
   const auto most = std::chrono::duration_cast<std::chrono::minutes>(terms.at_most).count();
   if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || (asked.subjects == 0 && !workload) ||
       asked.subjects > terms.subjects) {
@@ -266,7 +268,7 @@ Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agr
                                        UnixMillis at) const {
   const std::uint64_t number = number_in(order);
   const Ticket* const ticket = tickets.find(number);
-  const agreement::Request* const request = plan->ticket_terms(order.flow, order.is_for_staff);
+  const agreement::Request* const request = ticket ? plan->ticket_terms(order.flow, ticket->opens()) : nullptr;
   if (!ticket || !request || ticket->flow != order.flow || ticket->is_for_workload() != order.is_for_workload ||
       ticket->is_for_staff() != order.is_for_staff) {
     return fail(Code::not_found, "ticket.unknown", order.name,
@@ -297,7 +299,7 @@ Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::str
     return fail(Code::not_found, "ticket.unknown", std::to_string(ended.ticket),
                 "no ticket with this number is pending or open");
   }
-  const agreement::Request* const request = plan->ticket_terms(ticket->flow, ticket->is_for_staff());
+  const agreement::Request* const request = plan->ticket_terms(ticket->flow, ticket->opens());
   const bool approver = request && plan->parties[request->approver].name == party;
   return approver || ticket->party == party || is_trustee(party) ? Result<void>() : wrong_party(party, "ticket.ended");
 }
@@ -314,14 +316,14 @@ Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::op
                     ". Ask for a ticket (holdfast ticket ask " + flow.name +
                     " --purpose '…'), and pass it with --ticket NUMBER or the header Holdfast-Ticket");
   }
-  HF_CHECK(open_ticket(flow.name, *number, at));
+  HF_CHECK(open_ticket(flow.name, *number, at, agreement::TicketFor::data));
   return {};
 }
 
 Result<const Ledger::Ticket*> Ledger::State::open_ticket(const std::string& name, std::uint64_t number,
-                                                         UnixMillis at) const {
+                                                         UnixMillis at, agreement::TicketFor what) const {
   const Ticket* const ticket = tickets.find(number);
-  if (!ticket || ticket->flow != name || ticket->is_for_staff()) {
+  if (!ticket || ticket->flow != name || ticket->opens() != what) {
     return fail(Code::refused, "ticket.unknown", name,
                 "there is no " + name_of(number) + " for this flow or workload, or it ended long ago (holdfast ticket list)");
   }
@@ -329,7 +331,7 @@ Result<const Ledger::Ticket*> Ledger::State::open_ticket(const std::string& name
   if (ticket->waits(at)) {
     return fail(
         Code::refused, "ticket.waits", name,
-        name_of(number) + " is waiting for '" + plan->parties[plan->ticket_terms(name, false)->approver].name + "' to approve it");
+        name_of(number) + " is waiting for '" + plan->parties[plan->ticket_terms(name, what)->approver].name + "' to approve it");
   }
   if (ticket->state == Ticket::State::refused) {
     return fail(Code::refused, "ticket.refused", name,
@@ -361,12 +363,23 @@ void Ledger::State::take_ticket(std::uint64_t index, const evidence::Entry& entr
   ticket.engineer = asked.engineer.value_or("");
   if (asked.staff)
     ticket.access = asked.staff == evidence::TicketAsked::kRights ? Ticket::Access::rights : Ticket::Access::port;
+  if (asked.is_for_code) ticket.access = Ticket::Access::code;
   if (!entry.is_withheld()) ticket.account = asked.subject;
   ticket.asked_at = std::max(entry.at, newest_at);
   ticket.until = ticket.asked_at + kOrderLasts.count();
   ticket.lasts = std::chrono::minutes(static_cast<std::int64_t>(asked.minutes));
   ticket.subjects_most = asked.subjects;
   tickets.add(std::move(ticket));
+}
+
+agreement::TicketFor opened_by(const evidence::TicketAsked& asked) {
+  using enum agreement::TicketFor;
+  return asked.is_for_code ? code : asked.staff ? staff : data;
+}
+
+agreement::TicketFor Ledger::Ticket::opens() const {
+  using enum agreement::TicketFor;
+  return access == Access::code ? code : is_for_staff() ? staff : data;
 }
 
 std::string_view Ledger::Ticket::state_at(UnixMillis now) const {

@@ -11,6 +11,8 @@ namespace holdfast::ledger {
 /// A ticket with a lower number is named by the index of its entry.
 inline constexpr std::uint64_t kAboveAnyIndex = std::uint64_t{1} << 40;
 
+agreement::TicketFor opened_by(const evidence::TicketAsked& asked);
+
 /// What was asked for by flows that give by request, what became of it, and whose data was given by it.
 class Tickets {
  public:

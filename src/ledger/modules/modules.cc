@@ -199,6 +199,7 @@ void Ledger::State::take_module(const Entry& entry, const ModuleReleased& event)
 void Ledger::State::take_module(const Entry&, const ModuleWithdrawn& event) {
   ReleasedModule& release = module_releases.try_emplace(event.module).first->second;
   if (release.version == 0 || release.hash == event.hash) release.withdrawn = true;
+  workloads.withdraw(event.module, event.hash);
   if (const auto known = submitted.find(event.hash); known != submitted.end()) {
     release.used = std::max(release.used, known->second.version);
     submitted.erase(known);

@@ -14,7 +14,7 @@ class WorkloadRules {
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadStarted& started) const {
     HF_TRY(const agreement::Workload* const workload, of_gateway(entry, started.workload));
     HF_CHECK(state_.in_term(at_));
-    HF_TRY(const Ledger::ReleasedModule* const release, in_force(started.workload, started.hash, started.version));
+    HF_TRY(const Ledger::ReleasedModule* const release, may_start(started.workload, started.hash, started.version));
     HF_TRY(const SignedStatement signed_statement, read_statement(state_.documents, release->statement));
     const auto& spec = signed_statement.statement.workload;
     if (!spec || spec->signed_images() != started.images) {
@@ -133,6 +133,47 @@ class WorkloadRules {
                 "expected passed or failed, and as untested only vault, destinations, mirror and ports, each once");
   }
 
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadRehearsed& rehearsed) const {
+    if (rehearsed.result != evidence::WorkloadRehearsed::kSkipped) {
+      HF_CHECK(of_gateway(entry, rehearsed.workload));
+    } else if (!state_.is_trustee(entry.party)) {
+      return fail(Code::refused, "party.wrong", shown(entry.party),
+                  "only the trustee can go ahead without a rehearsal");
+    }
+    HF_CHECK(declared(rehearsed.workload));
+    if (!is_printable(rehearsed.step))
+      return fail(Code::invalid, "workload.rehearsal", shown(rehearsed.workload), "expected the name of a step");
+    return state_.may_end_hold(rehearsed);
+  }
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadCodeRead& read) const {
+    HF_CHECK(may_read_code(read.workload, entry.party, read.ticket));
+    const auto release = state_.submitted.find(read.hash);
+    if (release != state_.submitted.end() && release->second.module == read.workload &&
+        release->second.version == read.version)
+      return {};
+    return fail(Code::refused, "module.unknown", shown(read.workload),
+                "this workload has no such release, or it was withdrawn");
+  }
+
+  /// Code is not personal data, so only the reader's own suspension prevents a read.
+  Result<void> may_read_code(std::string_view name, std::string_view party, std::optional<std::uint64_t> number) const {
+    HF_TRY(const agreement::Workload* const workload, declared(name));
+    if (!number && state_.is_trustee(party)) return {};
+    const auto reader = plan_.find_party(party);
+    if (!reader || !workload->code || std::ranges::count(workload->code->readers, *reader) == 0) {
+      return fail(Code::refused, "party.wrong", shown(party),
+                  "only the trustee, and with a ticket the parties under the workload's 'code', can read its files");
+    }
+    if (!number) {
+      return fail(Code::refused, "ticket.missing", workload->name,
+                  "reading this code needs a ticket. Ask for one (holdfast ticket ask " + workload->name +
+                      " --code --purpose '…'), and pass it with --ticket NUMBER");
+    }
+    HF_CHECK(own_ticket(*workload, party, *number, agreement::TicketFor::code));
+    return state_.may_receive(party, at_);
+  }
+
   Result<void> may_read_output(std::string_view name, std::string_view party,
                                std::optional<std::uint64_t> number) const {
     HF_TRY(const agreement::Workload* const workload, declared(name));
@@ -147,19 +188,19 @@ class WorkloadRules {
                   "reading this output needs a ticket. Ask for one (holdfast ticket ask " + workload->name +
                       " --engineer NAME --purpose '…'), and pass it with --ticket NUMBER");
     }
-    HF_TRY(const Ledger::Ticket* const ticket, state_.open_ticket(workload->name, *number, at_));
-    if (ticket->party == party) return may_send(*workload, reader);
-    return fail(Code::refused, "party.wrong", shown(party), "another party asked for this ticket");
+    HF_CHECK(own_ticket(*workload, party, *number, agreement::TicketFor::data));
+    return may_send(*workload, reader);
   }
 
   /// Ledger::judge sends only the kinds above here.
   Result<void> check(const evidence::Entry& entry, const auto&) const { return wrong_party(entry.party, entry.kind()); }
 
-  /// The instance runs the release that is in force.
+  /// The instance runs the release that is in force, or one that the release in force has not replaced yet.
   Result<const agreement::Workload*> current(std::string_view name, std::uint64_t index) const {
     HF_TRY(const agreement::Workload* const workload, declared(name));
     HF_TRY(const Workloads::Instance* const instance, running(name, index));
-    HF_CHECK(in_force(name, instance->release, instance->version));
+    if (instance->is_replaced || !state_.holds_releases(name))
+      HF_CHECK(may_start(name, instance->release, instance->version));
     return workload;
   }
 
@@ -206,9 +247,21 @@ class WorkloadRules {
                 "the log has no such snapshot of this workload");
   }
 
-  Result<const Ledger::ReleasedModule*> in_force(std::string_view name, const Hash& hash, std::uint32_t version) const {
-    const Ledger::ReleasedModule* release = state_.released_module(name);
+  Result<void> own_ticket(const agreement::Workload& workload, std::string_view party, std::uint64_t number,
+                          agreement::TicketFor what) const {
+    HF_TRY(const Ledger::Ticket* const ticket, state_.open_ticket(workload.name, number, at_, what));
+    if (ticket->party == party) return {};
+    return fail(Code::refused, "party.wrong", shown(party), "another party asked for this ticket");
+  }
+
+  Result<const Ledger::ReleasedModule*> may_start(std::string_view name, const Hash& hash,
+                                                  std::uint32_t version) const {
+    const Ledger::ReleasedModule* release = state_.release_to_start(name);
     if (release && release->hash == hash && release->version == version) return release;
+    if (const auto* const held = state_.held_anywhere(name); held && held->version == version) {
+      return fail(Code::refused, "workload.release", shown(name),
+                  "this release has not passed its rehearsal, and the trustee has not gone ahead without one");
+    }
     return fail(Code::refused, "workload.release", shown(name),
                 release ? "another release of this workload is in force"
                         : "no release of this workload is in force: none was released, or it was withdrawn");
@@ -267,6 +320,13 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
     } else if (accessed && accessed->operation == evidence::WorkloadAccessed::kLoad) {
       staff.await_check(*plan, accessed->workload, at);
     }
+    if (const auto* const rehearsed = std::get_if<evidence::WorkloadRehearsed>(&entry.event))
+      take_rehearsed(*rehearsed, {index, at});
+    if (const auto* const started = std::get_if<evidence::WorkloadStarted>(&entry.event);
+        started && !holds_releases(started->workload)) {
+      const ReleasedModule& release = *released_module(started->workload);
+      workloads.admit(started->workload, release, release.at, [](std::uint64_t, const auto&) { return true; });
+    }
     workloads.apply(index, entry, *plan, at);
     custody.take_snapshot(*plan, entry.event, {index, at});
   }
@@ -291,6 +351,11 @@ Result<agreement::SnapshotTerms> snapshot_terms(const agreement::Workload& workl
 Result<void> Ledger::may_read_output(std::string_view workload, std::string_view party,
                                      std::optional<std::uint64_t> ticket, UnixMillis now) const {
   return WorkloadRules(*state_, time(now)).may_read_output(workload, party, ticket);
+}
+
+Result<void> Ledger::may_read_code(std::string_view workload, std::string_view party,
+                                   std::optional<std::uint64_t> ticket, UnixMillis now) const {
+  return WorkloadRules(*state_, time(now)).may_read_code(workload, party, ticket);
 }
 
 const Workloads& Ledger::workloads() const { return state_->workloads; }

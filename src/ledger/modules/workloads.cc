@@ -33,6 +33,33 @@ void put_key(Bytes& out, const Workloads::Key& key) {
 }
 Workloads::Key take_key(ByteReader& in) { return {std::string(in.sized()), std::string(in.sized())}; }
 
+Hash take_digest(ByteReader& in) { return Hash::from(in.take(Hash::kSize)).value_or(Hash{}); }
+
+void put_rollout(Bytes& out, const Workloads::Rollout& rollout) {
+  for (const std::uint32_t number : {rollout.admitted.version, rollout.failed, rollout.skipped})
+    put_varint(out, number);
+  out.append(rollout.admitted.hash.view()).append(rollout.admitted.statement.view());
+  put_time(out, rollout.admitted.at);
+  put_varint(out, rollout.admitted.withdrawn ? 1 : 0);
+  put_sized(out, rollout.failed_step);
+  put_varint(out, rollout.failure.entry);
+  put_time(out, rollout.failure.at);
+}
+Workloads::Rollout take_rollout(ByteReader& in) {
+  Workloads::Rollout out;
+  for (std::uint32_t* number : {&out.admitted.version, &out.failed, &out.skipped})
+    *number = static_cast<std::uint32_t>(in.varint());
+  out.admitted.used = out.admitted.version;
+  out.admitted.hash = take_digest(in);
+  out.admitted.statement = take_digest(in);
+  out.admitted.at = take_time(in);
+  out.admitted.withdrawn = in.varint() != 0;
+  out.failed_step = in.sized();
+  out.failure = {in.varint(), take_time(in)};
+  if (!is_entry_time(out.admitted.at) || !is_entry_time(out.failure.at)) in.fail();
+  return out;
+}
+
 }  // namespace
 
 bool is_about_workload(const evidence::Event& event) {
@@ -42,7 +69,8 @@ bool is_about_workload(const evidence::Event& event) {
          std::holds_alternative<WorkloadBlocked>(event) || std::holds_alternative<WorkloadLogRead>(event) ||
          std::holds_alternative<WorkloadChecked>(event) || std::holds_alternative<WorkloadSaved>(event) ||
          std::holds_alternative<WorkloadRestored>(event) || std::holds_alternative<WorkloadTested>(event) ||
-         std::holds_alternative<WorkloadAccessed>(event) || std::holds_alternative<WorkloadRights>(event);
+         std::holds_alternative<WorkloadAccessed>(event) || std::holds_alternative<WorkloadRights>(event) ||
+         std::holds_alternative<WorkloadRehearsed>(event) || std::holds_alternative<WorkloadCodeRead>(event);
 }
 
 const evidence::Reservation* reservation_of(const evidence::Event& event) {
@@ -71,6 +99,42 @@ bool Workloads::has_run(std::string_view workload) const {
   return std::ranges::any_of(instances_, [&](const auto& each) { return each.second.workload == workload; });
 }
 
+const Workloads::Rollout* Workloads::rollout(std::string_view workload) const {
+  const auto found = rollouts_.find(workload);
+  return found == rollouts_.end() ? nullptr : &found->second;
+}
+
+std::vector<std::uint64_t> Workloads::code_reads(const Hash& release) const {
+  const auto found = code_reads_.find(release);
+  return found == code_reads_.end() ? std::vector<std::uint64_t>() : found->second;
+}
+
+void Workloads::admit(const std::string& workload, const Ledger::ReleasedModule& release, UnixMillis at,
+                      const std::function<bool(std::uint64_t, const Instance&)>& replaces) {
+  rollouts_[workload].admitted = {release.version, release.version, release.hash, release.statement, at, {}, false};
+  for (auto& [index, instance] : instances_) {
+    if (instance.workload == workload && instance.version != release.version && replaces(index, instance))
+      instance.is_replaced = true;
+  }
+}
+
+void Workloads::withdraw(const std::string& workload, const Hash& release) {
+  const auto own = rollouts_.find(workload);
+  if (own != rollouts_.end() && own->second.admitted.hash == release) own->second.admitted.withdrawn = true;
+  for (auto& [index, instance] : instances_) {
+    if (instance.workload == workload && instance.release == release) instance.is_replaced = true;
+  }
+}
+
+void Workloads::note_rehearsal(const evidence::WorkloadRehearsed& rehearsed, LogPosition now) {
+  Rollout& own = rollouts_[rehearsed.workload];
+  if (rehearsed.result == evidence::WorkloadRehearsed::kSkipped) own.skipped = rehearsed.version;
+  if (rehearsed.result != evidence::WorkloadRehearsed::kFailed) return;
+  own.failed = rehearsed.version;
+  own.failed_step = rehearsed.step;
+  own.failure = now;
+}
+
 Workloads::Usage Workloads::usage(const std::string& workload, const std::string& endpoint) const {
   const auto found = usage_.find({workload, endpoint});
   return found == usage_.end() ? Usage{} : found->second;
@@ -96,6 +160,8 @@ void Workloads::apply(std::uint64_t index, const evidence::Entry& entry, const a
     instances_.at(stopped->instance).stopped_by = entry.party;
   } else if (const auto* connected = std::get_if<evidence::WorkloadConnected>(&entry.event)) {
     add_capped(usage_[{connected->reserved.workload, connected->reserved.destination}].connections, 1);
+  } else if (const auto* read = std::get_if<evidence::WorkloadCodeRead>(&entry.event)) {
+    code_reads_[read->hash].push_back(index);
   } else if (entry.is_withheld()) {
     return;
   } else if (const auto* traffic = std::get_if<evidence::WorkloadTraffic>(&entry.event)) {
@@ -120,7 +186,7 @@ void Workloads::start(std::uint64_t index, const evidence::WorkloadStarted& star
 void Workloads::reserve(const evidence::Reservation& reservation, const agreement::Plan& plan, UnixMillis at) {
   const Key key{reservation.workload, reservation.destination};
   const agreement::Destination* destination = destination_in(plan, key);
-  if (!destination || empty()) return;
+  if (!destination || instances_.empty()) return;
   const auto add = [&](WindowBytes& counted) {
     counted = {counted.at(destination->limit, at), at};
     add_capped(counted.bytes, reservation.bytes);
@@ -168,6 +234,7 @@ void Workloads::encode(Bytes& out) const {
     put_varint(out, instance.version);
     out += instance.release.view();
     put_time(out, instance.started_at);
+    put_varint(out, instance.is_replaced ? 1 : 0);
     put_varint(out, instance.reserved.size());
     for (const auto& [destination, reserved] : instance.reserved) {
       put_sized(out, destination);
@@ -187,6 +254,17 @@ void Workloads::encode(Bytes& out) const {
     put_time(out, attempt.first_at);
     put_time(out, attempt.last_at);
   }
+  put_varint(out, rollouts_.size());
+  for (const auto& [workload, rollout] : rollouts_) {
+    put_sized(out, workload);
+    put_rollout(out, rollout);
+  }
+  put_varint(out, code_reads_.size());
+  for (const auto& [release, entries] : code_reads_) {
+    out += release.view();
+    put_varint(out, entries.size());
+    for (const std::uint64_t entry : entries) put_varint(out, entry);
+  }
 }
 
 void Workloads::decode(ByteReader& in) {
@@ -194,8 +272,9 @@ void Workloads::decode(ByteReader& in) {
     Instance& instance = instances_[in.varint()];
     for (std::string* text : {&instance.workload, &instance.machine, &instance.stopped_by}) *text = in.sized();
     instance.version = static_cast<std::uint32_t>(in.varint());
-    instance.release = Hash::from(in.take(Hash::kSize)).value_or(Hash{});
+    instance.release = take_digest(in);
     instance.started_at = take_time(in);
+    instance.is_replaced = in.varint() != 0;
     for (std::uint64_t destinations = in.varint(); destinations > 0 && in.ok(); --destinations) {
       WindowBytes& reserved = instance.reserved[std::string(in.sized())];
       reserved = take_window_bytes(in);
@@ -208,6 +287,14 @@ void Workloads::decode(ByteReader& in) {
   for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
     Attempt& attempt = attempts_[take_key(in)];
     attempt = {in.varint(), take_time(in), take_time(in)};
+  }
+  for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    Rollout& rollout = rollouts_[std::string(in.sized())];
+    rollout = take_rollout(in);
+  }
+  for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    std::vector<std::uint64_t>& entries = code_reads_[take_digest(in)];
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) entries.push_back(in.varint());
   }
 }
 

@@ -1,14 +1,17 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "agreement/plan.h"
 #include "evidence/formats/entry.h"
+#include "ledger/governance/incidents.h"
 
 namespace holdfast::ledger {
 
@@ -31,6 +34,14 @@ class Workloads {
     UnixMillis started_at = 0;
     std::string stopped_by;                       ///< a party; empty while it runs
     std::map<std::string, WindowBytes> reserved;  ///< by destination
+    bool is_replaced = false;  ///< Its release is withdrawn, or a newer one may start on its machine.
+  };
+  /// Of a workload that has run.
+  struct Rollout {
+    Ledger::ReleasedModule admitted;        ///< the last release that could start; without its signers
+    std::uint32_t failed = 0, skipped = 0;  ///< the last versions whose rehearsals had these results
+    std::string failed_step;                ///< private
+    LogPosition failure;
   };
   /// Of one destination or published port, over all instances.
   struct Usage {
@@ -44,7 +55,7 @@ class Workloads {
   /// A workload's name, and the name of an endpoint or the text of an attempt.
   using Key = std::pair<std::string, std::string>;
 
-  bool empty() const { return instances_.empty(); }
+  bool empty() const { return instances_.empty() && code_reads_.empty(); }
   /// The last instance on each machine, by the index of its workload.started.
   const std::map<std::uint64_t, Instance>& instances() const { return instances_; }
   const Instance* find(std::uint64_t instance) const;
@@ -58,6 +69,16 @@ class Workloads {
   /// The most recent ones. The log has all of them.
   const std::map<Key, Attempt>& attempts() const { return attempts_; }
 
+  /// Null unless the workload has run.
+  const Rollout* rollout(std::string_view workload) const;
+  /// The entries that record reads of this release's code, oldest first.
+  std::vector<std::uint64_t> code_reads(const Hash& release) const;
+
+  /// Lets `release` start from `at` on, and replaces the workload's instances for which `replaces` is true.
+  void admit(const std::string& workload, const Ledger::ReleasedModule& release, UnixMillis at,
+             const std::function<bool(std::uint64_t index, const Instance&)>& replaces);
+  void withdraw(const std::string& workload, const Hash& release);
+  void note_rehearsal(const evidence::WorkloadRehearsed& rehearsed, LogPosition now);
   /// Applies a valid entry about a workload. A withheld entry has no byte counts and no attempts.
   void apply(std::uint64_t index, const evidence::Entry& entry, const agreement::Plan& plan, UnixMillis at);
   /// Counts a reservation against its limit, also if its entry is not valid: the bytes may have left.
@@ -74,6 +95,8 @@ class Workloads {
   std::map<std::uint64_t, Instance> instances_;
   std::map<Key, Usage> usage_;
   std::map<Key, Attempt> attempts_;
+  std::map<std::string, Rollout, std::less<>> rollouts_;
+  std::map<Hash, std::vector<std::uint64_t>> code_reads_;
 };
 
 /// True for the kinds "workload.…".

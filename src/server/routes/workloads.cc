@@ -103,6 +103,28 @@ Task<void> read_output(Service& service, Exchange& exchange) {
   co_return respond(exchange, 200, std::move(output.payload));
 }
 
+Task<void> show_comparison(Service& service, Exchange& exchange) {
+  auto compared =
+      co_await service.trustee.workloads().comparison(exchange.caller(), exchange.parameter(0), exchange.parameter(1));
+  co_return respond(exchange, 200, std::move(compared));
+}
+
+Task<void> read_code(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const auto ticket, ticket_of(exchange));
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  HF_CO_TRY(auto read, co_await service.trustee.workloads().read_code(exchange.caller(), exchange.parameter(0),
+                                                                      exchange.parameter(1), ticket, std::move(body)));
+  exchange.set_field("Holdfast-Receipt", std::to_string(read.receipt));
+  co_return respond(exchange, 200, std::move(read.payload));
+}
+
+Task<void> skip_rehearsal(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  const auto index =
+      co_await service.trustee.workloads().skip_rehearsal(exchange.caller(), exchange.parameter(0), std::move(body));
+  co_return respond_with_receipt(exchange, 201, index);
+}
+
 Task<void> deliver_output(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(const std::string body, co_await exchange.body(kWorkloadBodyBytesMax));
@@ -249,6 +271,9 @@ std::vector<Operation> workload_routes() {
       route({"PUT", "/v1/workloads/{workload}/output/{read}"}, deliver_output),
       route({"GET", "/v1/workloads/{workload}/rollout"}, show_rollout, Discloses::by(Via::workload_status)),
       route({"GET", "/v1/workloads/{workload}/manifests/{hash}", false, true}, show_manifests),
+      route({"GET", "/v1/workloads/{workload}/comparisons/{hash}"}, show_comparison),
+      with_guards(Guards::none, route({"POST", "/v1/workloads/{workload}/comparisons/{hash}/reads"}, read_code)),
+      route({"POST", "/v1/workloads/{workload}/unrehearsed"}, skip_rehearsal),
       route({"POST", "/v1/workloads/{workload}/accesses"}, record_workload_access),
       route({"POST", "/v1/workloads/{workload}/checks"}, record_check),
       route({"POST", "/v1/workloads/{workload}/sign-ins"}, record_staff_sign_in),

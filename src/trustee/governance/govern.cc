@@ -158,7 +158,9 @@ Task<std::string> Governance::attention(Caller caller, std::vector<findings::Exp
   const UnixMillis now = impl_->clock.now();
   auto found = impl_->state->ledger([&](const ledger::Ledger& ledger) {
     auto listed = findings::list_for(caller.name, ledger, now);
-    findings::add_lost_snapshots(listed, ledger, now, [this](std::uint64_t id) { return snapshots_->is_missing(id); });
+    const auto is_missing = [this](std::uint64_t id) { return workloads_->snapshots().is_missing(id); };
+    findings::add_lost_snapshots(listed, ledger, now, is_missing);
+    workloads_->add_failing_ports(listed, ledger, caller.name, now);
     return listed;
   });
   findings::add_proposals(found, *active->plan, proposed.value_or(""), now);

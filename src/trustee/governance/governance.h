@@ -31,12 +31,10 @@ struct OrderTaken {
   std::uint64_t receipt = 0;
 };
 
-class Snapshots;
-
 /// Agreements, proposals, orders and tickets.
 class Governance {
  public:
-  Governance(Trustee::Impl& impl, Snapshots& snapshots) : impl_(&impl), snapshots_(&snapshots) {}
+  Governance(Trustee::Impl& impl, Workloads& workloads) : impl_(&impl), workloads_(&workloads) {}
 
   /// `note` is the signed agreement. conflict "agreement.unconfirmed" if it destroys data that is held, unless
   /// `confirmed`.
@@ -93,7 +91,7 @@ class Governance {
 
  private:
   Trustee::Impl* impl_;
-  Snapshots* snapshots_;
+  Workloads* workloads_;
   std::mutex proposing_;          ///< guards the stored proposals, so that a signer finds all earlier signatures
   std::mutex numbering_tickets_;  ///< held until a ticket is in the log, so that the next gets another number
 };

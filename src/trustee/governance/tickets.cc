@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "ledger/governance/staff_rights.h"
+#include "ledger/governance/tickets.h"
 #include "trustee/governance/governance.h"
 #include "trustee/governance/orders.h"
 #include "trustee/impl.h"
@@ -33,12 +34,13 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
                    {"asked", to_rfc3339(each.asked_at)},
                    {"until", to_rfc3339(each.until)}};
   if (each.is_for_workload()) out["workload"] = each.flow;
+  if (each.access == Ticket::Access::code) out["code"] = true;
   const bool gives_rights = each.access == Ticket::Access::rights;
   if (each.is_for_staff()) out["staff"] = gives_rights ? evidence::TicketAsked::kRights : evidence::TicketAsked::kPort;
   const ledger::StaffRights::Grant* const grant = ledger.staff().grant(each.number);
   if (gives_rights && (grant || (each.answer && each.state != Ticket::State::refused)))
     out["rights"] = rights_state(grant, now);
-  const agreement::Request* const request = ledger.plan()->ticket_terms(each.flow, each.is_for_staff());
+  const agreement::Request* const request = ledger.plan()->ticket_terms(each.flow, each.opens());
   if (each.waits(now) && request) out["approver"] = ledger.plan()->parties[request->approver].name;
   if (each.answer) {
     out["signed-by"] = json::value_from(each.answer->signed_by);
@@ -74,9 +76,9 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
     } else if (name == "account") {
       if (!value.is_string() || value.get_string().empty()) return expected("expected the account's id, in quotes");
       account = value.get_string();
-    } else if (name == "staff") {
+    } else if (name == "staff" || name == "code") {
       if (!value.is_bool()) return expected("expected true or false");
-      is_for_staff = value.get_bool();
+      (name == "staff" ? is_for_staff : out.is_for_code) = value.get_bool();
     } else if (name == "for") {
       lasts = value.is_string() ? ledger::parse_lasts(value.get_string()) : std::nullopt;
       if (!lasts) return expected(R"(expected whole hours or whole minutes, such as "2h", or "90m" for 1h30m)");
@@ -91,9 +93,10 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
   }
   if (out.flow.empty()) return malformed();
   const agreement::Workload* const workload = plan.find_workload(out.flow);
-  if (is_for_staff || !account.empty() || (workload && workload->staff && !workload->logs && !plan.find_flow(out.flow)))
+  const bool has_only_staff = workload && workload->staff && !workload->logs && !plan.find_flow(out.flow);
+  if (is_for_staff || !account.empty() || (has_only_staff && !out.is_for_code))
     out.staff = account.empty() ? evidence::TicketAsked::kPort : evidence::TicketAsked::kRights;
-  const agreement::Request* const terms = plan.ticket_terms(out.flow, out.staff.has_value());
+  const agreement::Request* const terms = plan.ticket_terms(out.flow, ledger::opened_by(out));
   if (!lasts && terms) out.minutes = static_cast<std::uint64_t>(terms->at_most.count()) / 60;
   if (out.subjects == 0 && plan.find_flow(out.flow)) out.subjects = 1;
   return out;

@@ -1,6 +1,7 @@
 // The calls that a workload's gateway makes.
 #include <boost/asio/steady_timer.hpp>
 
+#include "agreement/checks/decisions.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
 #include "sealed/provenance/workload_spec.h"
@@ -42,8 +43,14 @@ Result<void> check_machine(const ledger::Workloads& state, const Workloads::Inst
 
 /// True if `release` was replaced a short time ago, and was not withdrawn.
 bool is_in_grace(const ledger::Ledger& ledger, const std::string& workload, const Hash& release, UnixMillis now) {
-  const auto* const in_force = ledger.released_module(workload);
-  return in_force && ledger.submitted_modules().contains(release) && ledger.time(now) < in_force->at + kUpgradeGraceMs;
+  const auto* const next = ledger.release_to_start(workload);
+  return next && ledger.submitted_modules().contains(release) && ledger.time(now) < next->at + kUpgradeGraceMs;
+}
+
+std::optional<protocol::HeldRelease> held_for(const ledger::Ledger& ledger, const Workloads::InstanceId& id) {
+  const auto* const held = ledger.held_release(id.workload, id.index);
+  if (!held || ledger.workloads().rollout(id.workload)->failed == held->version) return std::nullopt;
+  return {{held->version, !find_waiver(*ledger.plan(), agreement::Waiver::Of::rehearsal, id.workload)}};
 }
 
 Result<protocol::Policy> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
@@ -64,7 +71,8 @@ Result<protocol::Policy> policy_of(const ledger::Ledger& ledger, const Workloads
                           .endpoints = endpoints_of(ledger, workload, now, may_release),
                           .is_superseded = is_superseded,
                           .answers_all_names = workload.answers_all_names,
-                          .is_cluster = workload.is_kubernetes};
+                          .is_cluster = workload.is_kubernetes,
+                          .held = held_for(ledger, id)};
 }
 
 /// Parties read these words and names, so the gateway cannot choose others.
@@ -80,11 +88,11 @@ Result<void> check_state(const protocol::InstanceState& state) {
            is_among(each.second.secrets, kWords);
   };
   if (state.containers.size() <= sealed::kContainersMax && std::ranges::all_of(state.containers, is_container) &&
-      state.prepared.size() <= kProposalsPreparedMax + 1 && std::ranges::all_of(state.prepared, is_preparation) &&
+      state.prepared.size() <= kProposalsPreparedMax + 2 && std::ranges::all_of(state.prepared, is_preparation) &&
       (state.rollout.empty() || is_among(state.rollout, kRolloutWords)) &&
       (state.outcome.empty() || is_among(state.outcome, "ready failed")))
     return {};
-  return malformed_workload_request("at most 64 containers and 9 prepared releases, and only known words of state");
+  return malformed_workload_request("at most 64 containers and 10 prepared releases, and only known words of state");
 }
 
 std::vector<evidence::Event> events_of(const Workloads::InstanceId& id, const protocol::Report& report) {

@@ -54,8 +54,8 @@ Result<void> Workloads::may_read_output(const Caller& caller, const std::string&
 }
 
 Result<std::shared_ptr<Workloads::PendingRead>> Workloads::queue_read(const std::string& workload,
-                                                                      const json::object& request) {
-  const std::string wanted = json_string(request, "machine");
+                                                                      const std::string& wanted,
+                                                                      protocol::OutputRequest request) {
   auto read = std::make_shared<PendingRead>();
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
     for (const auto& [index, instance] : ledger.workloads().instances()) {
@@ -72,9 +72,8 @@ Result<std::shared_ptr<Workloads::PendingRead>> Workloads::queue_read(const std:
                 "no such instance is in contact with the server; 'holdfast workload list' shows the instances");
   }
   read->workload = workload;
-  read->request = {to_hex(random_bytes(16)), json_string(request, "pod"), json_string(request, "container"),
-                   json_number(request, "lines"), json_member(request, "previous") == true};
-  if (request.contains("canary")) read->request.canary = json::value_to<protocol::Canary>(request.at("canary"));
+  read->request = std::move(request);
+  read->request.id = to_hex(random_bytes(16));
   const std::lock_guard lock(contact_mutex_);
   std::erase_if(reads_, [](const auto& each) { return each.expired(); });
   // Readers with tickets must not keep the trustee's check out.
@@ -105,10 +104,26 @@ Result<void> Workloads::deliver_output(const Caller& caller, const std::string& 
   for (const auto& each : reads_) {
     const auto read = each.lock();
     if (!read || read->workload != workload || read->request.id != id) continue;
-    read->result = json::serialize(
-        json::object{{"machine", read->machine}, {"output", delivery.output}, {"failed", delivery.failed}});
+    read->result = delivery;
   }
   return {};
+}
+
+Task<Workloads::Delivered> Workloads::fetch_from_gateway(std::string workload, std::string machine,
+                                                         protocol::OutputRequest request,
+                                                         std::function<Result<void>()> check) {
+  const auto until = std::chrono::steady_clock::now() + (request.canary ? kCanaryWithin : kOutputWithin);
+  HF_CO_TRY(const auto read, queue_read(workload, machine, std::move(request)));
+  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+  while (std::chrono::steady_clock::now() < until) {
+    pause.expires_after(kOutputCheckEvery);
+    co_await pause.async_wait(kNoThrow);
+    HF_CO_CHECK(check());
+    const std::lock_guard lock(contact_mutex_);
+    if (read->result) co_return Delivered{*std::move(read->result), read->machine};
+  }
+  co_return fail(Code::unavailable, "workload.logs.timeout", read->machine,
+                 "the gateway on this machine did not respond in time; try again, or ask the trustee to check it");
 }
 
 Task<Disclosure> Workloads::read_output(Caller caller, std::string workload, std::optional<std::uint64_t> ticket,
@@ -120,23 +135,17 @@ Task<Disclosure> Workloads::read_output(Caller caller, std::string workload, std
   };
   HF_CO_CHECK(check());
   HF_CO_TRY(const json::object wanted, parse_output_request(request));
-  const bool runs_canary = wanted.contains("canary");
-  if (runs_canary) HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
-  HF_CO_TRY(const auto read, queue_read(workload, wanted));
-  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
-  const auto until = std::chrono::steady_clock::now() + (runs_canary ? kCanaryWithin : kOutputWithin);
-  Prepared out;
-  while (out.formed.payload.empty()) {
-    if (std::chrono::steady_clock::now() >= until) {
-      co_return fail(Code::unavailable, "workload.logs.timeout", read->machine,
-                     "the gateway on this machine did not respond in time; try again, or ask the trustee to check it");
-    }
-    pause.expires_after(kOutputCheckEvery);
-    co_await pause.async_wait(kNoThrow);
-    HF_CO_CHECK(check());
-    const std::lock_guard lock(contact_mutex_);
-    out.formed.payload.swap(read->result);
+  protocol::OutputRequest read{"", json_string(wanted, "pod"), json_string(wanted, "container"),
+                               json_number(wanted, "lines"), json_member(wanted, "previous") == true};
+  if (wanted.contains("canary")) {
+    HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
+    read.canary = json::value_to<protocol::Canary>(wanted.at("canary"));
   }
+  const std::string machine = json_string(wanted, "machine");
+  HF_CO_TRY(const Delivered delivered, co_await fetch_from_gateway(workload, machine, read, check));
+  Prepared out;
+  out.formed.payload = json::serialize(
+      json::object{{"machine", delivered.machine}, {"output", delivered.output}, {"failed", delivered.failed}});
   HF_CO_TRY(const auto active, impl_->active());
   out.entry =
       impl_->entry(*active, caller.name,

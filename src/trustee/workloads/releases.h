@@ -11,6 +11,9 @@ namespace holdfast::trustee {
 /// True for every party except a recipient that need not sign or see the workload's releases.
 bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload);
 
+/// The same, and the parties under the workload's `code`.
+bool sees_comparisons(const agreement::Plan& plan, agreement::PartyIndex party, const agreement::Workload& workload);
+
 /// Errors: invalid "workload.manifest".
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document);

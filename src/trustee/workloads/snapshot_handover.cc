@@ -41,7 +41,7 @@ Result<std::vector<std::string>> Snapshots::freeze() {
   HF_TRY(const auto active, impl_->active());
   std::map<std::uint64_t, std::string> instances;
   for (const agreement::Workload& workload : active->plan->workloads) {
-    const auto is_released = [&](const ledger::Ledger& ledger) { return !!ledger.released_module(workload.name); };
+    const auto is_released = [&](const ledger::Ledger& ledger) { return !!ledger.release_to_start(workload.name); };
     if (!workload.snapshots || !impl_->state->ledger(is_released)) continue;
     HF_TRY(const auto machines, reachable_machines(workload.name));
     for (const auto& [index, machine] : machines) instances[index] = fmt::format("{} on {}", workload.name, machine);

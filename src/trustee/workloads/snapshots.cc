@@ -458,6 +458,12 @@ Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, s
       return log_tested(caller, running,
                         {id.workload, id.index, test->snapshot, test->result, test->untested, test->is_proven});
     }
+    if (const auto* const end = std::get_if<protocol::RehearsalEnd>(&report)) {
+      being_read_ = {};
+      const evidence::WorkloadRehearsed rehearsed{id.workload, end->version, end->result, id.index, end->step};
+      HF_TRY(const evidence::Appended logged, impl_->append_now(caller.name, rehearsed));
+      return logged.index;
+    }
     if (const auto* const restored = std::get_if<protocol::SnapshotRestored>(&report))
       return log_restored(caller, running, {id.workload, id.index, restored->restored});
     const auto& end = std::get<protocol::SnapshotEnd>(report);

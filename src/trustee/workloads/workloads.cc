@@ -3,8 +3,10 @@
 
 #include <set>
 
+#include "agreement/checks/decisions.h"
 #include "base/json_strict.h"
 #include "base/protocol.h"
+#include "ledger/findings/findings.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
 #include "trustee/upkeep/recovery.h"
@@ -39,6 +41,7 @@ json::array describe_engineers(const ledger::Ledger& ledger, const StaffAccounts
     out.push_back(json::object{
         {"ticket", each.number}, {"party", each.party}, {"engineer", each.engineer}, {"state", each.state_at(now)}});
     if (each.is_for_staff()) out.back().as_object()["staff"] = true;
+    if (each.opens() == agreement::TicketFor::code) out.back().as_object()["code"] = true;
     if (each.account && !ledger.erased(*each.account))
       out.back().as_object()["account"] = accounts.id_of(*each.account);
   }
@@ -114,6 +117,19 @@ json::array describe_proposals(const ledger::Ledger& ledger, const std::string& 
   return out;
 }
 
+json::object describe_release(const ledger::Ledger::ReleasedModule& release) {
+  return {{"version", release.version},
+          {"hash", to_hex(release.hash.view())},
+          {"statement", to_hex(release.statement.view())},
+          {"released", to_rfc3339(release.at)}};
+}
+
+/// "required", "waived" or "none".
+std::string_view rehearsals_of(const agreement::Plan& plan, const agreement::Workload& workload) {
+  if (!workload.holds_releases()) return "none";
+  return find_waiver(plan, agreement::Waiver::Of::rehearsal, workload.name) ? "waived" : "required";
+}
+
 json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now,
                                const Result<void>& may_release) {
   json::object out = describe_endpoints(ledger, workload, now, may_release);
@@ -121,12 +137,11 @@ json::object describe_workload(const ledger::Ledger& ledger, const agreement::Wo
   out["release_status"] = workload.has_release_status;
   out["proposals"] = describe_proposals(ledger, workload.name);
   out["party"] = ledger.plan()->parties[workload.party].name;
-  if (const auto* release = ledger.released_module(workload.name)) {
-    out["release"] = json::object{{"version", release->version},
-                                  {"hash", to_hex(release->hash.view())},
-                                  {"statement", to_hex(release->statement.view())},
-                                  {"released", to_rfc3339(release->at)}};
-  }
+  out["rehearsals"] = rehearsals_of(*ledger.plan(), workload);
+  if (const auto* release = ledger.released_module(workload.name)) out["release"] = describe_release(*release);
+  if (const auto* release = ledger.release_to_start(workload.name)) out["serving"] = describe_release(*release);
+  if (const auto* held = ledger.held_anywhere(workload.name))
+    out["held"] = ledger.workloads().rollout(workload.name)->failed == held->version ? "failed" : "pending";
   return out;
 }
 
@@ -278,6 +293,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
       }
       all.push_back(describe_workload(ledger, workload, now, require_log_confirmed(*impl_)));
       all.back().as_object()["instances"] = std::move(instances);
+      all.back().as_object()["sees_comparisons"] = may_receive && sees_comparisons(*active->plan, party, workload);
     }
   });
   return json::serialize(json::object{{"workloads", std::move(all)},
@@ -303,21 +319,49 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
   return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
     json::object out = describe_activity(ledger.workloads(), *declared, ledger.time(now));
     out["tickets"] = describe_engineers(ledger, impl_->role.leader().staff, workload, ledger.time(now));
+    const auto* const held = ledger.held_anywhere(workload);
+    if (const auto* const rollout = ledger.workloads().rollout(workload); held && rollout->failed == held->version)
+      out["failed_step"] = rollout->failed_step;
     json::array& instances = out["instances"].emplace_array();
     for (const auto& [index, instance] : ledger.workloads().instances()) {
       if (instance.workload != workload || !instance.stopped_by.empty()) continue;
-      if (const auto contact = last_contact(index); contact && !contact->containers.empty()) {
-        instances.push_back(json::object{{"instance", index}, {"containers", json::value_from(contact->containers)}});
+      const auto contact = last_contact(index);
+      if (!contact || (contact->containers.empty() && contact->failing_ports.empty())) continue;
+      json::array failing;
+      for (const auto& each : contact->failing_ports) {
+        if (declared->find_port(each.first)) failing.emplace_back(each.first);
       }
+      instances.push_back(json::object{{"instance", index}, {"containers", json::value_from(contact->containers)}});
+      if (!failing.empty()) instances.back().as_object()["failing_ports"] = std::move(failing);
     }
     return out;
   }));
+}
+
+void Workloads::add_failing_ports(std::vector<findings::Finding>& out, const ledger::Ledger& ledger,
+                                  const std::string& party, UnixMillis now) const {
+  const agreement::Plan& plan = *ledger.plan();
+  const auto reader = plan.find_party(party);
+  if (!reader || !sees_activity(plan, *reader) || !ledger.may_receive(party, now)) return;
+  std::vector<findings::FailingPort> failing;
+  for (const auto& [index, instance] : ledger.workloads().instances()) {
+    const agreement::Workload* const workload = plan.find_workload(instance.workload);
+    const std::optional<Contact> contact = last_contact(index);
+    if (!workload || !contact || !instance.stopped_by.empty()) continue;
+    for (const auto& [port, since] : contact->failing_ports) {
+      if (workload->find_port(port))
+        failing.push_back({instance.workload, port, instance.machine, std::clamp<UnixMillis>(since, 0, now)});
+    }
+  }
+  findings::add_failing_ports(out, plan, failing);
 }
 
 std::pair<std::uint32_t, std::string> Workloads::reported_status(const agreement::Workload& workload) const {
   return impl_->state->ledger([&](const ledger::Ledger& ledger) -> std::pair<std::uint32_t, std::string> {
     const auto* const release = ledger.released_module(workload.name);
     if (!release) return {0, "no-release"};
+    if (ledger.held_anywhere(workload.name) && ledger.workloads().rollout(workload.name)->failed == release->version)
+      return {release->version, "failed"};
     std::string of_deployer = "no-deployer";
     std::set<std::string> outcomes;
     for (const auto& [index, instance] : ledger.workloads().instances()) {
@@ -339,7 +383,13 @@ std::pair<std::uint32_t, std::string> Workloads::reported_status(const agreement
 
 /// A word that could change would let the workload spell data, for example across restarts of its gateway.
 Result<std::string> Workloads::fixed_status(const std::string& workload, std::uint32_t version, std::string reported) {
-  const storage::Blob blob{"workload-status/" + workload + "/" + std::to_string(version), std::move(reported)};
+  const bool is_skipped = impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    const ledger::Workloads::Rollout* const rollout = ledger.workloads().rollout(workload);
+    return rollout != nullptr && rollout->skipped == version;
+  });
+  const storage::Blob blob{
+      "workload-status/" + workload + "/" + std::to_string(version) + (is_skipped ? "-skipped" : ""),
+      std::move(reported)};
   const std::lock_guard lock(status_mutex_);
   HF_TRY(const auto stored, impl_->store.get_blob(blob.name));
   if (stored) return *stored;

@@ -3,6 +3,7 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -15,6 +16,9 @@
 #include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
 
+namespace holdfast::findings {
+struct Finding;
+}
 namespace holdfast::ledger {
 class Ledger;
 }
@@ -58,6 +62,16 @@ class Workloads {
                                std::string request);
   Result<void> may_read_output(const Caller& caller, const std::string& workload,
                                std::optional<std::uint64_t> ticket) const;
+  /// What a release changes in its images, for its signers and reviewers, and who has read which of its files.
+  Task<std::string> comparison(Caller caller, std::string workload, std::string hash_hex);
+  /// Fetches the differences of some files from a gateway, and logs the read. Only the trustee needs no ticket.
+  Task<Disclosure> read_code(Caller caller, std::string workload, std::string hash_hex,
+                             std::optional<std::uint64_t> ticket, std::string request);
+  /// Logs that the trustee lets the release in force start without a rehearsal.
+  Task<std::uint64_t> skip_rehearsal(Caller caller, std::string workload, std::string request);
+  /// Adds what gateways report of their ports, if `party` sees the workloads' activity.
+  void add_failing_ports(std::vector<findings::Finding>& out, const ledger::Ledger& ledger, const std::string& party,
+                         UnixMillis now) const;
   /// The status word of the release in force, for the operator, auditors and the trustee.
   Task<std::string> rollout(Caller caller, std::string workload);
   /// Records that the trustee is about to run a command in a workload, or to load data into it.
@@ -93,19 +107,28 @@ class Workloads {
   struct PendingRead {
     std::string workload, machine;
     protocol::OutputRequest request;
-    bool is_sent = false;  ///< under contact_mutex_
-    std::string result;    ///< under contact_mutex_; empty until the gateway has responded
+    bool is_sent = false;                            ///< under contact_mutex_
+    std::optional<protocol::OutputDelivery> result;  ///< under contact_mutex_
+  };
+  struct Delivered : protocol::OutputDelivery {
+    std::string machine;
   };
   void note_contact(std::uint64_t instance, protocol::InstanceState state);
   /// The status of the release in force, as its gateways report it now.
   std::pair<std::uint32_t, std::string> reported_status(const agreement::Workload& workload) const;
   /// Fixes a failure at once, because its gateway may exit before anybody asks.
   void keep_failure(const agreement::Workload& workload);
-  /// Stores the first final word of a release under runc, and returns that from then on. It blocks.
+  /// Stores the first final word of a release under runc, and returns that from then on. The trustee's decision to go
+  /// ahead begins again. It blocks.
   Result<std::string> fixed_status(const std::string& workload, std::uint32_t version, std::string reported);
   /// What the instance's gateway reported last; nothing if it is out of contact.
   std::optional<Contact> last_contact(std::uint64_t instance) const;
-  Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, const boost::json::object& request);
+  /// `machine` is empty for any.
+  Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, const std::string& machine,
+                                                  protocol::OutputRequest request);
+  /// Queues the request, and waits for the gateway while `check` passes.
+  Task<Delivered> fetch_from_gateway(std::string workload, std::string machine, protocol::OutputRequest request,
+                                     std::function<Result<void>()> check);
   /// The requests for this machine that no policy has carried yet.
   std::vector<protocol::OutputRequest> take_reads(const std::string& workload, const std::string& machine);
   /// Where the oldest gateway that serves this staff port has published it; 0 if none does.

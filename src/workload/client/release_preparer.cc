@@ -20,19 +20,20 @@ std::string_view presence_word(bool is_present) { return is_present ? "present" 
 
 boost::json::array release_and_proposals(const boost::json::value& workload) {
   boost::json::array out = json_items(workload, "proposals");
-  if (const boost::json::value& release = json_member(workload, "release"); release.is_object())
-    out.insert(out.begin(), release);
+  const boost::json::value &release = json_member(workload, "release"), &serving = json_member(workload, "serving");
+  if (release.is_object()) out.insert(out.begin(), release);
+  if (serving.is_object() && json_member(serving, "hash") != json_member(release, "hash")) out.push_back(serving);
   return out;
 }
 
 }  // namespace
 
-ReleasePreparer::ReleasePreparer(const Launch& launch, ServerControl& control, WorkloadImages& images)
-    : launch_(launch), control_(control), images_(images) {
+ReleasePreparer::ReleasePreparer(const Launch& launch, ServerControl& control, WorkloadImages& images, Review& review)
+    : launch_(launch), control_(control), images_(images), review_(review) {
   if (launch.cluster && !launch.cluster->deploys) return;
   thread_ = std::jthread([this](const std::stop_token& stop) {
     for (std::string reported; holdfast::pause_for(kPrepareEvery, stop);) {
-      const Result<void> done = step();
+      const Result<void> done = step(stop);
       const std::string problem = done ? "" : done.error().text();
       if (std::exchange(reported, problem) != problem && !done)
         launch_.gateway.notify("images are not being prepared or deleted: " + problem);
@@ -50,7 +51,7 @@ Result<sealed::WorkloadSpec> ReleasePreparer::spec_of(const boost::json::value& 
 
 void ReleasePreparer::publish() { control_.set_prepared({prepared_.begin(), prepared_.end()}); }
 
-Result<void> ReleasePreparer::step() {
+Result<void> ReleasePreparer::step(const std::stop_token& stop) {
   const auto all = control_.list_workloads();
   if (!all) return {};  // The instance reports a lost or refused connection.
   HF_TRY(const auto own, find_listed_workload(*all, launch_.pod.name));
@@ -65,12 +66,30 @@ Result<void> ReleasePreparer::step() {
     HF_CHECK(spec.cluster ? check_cluster(hash, *spec.cluster) : prepare_locally(hash, spec));
     publish();
   }
+  if (!launch_.cluster && !launch_.gateway.dev.on_status) HF_CHECK(compare(own, releases, stop));
   // Signers see which images are present, so a deletion must not depend on the containers' health.
-  const boost::json::value& in_force = json_member(own, "release");
+  const boost::json::value& in_force = json_member(own, "serving");
   if (launch_.cluster || !control_.is_serving(json_text(in_force, "hash"))) return {};
   HF_TRY(const sealed::WorkloadSpec started, spec_of(in_force));
   HF_CHECK(images_.note_started(started));
   return delete_unused(*all);
+}
+
+Result<void> ReleasePreparer::compare(const boost::json::value& own, const boost::json::array& releases,
+                                      const std::stop_token& stop) {
+  const boost::json::value& serving = json_member(own, "serving");
+  std::set<std::string> listed;
+  for (const boost::json::value& each : releases) listed.insert(json_text(each, "hash"));
+  review_.keep_only(listed, json_text(serving, "hash"));
+  if (!serving.is_object()) return {};
+  HF_TRY(const sealed::WorkloadSpec before, spec_of(serving));
+  for (const boost::json::value& each : releases) {
+    const std::string hash = json_text(each, "hash");
+    if (hash == json_text(serving, "hash") || prepared_[hash].images != "present") continue;
+    HF_TRY(const sealed::WorkloadSpec after, spec_of(each));
+    review_.compare(hash, static_cast<std::uint32_t>(json_number(serving, "version")), before, after, stop);
+  }
+  return {};
 }
 
 Result<void> ReleasePreparer::prepare_locally(const std::string& hash, const sealed::WorkloadSpec& spec) {

@@ -80,7 +80,13 @@ Result<sealed::ModuleStatement> ServerControl::fetch_statement(boost::json::valu
   HF_TRY(const auto all, list_workloads());
   HF_TRY(listed, find_listed_workload(all, settings_.workload));
   HF_CHECK(check_runs_on(json_string(listed, "runs_on") == "kubernetes"));
-  const boost::json::value& release = json_member(listed, "release");
+  const boost::json::value& release = json_member(listed, "serving");
+  if (!release.is_object() && json_member(listed, "release").is_object()) {
+    return fail(Code::refused, "workload.release", settings_.workload,
+                fmt::format("the release that served is withdrawn, so nothing can take a snapshot and rehearse the new "
+                            "one. The trustee can let it start: holdfast workload release {} --unrehearsed",
+                            settings_.workload));
+  }
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
                 "no release of this workload is in force: none was released, or it was withdrawn. Next: 'holdfast "
@@ -105,6 +111,14 @@ Result<sealed::ModuleStatement> ServerControl::fetch_statement_of(const boost::j
 Result<sealed::ModuleStatement> ServerControl::fetch_release() {
   HF_TRY(release_, fetch_statement(listed_));
   return release_;
+}
+
+Result<sealed::ModuleStatement> ServerControl::fetch_held(std::uint32_t version) {
+  HF_TRY(const auto all, list_workloads());
+  HF_TRY(const auto listed, find_listed_workload(all, settings_.workload));
+  const boost::json::value& release = json_member(listed, "release");
+  if (json_number(release, "version") == version) return fetch_statement_of(release);
+  return fail(Code::refused, "workload.release", settings_.workload, "another release of this workload is in force");
 }
 
 Result<void> ServerControl::start_early() {

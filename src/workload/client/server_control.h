@@ -23,9 +23,11 @@ class ServerControl final : public Control {
   };
   explicit ServerControl(Settings settings);
 
-  /// Fetches the release in force, which the next start() names. Errors: not_found "workload.undeclared"; refused
+  /// Fetches the release that may start, which the next start() names. Errors: not_found "workload.undeclared"; refused
   /// "workload.release".
   Result<sealed::ModuleStatement> fetch_release();
+  /// The release in force, if it has this version.
+  Result<sealed::ModuleStatement> fetch_held(std::uint32_t version);
   Result<std::string> fetch_manifests(const std::string& hash);
   /// Errors: those of check_protocol.
   Result<boost::json::value> list_workloads();

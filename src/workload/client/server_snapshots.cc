@@ -205,6 +205,11 @@ Result<void> ServerSnapshots::log_tested(const SnapshotTest& test) {
   return {};
 }
 
+Result<void> ServerSnapshots::log_rehearsed(const protocol::RehearsalEnd& end) {
+  HF_CHECK(report(end));
+  return {};
+}
+
 Result<void> ServerSnapshots::claim(const protocol::VolumeClaim& claim) {
   HF_CHECK(report(claim));
   return {};

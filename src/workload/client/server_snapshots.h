@@ -20,6 +20,7 @@ class ServerSnapshots final : public SnapshotStore {
   Result<std::uint64_t> log_restored(std::uint64_t snapshot) override;
   Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) override;
   Result<void> log_tested(const SnapshotTest& test) override;
+  Result<void> log_rehearsed(const protocol::RehearsalEnd& end) override;
   std::uint64_t instance() const override { return instance_; }
   Result<void> claim(const protocol::VolumeClaim& claim) override;
   Result<protocol::SnapshotList> overview() override;

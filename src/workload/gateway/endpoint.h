@@ -66,7 +66,8 @@ struct Endpoint {
   std::vector<AddressRange> ranges;
   Tcp::acceptor listener;
   std::shared_ptr<HttpsPort> https;
-  std::optional<StaffPasses> staff;  ///< only of a staff port
+  std::optional<UnixMillis> failing_since;  ///< Its app answers mostly with errors.
+  std::optional<StaffPasses> staff;         ///< only of a staff port
 };
 
 /// Makes closing the socket reset the connection, also when the process is killed. `resets` false undoes it.

@@ -68,6 +68,11 @@ class Gateway {
   std::set<protocol::Validity> certificate_validities() const;
   /// Of the staff ports that listen, by name.
   std::map<std::string, std::uint16_t> staff_port_numbers() const;
+  /// Judges each HTTPS port again. `is_front_page_broken` blocks, and runs only for a port with mostly errors.
+  Async<void> check_sites(std::function<bool(const Policy::Entry&)> is_front_page_broken);
+  /// Another release serves, so the responses so far say nothing.
+  void forget_site_health();
+  std::map<std::string, UnixMillis> failing_ports() const;
   std::uint64_t agreement_version() const { return agreement_; }
   /// Connects to the app at each port, and describes the first one that cannot serve. Empty if all can.
   Async<std::string> find_awaited_port();

@@ -100,6 +100,41 @@ Async<void> Gateway::serve_fallback(ConnectionPtr connection) {
   start_task(loop_, copy_uncharged(connection, connection->outside, connection->inside));
 }
 
+Async<void> Gateway::check_sites(std::function<bool(const Policy::Entry&)> is_front_page_broken) {
+  // A policy may replace the endpoints during a request.
+  for (const auto& [name, port] : std::map(endpoints_)) {
+    const std::shared_ptr<HttpsPort> https = port->https;
+    if (!https) continue;
+    const SiteHealth::Verdict verdict = https->health().verdict(steady_now());
+    bool is_failing = verdict == SiteHealth::Verdict::failing;
+    if (verdict == SiteHealth::Verdict::suspect) {
+      const Policy::Entry entry{port->rule, "", https->policy()};
+      const auto request = [&] { return is_front_page_broken(entry); };
+      is_failing = co_await run_blocking(pools_.output, request);
+      if (!is_failing) https->health().acquit();
+    }
+    if (is_failing == port->failing_since.has_value()) continue;
+    port->failing_since = is_failing ? std::optional(SystemClock().now()) : std::nullopt;
+    options_.notify(fmt::format(
+        "port '{}' {}", name,
+        is_failing ? "answers mostly with errors; 'holdfast workload logs' may show why" : "answers normally again"));
+  }
+}
+
+void Gateway::forget_site_health() {
+  for (const auto& each : endpoints_) {
+    if (each.second->https) each.second->https->health().restart();
+  }
+}
+
+std::map<std::string, UnixMillis> Gateway::failing_ports() const {
+  std::map<std::string, UnixMillis> out;
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (const auto since = endpoint->failing_since) out[name] = *since;
+  }
+  return out;
+}
+
 std::set<protocol::Validity> Gateway::certificate_validities() const {
   const auto seconds = [](UnixMillis at) {
     return static_cast<std::uint32_t>(std::clamp<UnixMillis>(at / 1000, 0, std::numeric_limits<std::uint32_t>::max()));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <boost/asio/read_until.hpp>
+#include <charconv>
+#include <ranges>
 
 namespace holdfast::workload {
 namespace {
@@ -27,6 +29,7 @@ HttpsPort::HttpsPort(const asio::any_io_executor& loop, NginxHome home, Callback
       fallback_(loop, home_.fallback.release()),
       staff_(loop, home_.staff.release()),
       events_(loop, home_.events.release()),
+      responses_(loop, home_.responses.release()),
       next_check_(loop) {}
 
 void HttpsPort::start(std::vector<CertificateFiles> files, asio::thread_pool& pool) {
@@ -34,6 +37,7 @@ void HttpsPort::start(std::vector<CertificateFiles> files, asio::thread_pool& po
   start_task(loop, supervise(shared_from_this()));
   start_task(loop, follow_certificates(shared_from_this(), CertificateReader(std::move(files)), pool));
   start_task(loop, count_refusals(shared_from_this()));
+  start_task(loop, count_responses(shared_from_this()));
   start_task(loop, accept_from_nginx(shared_from_this(), fallback_, callbacks_.on_fallback));
   start_task(loop, accept_from_nginx(shared_from_this(), staff_, callbacks_.on_staff_request));
 }
@@ -42,9 +46,10 @@ void HttpsPort::stop() {
   is_stopped_ = true;
   kill_all();
   boost::system::error_code ignored;
-  events_.close(ignored);    // NOLINT(bugprone-unused-return-value)
-  fallback_.close(ignored);  // NOLINT(bugprone-unused-return-value)
-  staff_.close(ignored);     // NOLINT(bugprone-unused-return-value)
+  events_.close(ignored);     // NOLINT(bugprone-unused-return-value)
+  responses_.close(ignored);  // NOLINT(bugprone-unused-return-value)
+  fallback_.close(ignored);   // NOLINT(bugprone-unused-return-value)
+  staff_.close(ignored);      // NOLINT(bugprone-unused-return-value)
 }
 
 bool HttpsPort::set_policy(const agreement::BrowserPolicy& policy) {
@@ -115,6 +120,21 @@ Async<void> HttpsPort::count_refusals(std::shared_ptr<HttpsPort> self) {
     if (const auto refusal = parse_nginx_event({lines.data(), size - 1})) callbacks_.on_refusal(*refusal);
     if (lines.starts_with("origin ")) callbacks_.on_origin({lines.data(), size - 1});
     lines.erase(0, size);
+  }
+}
+
+Async<void> HttpsPort::count_responses(std::shared_ptr<HttpsPort> self) {
+  // It takes all that a pipe holds, and each write to the pipe ends with a line.
+  std::vector<char> lines(64U << 10);
+  while (!self->is_stopped_) {
+    const auto [error, size] = co_await responses_.async_read_some(asio::buffer(lines), kTuple);
+    if (error) co_await pause_for(kNginxCheckEvery);
+    const Moment now = steady_now();
+    for (const auto piece : std::string_view(lines.data(), size) | std::views::split('\n')) {
+      int status = 0;
+      const auto [page, malformed] = std::from_chars(piece.data(), piece.data() + piece.size(), status);
+      if (malformed == std::errc()) health_.add(status, {page, piece.data() + piece.size()}, now);
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "workload/filter/site_health.h"
 #include "workload/gateway/loop.h"
 #include "workload/https/nginx.h"
 
@@ -47,6 +48,9 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
   /// Why the port must be closed; empty if nginx serves, or starts without having failed.
   const std::string& failure() const { return failure_; }
 
+  const agreement::BrowserPolicy& policy() const { return policy_; }
+  SiteHealth& health() { return health_; }
+  const SiteHealth& health() const { return health_; }
   std::uint64_t restarts() const { return restarts_; }
   /// Of the certificate in use that expires first; 0 without one.
   UnixMillis certificate_expiry() const;
@@ -65,6 +69,7 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
   Async<void> accept_from_nginx(std::shared_ptr<HttpsPort> self, asio::posix::stream_descriptor& listener,
                                 const std::function<void(Descriptor)>& on_accept);
   Async<void> count_refusals(std::shared_ptr<HttpsPort> self);
+  Async<void> count_responses(std::shared_ptr<HttpsPort> self);
   void check_processes();
   void start_wanted(const CertificateOffer& offer);
   void retire_replaced();
@@ -74,7 +79,8 @@ class HttpsPort : public std::enable_shared_from_this<HttpsPort> {
 
   NginxHome home_;
   Callbacks callbacks_;
-  asio::posix::stream_descriptor fallback_, staff_, events_;
+  asio::posix::stream_descriptor fallback_, staff_, events_, responses_;
+  SiteHealth health_;
   asio::steady_timer next_check_;  ///< cancelled to check at once
   agreement::BrowserPolicy policy_;
   std::optional<CertificateOffer> offer_;

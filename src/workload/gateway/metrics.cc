@@ -25,6 +25,10 @@ void add_https_metrics(Exposition& out, const std::map<std::string, std::shared_
   by_port("nginx_up", "1 while nginx serves the port.",
           [](const HttpsPort& each) { return each.serving() != nullptr; });
   by_port("nginx_restarts_total", "Starts of nginx after a failure.", &HttpsPort::restarts);
+  by_port("https_responses_total", "Responses of the port.",
+          [](const HttpsPort& each) { return each.health().responses(); });
+  by_port("https_server_errors_total", "Responses with a status of 500 or more.",
+          [](const HttpsPort& each) { return each.health().errors(); });
   by_port("https_change_refused", "1 while a certificate or configuration cannot be used.",
           &HttpsPort::has_refused_change);
   by_port("https_certificate_expiry_timestamp_seconds", "When the first certificate in use expires, or 0.",
@@ -72,6 +76,7 @@ void Gateway::add_metrics(Exposition& out) const {
               [](const Endpoint& each) { return each.rule.limit_bytes; });
   by_endpoint("limit_refusals_total", "Connections that the limit refused or cut.", &Endpoint::limit_refusals);
   add_https_metrics(out, endpoints_);
+  out.single("degraded_ports", "HTTPS ports whose app answers mostly with errors.", failing_ports().size());
   out.single("other_lookups_total", "Lookups of names that are not agreed, under dns: answer-all.", other_lookups_);
   out.family("blocked_total", "Blocked attempts.");
   for (const std::string_view reason : kBlockedReasons) {

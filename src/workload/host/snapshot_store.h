@@ -65,6 +65,7 @@ class SnapshotStore {
   virtual Result<std::uint64_t> log_restored(std::uint64_t snapshot) = 0;
   virtual Result<std::uint64_t> log_load(const std::string& machine, const Hash& digest) = 0;
   virtual Result<void> log_tested(const SnapshotTest& test) = 0;
+  virtual Result<void> log_rehearsed(const protocol::RehearsalEnd& end) = 0;
   /// The entry that has logged this instance's start.
   virtual std::uint64_t instance() const = 0;
   /// The server ends the instances of the former machines, and counts their volumes as replaced at instance().

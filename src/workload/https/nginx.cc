@@ -55,6 +55,14 @@ Result<Descriptor> listen_for_nginx(const std::string& folder, const char* name)
   return out;
 }
 
+/// The gateway is a writer too, so the pipe does not end when an nginx does.
+Result<Descriptor> open_pipe_for_nginx(const std::string& path) {
+  Descriptor out(mkfifo(path.c_str(), 0600) == 0 ? open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1);
+  if (!out) return system_failure("create a pipe for nginx");
+  HF_CHECK(share_with_nginx(path, 0620));
+  return out;
+}
+
 Result<void> write_nginx_files(const std::string& folder, const HttpsSite& site) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return system_failure("read the limit on open files");
@@ -79,12 +87,10 @@ Result<NginxHome> NginxHome::create(const std::string& parent, int network) {
   HF_TRY(TemporaryFolder folder, TemporaryFolder::create(parent));
   HF_TRY(Descriptor fallback, listen_for_nginx(folder.path(), nginx_file::kFallback));
   HF_TRY(Descriptor staff, listen_for_nginx(folder.path(), nginx_file::kStaffGate));
-  const std::string pipe = folder.path() + nginx_file::kEvents;
-  // The gateway is a writer too, so the pipe does not end when an nginx does.
-  Descriptor events(mkfifo(pipe.c_str(), 0600) == 0 ? open(pipe.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC) : -1);
-  if (!events) return system_failure("create a pipe for nginx");
-  HF_CHECK(share_with_nginx(pipe, 0620));
-  return NginxHome{std::move(folder), std::move(fallback), std::move(staff), std::move(events), network};
+  HF_TRY(Descriptor events, open_pipe_for_nginx(folder.path() + nginx_file::kEvents));
+  HF_TRY(Descriptor responses, open_pipe_for_nginx(folder.path() + nginx_file::kResponses));
+  return NginxHome{std::move(folder), std::move(fallback),  std::move(staff),
+                   std::move(events), std::move(responses), network};
 }
 
 Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSite& site) {
@@ -99,7 +105,7 @@ Result<std::shared_ptr<Nginx>> Nginx::start(const NginxHome& home, const HttpsSi
     return link((home.folder.path() + name).c_str(), (path + name).c_str()) == 0;
   };
   if (!input || !out->output_ || !link_from_home(nginx_file::kFallback) || !link_from_home(nginx_file::kEvents) ||
-      (site.browser.is_staff && !link_from_home(nginx_file::kStaffGate))) {
+      !link_from_home(nginx_file::kResponses) || (site.browser.is_staff && !link_from_home(nginx_file::kStaffGate))) {
     return system_failure("prepare the files of nginx");
   }
   const Command command{.words = {program, "-e", "stderr", "-p", exposed, "-c", exposed + kConfigFile},

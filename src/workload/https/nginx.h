@@ -12,9 +12,10 @@ namespace holdfast::workload {
 /// Where the nginx processes of one port run.
 struct NginxHome {
   TemporaryFolder folder;
-  Descriptor fallback;  ///< listens at nginx_file::kFallback
-  Descriptor staff;     ///< listens at nginx_file::kStaffGate
-  Descriptor events;    ///< reads nginx_file::kEvents
+  Descriptor fallback;   ///< listens at nginx_file::kFallback
+  Descriptor staff;      ///< listens at nginx_file::kStaffGate
+  Descriptor events;     ///< reads nginx_file::kEvents
+  Descriptor responses;  ///< reads nginx_file::kResponses
   int network = -1;
 
   /// `parent` must be private and in memory, because it gets the keys. Errors: unavailable "workload.system".

@@ -22,8 +22,9 @@ constexpr std::uint64_t kNginxConnectionsMax = 1U << 18;
 constexpr std::uint64_t kNginxOwnDescriptors = 64;
 
 /// nginx's messages about a request contain its URL, so the gateway only counts them. nginx cannot write to the folder
-/// of its temporary files, and needs none because nothing is buffered.
-constexpr std::string_view kSettings = R"(daemon off;
+/// of its temporary files, and needs none because nothing is buffered. A pipe takes 4 KiB at once, so the workers'
+/// lines do not mix.
+constexpr std::string_view kSettings = R"conf(daemon off;
 worker_processes {workers};
 pid {folder}{pid};
 error_log stderr emerg;
@@ -33,6 +34,9 @@ http {{
 log_format refusal redirect;
 access_log {folder}{events} refusal if=$is_refused_redirect;
 error_log {folder}{events} alert;
+map $request_uri $page {{ "~^(?<page_start>[^?]{{0,200}})" $page_start; }}
+log_format response "$status $request_method $host$page";
+access_log {folder}{responses} response buffer=4k flush=1s if=$upstream_status;
 client_body_temp_path {folder};
 proxy_temp_path {folder};
 fastcgi_temp_path {folder};
@@ -62,7 +66,7 @@ proxy_send_timeout 1h;
 proxy_next_upstream error;
 proxy_redirect off;
 proxy_ignore_headers X-Accel-Redirect X-Accel-Expires X-Accel-Limit-Rate X-Accel-Buffering X-Accel-Charset;
-)";
+)conf";
 
 /// Only WebSockets are upgraded. In a tunnel such as h2c, a client could send its own forwarding headers.
 constexpr std::string_view kRequestHeaders =
@@ -230,7 +234,8 @@ Result<std::string> nginx_config(const HttpsSite& site, unsigned workers, std::u
       std::min(descriptors_max - std::min(descriptors_max / 2, kNginxOwnDescriptors), kNginxConnectionsMax / workers);
   std::string out =
       fmt::format(kSettings, fmt::arg("connections", connections), fmt::arg("events", nginx_file::kEvents),
-                  fmt::arg("workers", workers), fmt::arg("folder", kExposedFolder), fmt::arg("pid", nginx_file::kPid));
+                  fmt::arg("responses", nginx_file::kResponses), fmt::arg("workers", workers),
+                  fmt::arg("folder", kExposedFolder), fmt::arg("pid", nginx_file::kPid));
   out += kRequestHeaders;
   for (const std::string_view name : kForgeableHeaders) out += fmt::format("proxy_set_header {} \"\";\n", name);
   out += border_directives(site.browser, site.reports_origins ? kReportPath : "") + upstreams(site);

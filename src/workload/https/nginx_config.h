@@ -23,6 +23,8 @@ inline constexpr const char* kFallback = "/fallback.sock";
 inline constexpr const char* kStaffGate = "/staff.sock";
 /// A pipe to the gateway, with a line for each refusal and alert.
 inline constexpr const char* kEvents = "/events";
+/// Another pipe, with a line for each response: its status, and the start of its request, which must not be kept.
+inline constexpr const char* kResponses = "/responses";
 /// While this file exists, each response ends its connection.
 inline constexpr const char* kDraining = "/draining";
 inline constexpr const char* kHolding = "/holding";

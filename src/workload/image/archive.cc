@@ -221,6 +221,7 @@ Result<ImageConfig> ImageConfig::parse(const std::string& text) {
     }
   }
   append_strings(json_items(run, "Env"), out.environment);
+  for (const auto& label : json_object(run, "Labels")) out.labels[label.key()] = json_string(label.value());
   out.user = json_string(run, "User");
   out.workdir = json_string(run, "WorkingDir");
   out.stop_signal = json_string(run, "StopSignal");

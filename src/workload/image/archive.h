@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@ struct ImageConfig {
   std::vector<std::string> volumes;  ///< the paths at which the image expects to keep data
   std::string user, workdir, stop_signal, os, architecture;
   std::vector<Hash> layer_digests;  ///< of the uncompressed layers
+  std::map<std::string, std::string> labels;
 
   /// Errors: invalid "workload.image.damaged".
   static Result<ImageConfig> parse(const std::string& json);

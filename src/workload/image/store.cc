@@ -122,6 +122,7 @@ Result<void> ImageStore::import(const ImageArchive& archive, const Image& image,
                                "the image cannot be unpacked (umoci: " + done.error().what + ")"});
   }
   HF_CHECK(write_file(unpacked + "/config.json", image.config_json));
+  HF_CHECK(write_file(unpacked + "/names", fmt::to_string(fmt::join(image.names, "\n"))));
   HF_CHECK(make_folder(folder_));
   const Descriptor on_disk(open(unpacked.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!on_disk || syncfs(on_disk.get()) != 0) return system_failure("write the image to disk");
@@ -135,6 +136,8 @@ Result<void> ImageStore::import(const ImageArchive& archive, const Image& image,
   HF_CHECK(sync_folder_of(folder_of(image.id) + "/layout"));
   return sync_folder_of(folder_of(image.id));
 }
+
+std::string ImageStore::claimed_names(const Hash& id) const { return read_file(folder_of(id) + "/names").value_or(""); }
 
 std::string ImageStore::find_layout(const Hash& id) const {
   const std::string layout = folder_of(id) + "/layout";

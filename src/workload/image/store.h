@@ -45,6 +45,8 @@ class ImageStore {
   /// complete or not at all. Errors: those of ImageArchive; invalid "workload.image.platform".
   Result<void> import(const ImageArchive& archive, const Image& image, const std::string& scratch) const;
   Result<UnpackedImage> get(const Hash& id) const;
+  /// What its archive called it, a line each. No digest covers that.
+  std::string claimed_names(const Hash& id) const;
   /// The image's OCI layout, which snapshots carry. Empty if an earlier build imported the image; import() adds it.
   std::string find_layout(const Hash& id) const;
 

@@ -143,6 +143,11 @@ Result<void> WorkloadImages::import_from(const std::string& path, const sealed::
 
 Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named) {
   HF_CHECK(pin_release(spec));
+  return require_beside(spec, named);
+}
+
+Result<void> WorkloadImages::require_beside(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named) {
+  HF_CHECK(add_pins(spec.images()));
   if (spec.has_mirror()) HF_CHECK(require_own());
   if (!lacks(spec, spec.images())) return {};
   const std::lock_guard lock(import_mutex_);

@@ -25,6 +25,8 @@ class WorkloadImages {
   Result<void> pin_release(const sealed::WorkloadSpec& spec);
   /// Pins and imports them. Errors: invalid "workload.image.digest"; those of ImageStore, and of an archive in `named`.
   Result<void> require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named = {});
+  /// The same for a release that does not replace the pinned one yet.
+  Result<void> require_beside(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named = {});
   /// The ID of the image of this process's program. The first call pins it, and imports it unless that was done before.
   Result<Hash> require_own();
   /// Pins a proposal's images, and imports them from the archives that have not changed since the last call.

@@ -266,15 +266,17 @@ class BundleWriter {
     json::object user{{"uid", user_.uid}, {"gid", user_.gid}};
     user["additionalGids"] = json::array(user_.groups.begin(), user_.groups.end());
     const std::string& workdir = container_.workdir.empty() ? image_.config.workdir : container_.workdir;
-    return {{"terminal", false},
-            {"user", std::move(user)},
-            {"args", arguments()},
-            {"env", environment()},
-            {"cwd", workdir.starts_with('/') ? workdir : "/" + workdir},
-            {"capabilities", std::move(capabilities)},
-            {"noNewPrivileges", true},
-            {"apparmorProfile", load_container_profile()},
-            {"rlimits", std::move(limits)}};
+    json::object out{{"terminal", false},
+                     {"user", std::move(user)},
+                     {"args", arguments()},
+                     {"env", environment()},
+                     {"cwd", workdir.starts_with('/') ? workdir : "/" + workdir},
+                     {"capabilities", std::move(capabilities)},
+                     {"noNewPrivileges", true},
+                     {"apparmorProfile", load_container_profile()},
+                     {"rlimits", std::move(limits)}};
+    if (pod_.is_expendable) out["oomScoreAdj"] = 1000;
+    return out;
   }
 
   /// The network namespace is not listed: runc itself is started inside the sandbox's. It belongs to the host's user

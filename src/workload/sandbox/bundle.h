@@ -22,6 +22,7 @@ struct PodSetup {
   std::map<std::string, std::string> credentials;  ///< the files of /run/holdfast, by name
   std::map<std::string, std::string> environment;  ///< overrides the container's
   std::string roots_folder{};                      ///< for the changes to writable roots
+  bool is_expendable = false;                      ///< Without free memory, the kernel kills its processes first.
 };
 
 /// A container that runc can start.

@@ -72,8 +72,12 @@ std::optional<Hash> SnapshotAgent::applied_release() const {
 void SnapshotAgent::set_policy(const Policy& policy, Moment asked) {
   const std::lock_guard lock(mutex_);
   const SnapshotDemand demand = policy.snapshot;
-  endpoints_.clear();
-  for (const Policy::Entry& each : policy.endpoints) endpoints_.push_back(each.rule);
+  endpoints_ = policy.endpoints;
+  if (std::exchange(held_, policy.held) != policy.held) {
+    if (is_in_trial_) interrupt();
+    has_news_ = true;
+    changed_.notify_all();
+  }
   has_moved_ = false;
   if (asked < saved_at_ || demand_ == demand) return;
   // The ports are closed meanwhile, so neither a handover nor its cancellation waits for a snapshot.
@@ -116,7 +120,7 @@ void SnapshotAgent::run(const std::stop_token& stop) {
     if (stop.stop_requested()) return;
     const auto release = release_;
     if (!release) continue;
-    const Work work{*release, demand_, has_moved_, interruption_.get_token(), announced_, endpoints_};
+    const Work work{*release, demand_, has_moved_, interruption_.get_token(), announced_, endpoints_, held_};
     lock.unlock();
     const Result<void> done = step(work);
     if (stop.stop_requested()) return;
@@ -131,7 +135,7 @@ void SnapshotAgent::run(const std::stop_token& stop) {
 
 Result<void> SnapshotAgent::step(const Work& work) {
   if (state_.is_restoring()) runtime_.permit(work.spec);
-  AgentFacts facts{.has_moved = work.has_moved};
+  AgentFacts facts{.has_moved = work.has_moved, .holds_release = is_admission_due(work)};
   for (std::optional<SnapshotDemand> demand = work.demand;;) {
     const AgentAction action = next_action(state_.phase, demand, facts);
     HF_CHECK(perform(action, work));
@@ -163,7 +167,8 @@ Result<void> SnapshotAgent::perform(AgentAction action, const Work& work) {
       return stay_frozen(work);
     case AgentAction::save_final:
       if (!state_.applied && !state_.is_restoring()) HF_CHECK(note_applied(work.spec));
-      return save(work, Occasion::handover, prepare_save(work, true));
+      HF_CHECK(save(work, Occasion::handover, prepare_save(work, true)));
+      return {};
     case AgentAction::resume:
       HF_CHECK(enter(Phase::serving));
       setup_.notify("no handover waits any more; starting the containers again");
@@ -176,9 +181,15 @@ Result<void> SnapshotAgent::perform(AgentAction action, const Work& work) {
       return enter(Phase::serving);
     case AgentAction::save:
       return save_when_due(work);
-    case AgentAction::test:
-      HF_CHECK(setup_.store.log_tested(test_snapshot(launch_, work.spec, work.endpoints, work.stop)));
+    case AgentAction::test: {
+      SnapshotTest test{0, "skipped", {}};
+      while_interruptible(work, [&] { test = test_snapshot(launch_, work.spec, work.endpoints, work.stop); });
+      HF_CHECK(setup_.store.log_tested(test));
       forget_demand();
+      return {};
+    }
+    case AgentAction::admit_held:
+      if (work.held) admit_held(work, *work.held);
       return {};
   }
   return {};
@@ -192,7 +203,7 @@ Result<void> SnapshotAgent::follow_release(const Work& work) {
   return work.announced || work.stop.stop_requested() ? Result<void>() : note_applied(work.spec);
 }
 
-/// Takes the snapshot before a release, and then lets that release go ahead whatever the result is.
+/// Takes the snapshot before a release that was not held for one, and then lets it go ahead whatever the result is.
 Result<void> SnapshotAgent::admit_release(const Work& work) {
   const sealed::WorkloadSpec& release = work.announced ? *work.announced : work.spec;
   const std::string hash = to_hex(release.hash(setup_.workload).view());
@@ -220,8 +231,8 @@ Result<void> SnapshotAgent::note_applied(const sealed::WorkloadSpec& spec) {
   if (next.applied != spec && !next.replaced) next.replaced = next.applied;
   if (!launch_.cluster || next.replaced == spec || (next.replaced && !is_held_ && runtime_.is_up()))
     next.replaced.reset();
+  if (next.applied != spec) next.saved_before.clear();
   next.applied = spec;
-  next.saved_before.clear();
   return next == state_ ? Result<void>() : store(std::move(next));
 }
 
@@ -421,8 +432,9 @@ Result<void> SnapshotAgent::save_before_release(const Work& work, Rollout rollou
       [&late, within = is_held_ ? kUpWithin : kReleaseSnapshotWithin](const std::stop_token& done) {
         if (sleep_unless_stopped(done, within)) late.request_stop();
       });
-  return save({work.announced ? *work.announced : work.spec, work.demand, false, late.get_token(), {}, {}},
-              Occasion::release, prepared);
+  HF_CHECK(save({work.announced ? *work.announced : work.spec, work.demand, false, late.get_token(), {}, {}},
+                Occasion::release, prepared));
+  return {};
 }
 
 Result<void> SnapshotAgent::save_when_due(const Work& work) {
@@ -439,11 +451,13 @@ Result<void> SnapshotAgent::save_when_due(const Work& work) {
     occasion = Occasion::long_migration;
   }
   deferred_since_.reset();
-  return save(work, occasion, prepare_save(work, false));
+  HF_TRY(const std::uint64_t good, save(work, occasion, prepare_save(work, false)));
+  if (good != 0) admission_.retry_at = {};
+  return {};
 }
 
-Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Result<void>& prepared) {
-  if (work.stop.stop_requested() && occasion != Occasion::release) return {};
+Result<std::uint64_t> SnapshotAgent::save(const Work& work, Occasion occasion, const Result<void>& prepared) {
+  if (work.stop.stop_requested() && occasion != Occasion::release) return 0U;
   const bool is_final = occasion == Occasion::handover;
   const Hash release = applied_release().value_or(Hash());
   HF_TRY(const auto writer, setup_.store.begin(count_progress(setup_.notify, "reading the data for a snapshot"),
@@ -467,7 +481,7 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
     if (const std::lock_guard lock(mutex_); occasion == Occasion::due && work.stop.stop_requested() &&
                                             !thread_.get_stop_token().stop_requested() &&
                                             (announced_ || release_.get() != &work.spec))
-      return {};
+      return 0U;
     saved.error().what.insert(0, "no snapshot was saved: ");
     if (!writer->end(SnapshotResult::failed, release)) saved.error().what += ". This failure could not be logged";
   }
@@ -475,6 +489,7 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
   forget_demand();
   VolumeState next = state_;
   next.confirmed = id;
+  if (!launch_.cluster) next.saved_before.clear();
   if (is_final) {
     next.phase = Phase::frozen;
     next.last = id;
@@ -485,7 +500,7 @@ Result<void> SnapshotAgent::save(const Work& work, Occasion occasion, const Resu
       is_good
           ? fmt::format("saved snapshot {}{}", id, is_final ? ", the last before the handover" : "")
           : fmt::format("snapshot {} is marked, because data may be missing or torn; it does not count as good", id));
-  return {};
+  return is_good ? id : 0;
 }
 
 Result<void> SnapshotAgent::stay_frozen(const Work& work) {

@@ -9,8 +9,8 @@
 
 namespace holdfast::workload {
 
-/// Restores an instance's volumes, takes the snapshots that the server asks for, and stops the containers for a
-/// handover. It works on a thread of its own, and only its destructor blocks.
+/// Restores an instance's volumes, takes the snapshots that the server asks for, rehearses releases, and stops the
+/// containers for a handover. It works on a thread of its own, and only its destructor blocks.
 class SnapshotAgent {
  public:
   using OnEnd = std::function<void(const Result<void>&)>;
@@ -47,7 +47,16 @@ class SnapshotAgent {
     bool has_moved;
     std::stop_token stop;
     std::shared_ptr<const sealed::WorkloadSpec> announced;
-    std::vector<EndpointRule> endpoints;
+    std::vector<Policy::Entry> endpoints;
+    std::optional<protocol::HeldRelease> held{};
+  };
+  /// The attempts to admit one version.
+  struct Admission {
+    std::uint32_t version = 0;
+    Moment since{}, retry_at{};
+    std::chrono::seconds retry_after{0};
+    bool has_passed = false, is_logged = false;
+    std::string reported{};
   };
 
   void run(const std::stop_token& stop);
@@ -62,9 +71,18 @@ class SnapshotAgent {
   Result<void> note_applied(const sealed::WorkloadSpec& spec);
   Result<void> save_before_release(const Work& work, Rollout rollout);
   Result<void> save_when_due(const Work& work);
+  // agent_admission.cc
+  bool is_admission_due(const Work& work);
+  void admit_held(const Work& work, const protocol::HeldRelease& held);
+  Result<void> try_admission(const Work& work, const protocol::HeldRelease& held);
+  Result<std::uint64_t> save_for_admission(const Work& work);
+  Result<void> log_admission(std::string_view result, const std::string& step = {});
+  /// A change of the held release interrupts `trial`, and prevents it if it has come already.
+  void while_interruptible(const Work& work, const std::function<void()>& trial);
+
   enum class Occasion : std::uint8_t { due, long_migration, release, handover };
-  /// An error in `prepared` is logged as the snapshot's failure.
-  Result<void> save(const Work& work, Occasion occasion, const Result<void>& prepared);
+  /// An error in `prepared` is logged as the snapshot's failure. Returns the snapshot if it is good, and otherwise 0.
+  Result<std::uint64_t> save(const Work& work, Occasion occasion, const Result<void>& prepared);
   void forget_demand();
   Result<void> store(VolumeState next);
   Result<void> prepare_save(const Work& work, bool is_final);
@@ -83,12 +101,15 @@ class SnapshotAgent {
   bool is_held_ = false, has_ended_ = false, has_been_up_ = false;
   std::optional<Moment> deferred_since_;
   std::map<std::string, KnownGroups> known_;
+  Admission admission_;
 
   mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
   std::condition_variable_any changed_;
   VolumeState state_;  ///< Only `thread_` changes it, and reads it without the mutex.
   std::shared_ptr<const sealed::WorkloadSpec> release_, announced_;
-  std::vector<EndpointRule> endpoints_;
+  std::vector<Policy::Entry> endpoints_;
+  std::optional<protocol::HeldRelease> held_;
+  bool is_in_trial_ = false;
   std::optional<SnapshotDemand> demand_;  ///< empty until a policy is newer than `saved_at_`
   Moment saved_at_;
   bool has_moved_ = false, has_news_ = false, delays_release_ = false, awaits_health_ = false;

@@ -76,6 +76,8 @@ struct SnapshotSetup {
   std::vector<std::shared_ptr<const LoadPlan>> loads{};  ///< take the place of a snapshot
   /// What a release's mirror needs of the schema. A test checks it on the restored data.
   std::function<SchemaCheck(const sealed::WorkloadSpec&)> schema_check{};
+  /// Fetches this version, which is in force but held, and imports its images.
+  std::function<Result<sealed::WorkloadSpec>(std::uint32_t version)> fetch_held{};
 };
 
 }  // namespace holdfast::workload

@@ -233,6 +233,14 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
                     "Release corrected or earlier files, or pass --restore {} to repeat the hook",
                     describe(snapshot), snapshot.snapshot));
   }
+  // Somebody who goes back would otherwise run the faulty migration again.
+  if (request.snapshot != 0 && snapshot.version < request.held_after) {
+    return fail(Code::conflict, "workload.restore.release", "",
+                fmt::format("the release in force is held, so version {0} would start on this data of version {1}. To "
+                            "go back, first run 'holdfast workload release {2} --unrehearsed'. To keep version {0}, "
+                            "withdraw the held release",
+                            request.held_after, snapshot.version, setup.workload));
+  }
   if (snapshot.marked) setup.notify("warning: this snapshot is marked, so files may be missing or torn");
   setup.notify("restoring " + describe(snapshot));
   HF_CHECK(fetch_secrets(setup, snapshot.snapshot, request.secrets_folder));
@@ -249,7 +257,7 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
   // The data may be outside, where it has survived, and an install hook would empty it.
   if (!has_data && spec.cluster)
     setup.notify("finished Jobs and install hooks do not run again; for a new installation, pass --restore none");
-  if (has_data && !snapshot.final &&
+  if (has_data && !snapshot.final && !request.is_scratch &&
       std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
     setup.notify("no volume has a 'ready' command, so the app may serve people who were erased after this snapshot");
   if (spec.cluster && !history.has_begun()) history.assume_installed();

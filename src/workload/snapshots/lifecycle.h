@@ -9,7 +9,9 @@ struct RestoreRequest {
   std::uint64_t snapshot = 0;  ///< 0: the newest good one
   bool is_declined = false;    ///< The workload starts with the volumes that exist, or with empty ones.
   std::string secrets_folder;
-  std::string archives_folder;  ///< gets the missing images, whose import verifies them
+  std::string archives_folder;   ///< gets the missing images, whose import verifies them
+  bool is_scratch = false;       ///< The copy serves nobody.
+  std::uint32_t held_after = 0;  ///< while the release in force is held, the version that starts in its place
 };
 
 /// Returns the entry of the last restore that replaced a machine, or 0.

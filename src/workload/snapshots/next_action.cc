@@ -17,6 +17,8 @@ AgentAction next_action(VolumeState::Phase phase, std::optional<SnapshotDemand> 
   if (facts.is_interrupted || demand == SnapshotDemand::off) return wait;
   if (phase == Phase::unknown) return enter_starting;
   if (phase == Phase::starting && facts.has_served) return enter_serving;
+  // Its snapshot also meets the schedule's demand.
+  if (facts.holds_release) return admit_held;
   return demand == SnapshotDemand::due ? save : demand == SnapshotDemand::test ? test : wait;
 }
 

@@ -17,6 +17,7 @@ enum class AgentAction : std::uint8_t {
   save_final,
   save,
   test,
+  admit_held,  ///< It takes the snapshots and the rehearsal for which the release in force waits.
   load,
   resume,          ///< A handover was cancelled.
   follow_release,  ///< It takes the snapshot before a new release, and lets the containers run.
@@ -29,6 +30,7 @@ struct AgentFacts {
   bool has_followed_release = false;  ///< in this step
   bool is_interrupted = false;        ///< A release is announced, or a stop is requested.
   bool has_served = false;            ///< The workload has started completely, or has answered a client.
+  bool holds_release = false;         ///< The release in force waits for this instance, and an attempt is due.
 };
 
 /// `demand` is empty until the server has stated one since the last snapshot or test.

@@ -48,6 +48,13 @@ TEST(NextAction, AReleaseComesBeforeTheSchedule) {
   }
 }
 
+TEST(NextAction, AHeldReleaseComesBeforeTheScheduleButNotBeforeAHandover) {
+  constexpr AgentFacts kHolding{.has_followed_release = true, .holds_release = true};
+  for (const SnapshotDemand demand : {SnapshotDemand::none, SnapshotDemand::due, SnapshotDemand::test})
+    EXPECT_EQ(next_action(Phase::serving, demand, kHolding), admit_held);
+  EXPECT_EQ(next_action(Phase::serving, SnapshotDemand::final, kHolding), save_final);
+}
+
 TEST(NextAction, VolumesCountAsServingOnceTheWorkloadHasServed) {
   EXPECT_EQ(next_action(Phase::starting, SnapshotDemand::due, {.has_followed_release = true, .has_served = true}),
             enter_serving);

@@ -9,6 +9,6 @@ namespace holdfast::workload {
 /// and deletes the copy. The app must listen on the ports among `endpoints`. It blocks, and notifies why a test did not
 /// pass.
 SnapshotTest test_snapshot(const Launch& launch, const sealed::WorkloadSpec& spec,
-                           const std::vector<EndpointRule>& endpoints, const std::stop_token& stop);
+                           const std::vector<Policy::Entry>& endpoints, const std::stop_token& stop);
 
 }  // namespace holdfast::workload

@@ -8,6 +8,21 @@ def with_snapshots(text):
     return with_workload(text, SECTION + SNAPSHOTS)
 
 
+def exercise_releases(call, old, gateway):
+    held, trustee = approve(old, 2), old.client("oracle")
+    compared = f"/v1/workloads/site/comparisons/{held.hash}"
+    gateway.serve_reads(lambda: "")
+    for path in compared, "/v1/workloads/site/comparisons/00":
+        for client in old.client(), gateway.client, trustee:
+            call(client, "GET", path)
+    for path, body in ((f"{compared}/reads", '{"path": "", "skip": 0}'), ("/v1/workloads/site/comparisons/00/reads", "{}"),
+                       ("/v1/workloads/site/unrehearsed", '{"version": 7}'), ("/v1/workloads/site/unrehearsed", '{"version": 2}')):
+        for headers in {"Content-Type": "image/png"}, {**JSON, "Content-Length": str(64 << 20)}:
+            call(trustee, "POST", path, None, headers)
+        for client, sent in (old.client(), body), (old.client("bytedance"), body), (trustee, "{"), (trustee, body):
+            call(client, "POST", path, sent, JSON)
+
+
 def exercise_snapshots(call, old):
     gateway, trustee, listed = Gateway(old), old.client("oracle"), "/v1/workloads/site/snapshots"
     gateway.start(approve(old))
@@ -29,6 +44,7 @@ def exercise_snapshots(call, old):
             call(client, "GET", listed + path, None, gateway.proof)
         gateway.policy()
         call(client, "POST", listed)
+    exercise_releases(call, old, gateway)
     gateway.stop()
     for path, headers in ((listed, {}), (listed, {"If-Match": "stale"}), ("/v1/workloads/none/snapshots", {})):
         call(trustee, "POST", path, None, headers)

@@ -27,7 +27,7 @@ NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBund
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
                  "reserveBytes", "reportActivity", "stopInstance", "workloadRollout", "workloadManifests", "readWorkloadOutput",
-                 "deliverWorkloadOutput", "recordWorkloadCheck", "recordWorkloadAccess", "reportRights"}
+                 "deliverWorkloadOutput", "recordWorkloadCheck", "recordWorkloadAccess", "reportRights", "workloadComparison"}
 
 
 class Request(NamedTuple):
@@ -519,6 +519,25 @@ def record_check(search, party):
 @route("recordWorkloadAccess")
 def record_access(search, party):
     yield Request({"workload": WORKLOAD}, json.dumps({"operation": "exec", "machine": "machine-1", "digest": "0" * 64}), JSON)
+
+
+@route("workloadComparison")
+def read_comparison(search, party):
+    yield Request({"workload": WORKLOAD, "hash": released_hash(search)})
+
+
+@route("readWorkloadCode")
+def read_code(search, party):
+    yield Request({"workload": WORKLOAD, "hash": released_hash(search)}, '{"path": "", "skip": 0}', JSON)
+
+
+def released_hash(search):
+    return json.loads(search.known.get("start", "{}")).get("hash", "0")
+
+
+@route("skipRehearsal")
+def skip_rehearsal(search, party):
+    yield Request({"workload": WORKLOAD}, '{"version": 1}', JSON)
 
 
 @route("recordStaffSignIn")

@@ -306,6 +306,7 @@ class Search:
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
         excused |= {"registerSubjects", "reportMirror", "confirmMirrorPause"}  # Few of these agreements have a mirror; see the two-world test.
+        excused |= {"readWorkloadCode", "skipRehearsal"}  # They need images to compare and a held release, and return nothing from the vault.
         excused |= set() if "escrow" in self.world.document else NEED_ESCROW
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:

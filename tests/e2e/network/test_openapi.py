@@ -42,7 +42,7 @@ def changing():
     for path, operations in DOCUMENT["paths"].items():
         for method in METHODS.intersection(operations) - {"get", "head", "options"}:
             is_unguarded = operations[method]["tags"] == ["files"] and method != "put"
-            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith(("/output", "/policy", "{ticket}/links")) and not is_unguarded:
+            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith(("/output", "/reads", "/policy", "{ticket}/links")) and not is_unguarded:
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
@@ -688,7 +688,8 @@ def test_the_bodies_of_the_data_model_match_their_schemas(social_exchanges):
     assert members >= {"results", "etag", "next", "count", "counts", "kept", "erased_subject", "held_until", "referenced-in", "withheld"}
 
 
-@pytest.mark.parametrize("method, route", [("GET", "activity"), ("GET", "rollout"), ("GET", "manifests/{hash}"), ("POST", "output")])
+@pytest.mark.parametrize("method, route", [("GET", "activity"), ("GET", "rollout"), ("GET", "manifests/{hash}"), ("POST", "output"),
+                                           ("GET", "comparisons/{hash}"), ("POST", "comparisons/{hash}/reads")])
 def test_the_responses_about_workloads_match_their_schemas(answers, method, route):
     template = "/v1/workloads/{workload}/" + route
     response = resolved(DOCUMENT["paths"][template][method.lower()])["responses"]["200"]

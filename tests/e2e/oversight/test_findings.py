@@ -69,4 +69,5 @@ def test_the_manual_lists_every_kind():
     unstaged = {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")}
     assert unstaged == {"agreement.undecided", "erasure.unfinished", "recovery.unsettled",
                         "backup.overdue", "certificate.expiring", "snapshot.lost", "snapshot.untested",
-                        "staff.admitted", "staff.unticketed", "staff.unconfirmed", "staff.unwatched"}
+                        "staff.admitted", "staff.unticketed", "staff.unconfirmed", "staff.unwatched",
+                        "upgrade.failed", "upgrade.held", "upgrade.unrehearsed", "code.read", "workload.degraded"}

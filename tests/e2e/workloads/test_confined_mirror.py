@@ -205,3 +205,30 @@ def test_a_role_of_its_own_needs_only_the_printed_commands(trustee):
         execute(one, "db", "docker-entrypoint.sh", *shlex.split(command), input="made-up\nmade-up\n")
     assert one.says("systemctl restart").stop() == 0
     Machine(trustee, "one", ("--secrets", trustee.folder / "secrets")).says("following postgres://reader@db")
+
+
+@pytest.mark.full
+def test_a_rehearsal_checks_the_uploads_and_erases_only_in_the_copy(trustee):
+    def rehearse(script):
+        task = {"image": "web.tar", "once": True, "user": "app", "command": ["sh", "-ec", script], "volumes": {"/www": "uploads"}}
+        trustee.release(mirror="mirror.yaml", **APP | {"containers": APP["containers"] | {"migrate": task}})
+        return wait_until(lambda: re.search(f"version {trustee.releases} (passed|failed .* step '(\\w+)')", one.printed()), one.printed)[2]
+
+    mapping = draft(trustee, ())
+    edit(mapping, "# stores:\n#   uploads: {folder: /path/to/uploads}", "stores:\n  uploads: {folder: /www}")
+    edit(mapping, "# files:\n    #", "files:\n    ")
+    one = start(trustee).says("[mirror.mapping]")
+    put(one.volumes / "uploads", {f"{number}.png": "" for number in range(1, 5)})
+    sql(one, TABLES)
+    execute(one.says("following postgres://"), "mirror", "holdfast", "mirror", "status", "--wait")
+    assert "only a gateway" in run("workload", "exec", "site", "mirror", "--state", one.state, "--dir", trustee.dir, "--as", "oracle", "--",
+                            "holdfast", "mirror", "run", "--rehearse", "erasure", input="", check=False).stderr
+    assert rehearse("mkdir /www/moved; mv /www/*.png /www/moved") == "uploads", one.logged()
+    edit(mapping, "        sql:\n", "        sql:\n          - UPDATE users SET id = id / 0 WHERE id = $1\n")
+    assert rehearse("true") == "erasure", one.logged()
+    edit(mapping, "          - UPDATE users SET id = id / 0 WHERE id = $1\n", "")
+    assert rehearse("true") is None, one.logged()
+    one.says("starting site version 4")
+    assert sql(one, "SELECT id FROM users ORDER BY 1") == avatars(one) == ["1", "2", "3", "4"]
+    assert not [each for each in Site.entries(trustee) if "erase" in each["kind"]]
+    Site.assert_good(trustee)

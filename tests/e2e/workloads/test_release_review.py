@@ -47,6 +47,7 @@ Changes since version 1:
           before "collect\\n"
           after  "dump\\n"
                  "upload\\n"
+The images' files are NOT COMPARED: no gateway that could compare them is in contact.
 
 The whole release:
 """

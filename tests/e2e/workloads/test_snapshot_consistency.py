@@ -41,6 +41,10 @@ def ask(old, *options):
     return old.cli("workload", "snapshot", "site", *options, profile="oracle", check=False)
 
 
+def go_ahead(old):
+    old.cli("workload", "release", "site", "--unrehearsed", profile="oracle")
+
+
 def copies(machine):
     return list(machine.volumes.glob(".copy-*"))
 
@@ -179,23 +183,29 @@ def test_on_btrfs_a_mirror_is_told_of_the_snapshot_until_its_state_is_saved(old)
 def test_a_release_has_a_snapshot_before_it_and_none_during_its_migration(old):
     one = start(old)
     assert old.snapshot()
-    put(one.volumes, {"uploads/balance": "5"})
-    migration = "echo -n 00 >>/www/balance; echo begun; until [ -e /www/go ]; do usleep 20000; done"
-    release(old, migrate={"image": "web.tar", "restart": "on-failure", "volumes": {"/www": "uploads"}, "command": sh(migration)})
+    put(one.volumes, {"uploads/balance": "5", "cache/live": ""})
+    migration = "echo -n 00 >>/www/balance; echo begun; until [ -e /www/go ] || [ ! -e /cache/live ]; do usleep 20000; done"
+    release(old, migrate={"image": "web.tar", "restart": "on-failure", "volumes": {"/www": "uploads", "/cache": "cache"}, "command": sh(migration)})
     one.says("migrate: begun")
     old.client("oracle").call("POST", "/v1/workloads/site/snapshots")
     one.says("waits until the release's migration")
-    before, _ = old.snapshots()
+    before, _, _ = old.snapshots()
     put(one.volumes, {"uploads/go": ""})
-    wait_until(lambda: [each["version"] for each in old.snapshots()] == [2, 1, 1], one.printed)
+    wait_until(lambda: [each["version"] for each in old.snapshots()] == [2, 1, 1, 1], one.printed)
 
     put(one.volumes, {"cache/script": "exit 1"})
     release(old, "echo back")
-    one.says("the release goes ahead").says("web: back")
+    one.says("version 3 waits, and the earlier release keeps serving")
+    assert "web: back" not in one.logged() and one.page("/balance") == "500"
+    go_ahead(old)
+    one.says("web: back")
     assert wait_until(lambda: one.page("/balance"), one.printed) == "500"
     assert "snapshot.missed" in old.cli("status", profile="treasury", check=False).stdout
     one.stop()
     one.volumes.rename(one.volumes.with_name("volumes.old"))
+    release(old)
+    assert "version 3 would start on this data" in Machine(old, "one", ("--restore", before["snapshot"])).fails("workload.restore.release")
+    go_ahead(old)
     assert Machine(old, "one", ("--restore", before["snapshot"])).says("port 'web' is open again").page("/balance") == "5"
     Site.assert_good(old)
 
@@ -210,7 +220,8 @@ def test_neither_a_suspension_nor_a_withdrawal_waits_for_the_snapshot_before_a_r
     run("suspend", "site-us", "--key", old.folder / "oracle.key", "--dir", old.dir)
     one.says("port 'web' is closed")
     old.cli("workload", "withdraw", "site", "--release", 1, profile="treasury")
-    one.says("the release goes ahead").says("web: second")
+    go_ahead(old)
+    one.says("web: second")
     Site.assert_good(old)
 
 
@@ -219,7 +230,7 @@ def test_a_release_that_came_while_no_gateway_ran_has_a_snapshot_before_it(old):
     assert old.snapshot() and one.stop() == 0
     release(old, "echo second", database="files")
     Machine(old, "one", ()).says("web: second")
-    assert [each["version"] for each in old.snapshots()] == [1, 1]
+    assert [each["version"] for each in old.snapshots()] == [1, 1, 1]
 
 
 def test_a_test_starts_the_app_on_a_copy_and_it_and_a_successor_find_a_damaged_piece(old):

@@ -101,6 +101,7 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     (old.folder / "state-four/workloads/site/volumes/uploads").mkdir(parents=True)
     Machine(old, "four", ()).fails("workload.restore.exists")
     old.release(containers=CONTAINERS, volumes=VOLUMES | {"database": "files"})
+    old.cli("workload", "release", "site", "--unrehearsed", profile="oracle")
     Machine(old, "three", ("--restore", snapshot)).fails("workload.restore.release")
     Site.assert_good(old)
 

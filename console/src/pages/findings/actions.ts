@@ -64,6 +64,8 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
     case "limit":
       return [t.limits, linkTo(values["limit"]?.startsWith("workload:") ? "workloads" : "health")];
     case "workload":
+    case "upgrade":
+    case "code":
     case "border":
     case "snapshot":
       return [t.workload, linkTo("workloads")];

@@ -13,6 +13,7 @@ import { callJson, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
+import { Comparison } from "../workloads/comparison";
 import { Preparation } from "../workloads/preparation";
 import { readPredicate } from "../workloads/predicate";
 import { Release } from "../workloads/release";
@@ -162,6 +163,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
       {shown.kind === "workload" && shown.state === "submitted" && <Preparation name={shown.module} hash={shown.hash} />}
+      {shown.kind === "workload" && <Comparison name={shown.module} hash={shown.hash} isSubmitted={shown.state === "submitted"} />}
       {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} settingsInForce={shown.settings_in_force} isSubmitted={shown.state === "submitted"} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (

@@ -141,7 +141,7 @@ function Tickets({ tickets }: { tickets: TicketTold[] }): VNode {
     <Table name={own.title} heads={[[own.one], [t.who], [t.use], [t.when], [own.state], [t.signed], [t.people, true], [t.releases, true]]}>
       {tickets.map((one) => (
         <tr key={one.ticket}>
-          <th scope="row"><a href={linkTo("evidence", { entry: one.ticket })}>{one.ticket}</a></th><td>{plain(one.party)}<small>{one.workload ? workloads.logs.of(plain(one.flow)) : plain(one.flow)}</small></td><td>{plain(one.purpose)}</td>
+          <th scope="row"><a href={linkTo("evidence", { entry: one.ticket })}>{one.ticket}</a></th><td>{plain(one.party)}<small>{one.workload ? workloads[one.code ? "code" : "logs"].of(plain(one.flow)) : plain(one.flow)}</small></td><td>{plain(one.purpose)}</td>
           <td class="form">{moment(one.asked)}</td><td>{own.states[one.state]}{one.reason && <small>{plain(one.reason)}</small>}</td><td>{list(one.signed_by.map(plain)) || "–"}</td>
           <td class="n">{one.workload ? workloads.logs.anybody : one.subjects === null ? partial.unknown : health.limits.of(number(one.subjects), number(one.subjects_at_most))}</td>
           <td class="n">{one.reads !== undefined ? workloads.logs.reads(number(one.reads)) : one.releases === null ? partial.unknown : number(one.releases)}</td>

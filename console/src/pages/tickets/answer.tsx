@@ -43,7 +43,7 @@ function Engineer({ ticket }: { ticket: Ticket }): VNode {
 
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
-  const { t: { tickets: t, orders, says, staff, dataModel, admins, workloads: { logs } }, number, countries } = useWords();
+  const { t: { tickets: t, orders, says, staff, dataModel, admins, workloads: { logs, code } }, number, countries } = useWords();
   const session = useSession();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
@@ -67,13 +67,13 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
   return (
     <Dialog title={t.answer[does](ticket.ticket)} close={close} isWide>
       <p><b>{ticket.staff ? admins.asked[ticket.staff](plain(ticket.party), plain(ticket.flow), plain(ticket.purpose))
-        : ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
+        : ticket.workload ? (ticket.code ? code : logs).asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
         : says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
-      {ticket.workload && ("who" in session && may(session.who, "read") ? <Engineer ticket={ticket} /> : <p class="verdict open">{staff.engineerHidden}</p>)}
+      {ticket.workload && !ticket.code && ("who" in session && may(session.who, "read") ? <Engineer ticket={ticket} /> : <p class="verdict open">{staff.engineerHidden}</p>)}
       {approves && (
         <>
           {ticket.staff ? <p>{admins.gives(plain(ticket.party), countries(plan.parties.find(({ name }) => name === ticket.party)?.countries ?? []))}</p>
-            : ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
+            : ticket.workload ? <p>{(ticket.code ? code : logs).gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
           {finds.length > 0 && <><p>{t.finds(plain(ticket.party))}</p><Gives fields={finds} /></>}
           {indexed.length > 0 && <><p>{dataModel.entries.revealed}</p><Gives fields={indexed} /></>}
           <ExtentFields extent={extent} most={most} change={setExtent} />

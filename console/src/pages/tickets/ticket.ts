@@ -9,6 +9,8 @@ export interface Ticket {
   workload?: string;
   /** Set if it is for administering the workload: with an account's rights, or only by the staff ports. */
   staff?: "rights" | "port";
+  /** Set if it is for reading the workload's code. */
+  code?: true;
   /** What the mirror has reported of an approved ticket's rights. */
   rights?: "pending" | "granted" | "ending" | "ended";
   party: string;

@@ -28,7 +28,7 @@ const FIRST_STATED_NUMBER = 2 ** 40;
 const KINDS = ["ticket.asked", "ticket.ended", "order.given", "agreement.adopted", "workload.rights", "server.started"];
 
 function Row({ one, children }: { one: Ticket; children: ComponentChildren }): VNode {
-  const { t: { tickets: t, orders, flow, colon, admins, workloads: { logs } }, moment, list, number, duration } = useWords();
+  const { t: { tickets: t, orders, flow, colon, admins, workloads: { logs, code } }, moment, list, number, duration } = useWords();
   const signers = list((one["signed-by"] ?? []).map(plain)), until = moment(one.until), { releases = 0, counted = 0 } = one;
   const lasts = duration(minutesOf(one.for) * 60);
   const stands = {
@@ -41,7 +41,7 @@ function Row({ one, children }: { one: Ticket; children: ComponentChildren }): V
       <div>
         <b>{one.ticket < FIRST_STATED_NUMBER ? <a href={linkTo("evidence", { entry: one.ticket })}>{t.name(one.ticket)}</a> : t.name(one.ticket)}{colon}{plain(one.purpose)}</b>
         <small>
-          {one.staff ? admins.extent(admins.access[one.staff](plain(one.flow)), plain(one.party), lasts) : one.workload ? logs.extent(plain(one.workload), plain(one.party), lasts) : `${flow.title(plain(one.flow), plain(one.party))} · ${t.extent(one.subjects, number(one.subjects), lasts)}`}
+          {one.staff ? admins.extent(admins.access[one.staff](plain(one.flow)), plain(one.party), lasts) : one.workload ? (one.code ? code : logs).extent(plain(one.workload), plain(one.party), lasts) : `${flow.title(plain(one.flow), plain(one.party))} · ${t.extent(one.subjects, number(one.subjects), lasts)}`}
           {releases > 0 && ` · ${t.given(orders.emergencies.releases(releases, number(releases)), counted, number(counted))}`}
         </small>
         <small class={one.state === "open" ? "good" : one.state === "refused" ? "refused" : ""}>{stands}</small>
@@ -101,7 +101,7 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
   });
   const actions = (ticket: Ticket): ComponentChildren => {
     if (!who || isOver(ticket)) return null;
-    const approves = may(who, "decide-tickets") && ticketTermsOf(plan, ticket.flow, ticket.staff !== undefined)?.approver === who.party;
+    const approves = may(who, "decide-tickets") && ticketTermsOf(plan, ticket.flow, ticket)?.approver === who.party;
     const mayEnd = approves || ticket.party === who.party || who.roles.includes("trustee");
     const offered = approves && ticket.state === "waiting" ? (["approve", "refuse"] as const)
       : who.staff ? (approves ? (["refuse"] as const) : []) : mayEnd ? (["end"] as const) : [];

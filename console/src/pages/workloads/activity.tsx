@@ -24,11 +24,13 @@ export interface ContainerState {
 /** The response of `GET /v1/workloads/{name}/activity`. */
 export interface WorkloadActivity {
   workload: string;
-  instances: { instance: number; containers: ContainerState[] }[];
+  instances: { instance: number; containers: ContainerState[]; failing_ports?: string[] }[];
+  /** Of the release in force, if it has failed its rehearsal. */
+  failed_step?: string;
   destinations: Usage[];
   ports: Usage[];
   blocked: { attempt: string; count: number; first: string; last: string }[];
-  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open"; staff?: true; account?: string }[];
+  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open"; staff?: true; code?: true; account?: string }[];
 }
 
 export const fetchActivity = (workload: string): Promise<WorkloadActivity> => callJson(`v1/workloads/${encodeURIComponent(workload)}/activity`);
@@ -135,12 +137,12 @@ export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
         <>
           <h3>{tickets.title}</h3>
           <ul class="rules">
-            {activity.tickets.map(({ ticket, party, engineer, state, staff, account }) => (
+            {activity.tickets.map(({ ticket, party, engineer, state, staff, code, account }) => (
               <li key={ticket}>
                 <a href={linkTo("border")}>{tickets.name(ticket)}</a>
                 {colon}
-                {plain(engineer)} ({plain(party)}) · {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : t.logs.name} ·{" "}
-                {tickets.states[state]}
+                {plain(engineer)} ({plain(party)}) ·{" "}
+                {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : code ? t.code.name : t.logs.name} · {tickets.states[state]}
               </li>
             ))}
           </ul>

@@ -56,8 +56,10 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
           place,
           passage,
           isInForce: version === plan,
-          request: ["logs", "staff"].includes(endpoint.kind) ? ticketTermsOf(version, endpoint.workload, endpoint.kind === "staff") : undefined,
-          hasUncountedAdministrators: isForSubjects(endpoint) && !ticketTermsOf(version, endpoint.workload, true),
+          request: ["logs", "staff"].includes(endpoint.kind)
+            ? ticketTermsOf(version, endpoint.workload, { staff: endpoint.kind === "staff" })
+            : undefined,
+          hasUncountedAdministrators: isForSubjects(endpoint) && !ticketTermsOf(version, endpoint.workload, { staff: true }),
         });
     }
   }

@@ -82,8 +82,9 @@ const STATE_CLASSES = {
 };
 
 /** Without the states of its containers, a party knows only that an instance's gateway calls the server. */
-function stateOf({ state }: Instance, containers: ContainerState[]): keyof typeof STATE_CLASSES {
+function stateOf({ state }: Instance, containers: ContainerState[], failingPorts: string[]): keyof typeof STATE_CLASSES {
   if (state !== "running") return state;
+  if (failingPorts.length > 0) return "degraded";
   if (containers.length === 0) return "connected";
   if (containers.some((one) => ["restarting", "unhealthy", "failed"].includes(one.state))) return "degraded";
   if (containers.some((one) => one.state === "waiting" || one.state === "starting")) return "starting";
@@ -113,6 +114,8 @@ export function Instances({
   } = useWords();
   const [stopping, setStopping] = useState<Instance>();
   const containersOf = ({ instance }: Instance): ContainerState[] => activity?.instances.find((one) => one.instance === instance)?.containers ?? [];
+  const failingOf = ({ instance }: Instance): string[] => activity?.instances.find((one) => one.instance === instance)?.failing_ports ?? [];
+  const shownState = (one: Instance): keyof typeof STATE_CLASSES => stateOf(one, containersOf(one), failingOf(one));
   if (instances.length === 0) return <p>{t.noInstances}</p>;
   return (
     <>
@@ -120,14 +123,16 @@ export function Instances({
         {instances.map((one) => (
           <li key={one.instance}>
             <div>
-              <b>{plain(one.machine)}</b> ·{" "}
-              <span class={STATE_CLASSES[stateOf(one, containersOf(one))]}>{t.states[stateOf(one, containersOf(one))]}</span>
+              <b>{plain(one.machine)}</b> · <span class={STATE_CLASSES[shownState(one)]}>{t.states[shownState(one)]}</span>
               <small>
                 {t.started(version(one.version), moment(one.started))} ·{" "}
                 <a href={linkTo("evidence", { entry: one.instance })}>{evidence.number(number(one.instance))}</a>
               </small>
               {containersOf(one).map(({ name, state, restarts }) => (
                 <small key={name}>{t.container(plain(name), t.containerStates[state], number(restarts))}</small>
+              ))}
+              {failingOf(one).map((port) => (
+                <small key={port}>{t.rehearsal.failingPort(plain(port))}</small>
               ))}
               {one.state === "no contact" && <small>{t.noContactText}</small>}
             </div>

@@ -10,6 +10,20 @@ import { useWords } from "../../state";
 import type { Standing } from "../orders/order";
 import { Endpoints } from "./endpoints";
 
+function CodeTerms({ workload: { code } }: { workload: Workload }): VNode {
+  const { t: all, duration, list } = useWords();
+  const t = all.workloads.code;
+  return (
+    <div>
+      <dt>{t.name}</dt>
+      <dd>
+        {code && `${t.who(list(code.readers.map(plain)), plain(code.request.approver), duration(code.request.minutes * 60))} `}
+        {t.others}
+      </dd>
+    </div>
+  );
+}
+
 function StaffTerms({ workload }: { workload: Workload }): VNode | null {
   const { t: all, duration, list } = useWords();
   const t = all.admins.terms;
@@ -82,6 +96,7 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
           </dd>
         </div>
         <StaffTerms workload={workload} />
+        <CodeTerms workload={workload} />
         <div>
           <dt>{custody.snapshots.title}</dt>
           <dd>

@@ -21,6 +21,9 @@ const REFRESH_MS = 5000;
 interface Status {
   workload: string;
   release?: { version: number; released: string };
+  /** What a gateway may start. It is an earlier release while the one in force is held. */
+  serving?: { version: number };
+  held?: "pending" | "failed";
   instances: Instance[];
   runs_on: Runtime;
   release_status: boolean;
@@ -48,6 +51,16 @@ async function fetchStatus(): Promise<Status[]> {
   );
 }
 
+function Held({ version, held, step = "" }: { version: number; held: "pending" | "failed"; step: string | undefined }): VNode {
+  const t = useWords().t.workloads.rehearsal;
+  const failed = new Map(Object.entries(t.steps)).get(step);
+  return (
+    <p class={held === "failed" ? "refused" : ""}>
+      {t[held](version)} {failed && t.step(failed)}
+    </p>
+  );
+}
+
 function List({ log, who }: { log: Open; who: Who }): VNode {
   const {
     t: { workloads: t },
@@ -67,12 +80,15 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
       {!value && !refusal && <Busy text="…" />}
       {value?.length === 0 && <p class="panel">{t.none}</p>}
-      {value?.map(({ workload, release, instances, releases, activity, rollout, runs_on: runtime }) => (
+      {value?.map(({ workload, release, serving, held, instances, releases, activity, rollout, runs_on: runtime }) => (
         <section key={workload} class="workload" aria-label={plain(workload)}>
           <h2>{plain(workload)}</h2>
-          {release ? <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p> : <p>{t.unreleased}</p>}
+          {release && !held && <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p>}
+          {serving && serving.version !== release?.version && <p>{t.rehearsal.stays(serving.version)}</p>}
+          {!serving && !release && <p>{t.unreleased}</p>}
+          {release && held && <Held version={release.version} held={held} step={activity?.failed_step} />}
           {runtime === "kubernetes" && <ClusterStatus log={log} workload={workload} rollout={rollout?.status} />}
-          {runtime === "runc" && release && rollout && (
+          {runtime === "runc" && release && !held && rollout && (
             <p class={rollout.status === "failed" ? "refused" : ""}>{new Map(Object.entries(t.releaseStatus.words)).get(rollout.status)}</p>
           )}
           <h3>{t.instances}</h3>

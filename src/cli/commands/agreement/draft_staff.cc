@@ -52,6 +52,28 @@ std::string choose_staff_term(const DraftTarget& target, const std::string& docu
   return "";
 }
 
+/// A draft from Compose offers these two terms as comments, because it cannot know the operator's country.
+std::string with_offered_terms(const DraftTarget& target, const std::string& document,
+                               importer::draft::Proposal& proposal) {
+  std::string out = document;
+  for (const std::string_view term : {"    # release-status: operator\n", "    # logs: {to: ["}) {
+    const std::size_t at = out.find(term);
+    if (at == std::string::npos) return document;
+    out.erase(at + term.find('#'), 2);
+  }
+  const std::string& rules = target.options.rules;
+  const agreement::PlanPtr before = check_without_keys(document, rules).plan,
+                           after = check_without_keys(out, rules).plan;
+  const auto is_operator_abroad = [&after](const agreement::Party& each) {
+    return each.role == agreement::Role::operator_ && !after->is_home(each.country);
+  };
+  if (!before || !after || !after->blanks.empty() || std::ranges::any_of(after->parties, is_operator_abroad) ||
+      ways_abroad(after).size() > ways_abroad(before).size())
+    return document;
+  proposal.doubts.push_back({"release-status, logs", "added, because the operator is in the subjects' country"});
+  return out;
+}
+
 }  // namespace
 
 void note_administrators(const importer::draft::Source& source, importer::draft::Proposal& proposal) {
@@ -92,7 +114,8 @@ std::string propose_staff_term(const DraftTarget& target, const std::string& doc
                                                          "waiver of it")});
   }
   proposal.doubts.insert(proposal.doubts.end(), remarks.begin(), remarks.end());
-  return term.empty() ? document : importer::draft::with_staff_term(document, workload->name, term);
+  return with_offered_terms(
+      target, term.empty() ? document : importer::draft::with_staff_term(document, workload->name, term), proposal);
 }
 
 }  // namespace holdfast::cli

@@ -83,6 +83,7 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
     out["snapshots"] = std::move(snapshots);
   }
   if (workload.logs) out["logs"] = ticket_access_json(plan, *workload.logs);
+  if (workload.code) out["code"] = ticket_access_json(plan, *workload.code);
   if (workload.staff) out["staff"] = agreed_staff_json(plan, *workload.staff);
   return out;
 }

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/file.h"
 #include "base/plain.h"
 #include "cli/commands/custody/moved.h"
 #include "cli/commands/data/import_database.h"
@@ -19,6 +20,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "mirror/erasure/erasure_status.h"
+#include "mirror/erasure/release_trial.h"
 #include "mirror/postgres/slot.h"
 #include "mirror/status.h"
 #include "workdir/certificate_keeper.h"
@@ -30,7 +32,7 @@ namespace {
 constexpr std::size_t kDifferencesKept = 1000;
 
 struct MirrorOptions {
-  std::string mapping = "mirror.yaml", state, pause, subject;
+  std::string mapping = "mirror.yaml", state, pause, subject, rehearsed_step;
   std::int64_t count = 0, save_seconds = 300, ready_seconds = 5;
   bool waits = false, repairs = false, searches = false, lists_paths = false, lists_erasures = false;
   mirror::RunOptions run;
@@ -75,8 +77,23 @@ Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
   return mapping;
 }
 
+Result<void> rehearse_step(const MirrorOptions& options, const mirror::Mapping& mapping) {
+  const std::string notes = options.folder() + "/" + protocol::kRehearsalFile;
+  const Result<std::string> sample = read_file(notes);
+  if (!sample) return fail(Code::invalid, "cli.usage", "--rehearse", "only a gateway uses this, on a copy of the data");
+  if (options.rehearsed_step == "mapping") return mirror::require_fitting_mapping(mapping);
+  if (options.rehearsed_step == "uploads") return mirror::require_uploads(mapping, *sample);
+  if (options.rehearsed_step == "erasure") return mirror::erase_somebody(mapping);
+  HF_TRY(const std::string taken, mirror::sample_uploads(mapping));
+  return write_file(notes, taken, 0600);
+}
+
 Result<int> run_mirror(const MirrorOptions& options) {
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
+  if (!options.rehearsed_step.empty()) {
+    HF_CHECK(rehearse_step(options, mapping));
+    return exit_ok;
+  }
   const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
   ClientOptions own = with_environment(options.client);
   std::unique_ptr<CertificateKeeper> keeper;
@@ -255,6 +272,8 @@ void add_mirror_run_options(CLI::App& command, MirrorOptions& options) {
   command.add_flag("--set-up", options.run.sets_up,
                    "As a superuser, store wal_level and a limit on the slot's log with ALTER SYSTEM");
   command.add_option("--psql", options.run.psql, "Print the administrator's steps as calls of this psql command");
+  command.add_option("--rehearse", options.rehearsed_step, "Internal step of a release's rehearsal; refused elsewhere")
+      ->check(CLI::IsMember({"sample", "mapping", "uploads", "erasure"}));
   add_client_options(command, options.client);
 }
 

@@ -21,7 +21,7 @@ namespace json = boost::json;
 struct TicketOptions {
   std::string flow, purpose, lasts, engineer;
   std::optional<std::string> account;
-  bool is_for_staff = false, approves = false;
+  bool is_for_staff = false, is_for_code = false, approves = false;
   std::uint64_t ticket = 0;
   std::optional<std::uint64_t> subjects;
   ClientOptions client;
@@ -53,6 +53,7 @@ Result<int> ask(TicketOptions options, bool as_json) {
   if (!options.engineer.empty()) wanted["engineer"] = options.engineer;
   if (options.account) wanted["account"] = *options.account;
   if (options.is_for_staff) wanted["staff"] = true;
+  if (options.is_for_code) wanted["code"] = true;
   if (!options.lasts.empty()) wanted["for"] = options.lasts;
   HF_TRY(const auto answer,
          client.call("POST", "/v1/tickets", json::serialize(wanted), {{"Content-Type", "application/json"}}));
@@ -70,6 +71,7 @@ Result<int> ask(TicketOptions options, bool as_json) {
   std::string next =
       fmt::format("holdfast {} --ticket {}",
                   options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name, number);
+  if (options.is_for_code) next = fmt::format("holdfast workload show {} --diff --ticket {}", name, number);
   if (access == "port") next = "holdfast ticket open " + number;
   if (access == "rights") next = "the account is an administrator until the ticket ends";
   print_line(to_plain(fmt::format(
@@ -109,7 +111,8 @@ std::string line_of(const json::object& ticket) {
   const std::string state = shown("state");
   std::string out = fmt::format("{} {}: {}", shown("ticket"), shown("flow"), state);
   if (ticket.contains("workload")) {
-    std::string what = !ticket.contains("staff")  ? "the workload's output"
+    std::string what = ticket.contains("code")    ? "the workload's code"
+                       : !ticket.contains("staff") ? "the workload's output"
                        : shown("staff") == "port" ? "the staff port"
                                                   : "administrator's rights";
     if (ticket.contains("rights")) what += fmt::format(" ({})", shown("rights"));
@@ -149,7 +152,7 @@ Result<int> list(const CounterOptions& options, bool as_json) {
 
 void add_ticket(CLI::App& program, Session& session) {
   CLI::App* group = add_group(program, "ticket",
-                              "Request, approve and refuse tickets for a flow, or for a workload's output or staff");
+                              "Request, approve and refuse tickets for a flow, or for a workload's output, code or staff");
   const auto asking = std::make_shared<TicketOptions>(), ending = std::make_shared<TicketOptions>();
   const auto listing = std::make_shared<CounterOptions>();
   CLI::App* asks =
@@ -158,13 +161,15 @@ void add_ticket(CLI::App& program, Session& session) {
                   "  holdfast ticket ask site --account 12 --engineer 'employee 4711' --purpose spam --as support-us",
                   [&session, asking] { return ask(*asking, session.json); });
   asks->add_option("FLOW", asking->flow,
-                   "Flow marked 'by: request' in the agreement, or a workload with 'logs' or 'staff'")
+                   "Flow marked 'by: request' in the agreement, or a workload with 'logs', 'code' or 'staff'")
       ->required();
   asks->add_option("--engineer", asking->engineer,
                    "For a workload: who will read its output or administer it; only auditors and the trustee see this");
   asks->add_option("--account", asking->account, "For a workload: the id of the account that becomes an administrator");
   asks->add_flag("--staff", asking->is_for_staff,
                  "For a workload that also has 'logs': ask for its staff port instead of its output");
+  asks->add_flag("--code", asking->is_for_code, "For a workload: ask to read what its releases change in their files")
+      ->excludes("--staff", "--account");
   CLI::Option* const purpose =
       asks->add_option("--purpose", asking->purpose, "Purpose, on one line; publicly visible in the evidence log")
           ->required();

@@ -12,6 +12,7 @@
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/cluster_release.h"
+#include "cli/commands/workloads/image_review.h"
 #include "cli/commands/workloads/rollback.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
@@ -36,6 +37,9 @@ struct ApprovalOptions {
   std::vector<std::string> public_values;
   std::uint32_t version = 0;
   bool prints_manifests = false, pulls = false, is_dry_run = false, is_confirmed = false, signs = false;
+  bool prints_differences = false, is_unrehearsed = false;
+  std::string changed_path;
+  std::optional<std::uint64_t> ticket;
   unsigned wait_s = 0;
   ClientOptions client;
 };
@@ -443,12 +447,33 @@ boost::json::value with_changes(Client& client, const sealed::ModuleStatement& s
   return shown;
 }
 
+/// Adds `changes`, `rehearsals`, and `comparison` if the caller may see it.
+Result<boost::json::value> for_review(Client& client, const sealed::ModuleStatement& statement,
+                                      const boost::json::value& shown, const boost::json::value& listed) {
+  boost::json::value out = with_changes(client, statement, shown, listed);
+  out.as_object()["rehearsals"] = json_text(listed, "rehearsals");
+  if (json_member(listed, "sees_comparisons") != true) return out;
+  HF_TRY(boost::json::value compared, fetch_comparison(client, statement.name, to_hex(statement.module.view())));
+  out.as_object()["comparison"] = std::move(compared);
+  return out;
+}
+
+std::string_view rehearsal_text(const boost::json::value& shown, bool is_cluster) {
+  const std::string word = json_text(shown, "rehearsals");
+  if (word == "required") return "on a copy of the data, before it replaces a release that serves";
+  if (word == "waived") return "none, because the agreement waives it";
+  return is_cluster ? "none on Kubernetes" : "none, because the agreement has no snapshots";
+}
+
 Result<void> print_for_review(const sealed::ModuleStatement& statement, const boost::json::value& shown,
                               const boost::json::array& machines) {
   print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
   if (json_member(shown, "changes").is_array()) {
     print_release_changes(shown);
+    print_image_comparison(json_member(shown, "comparison"));
     print_line("\nThe whole release:");
+  } else if (json_text(json_member(shown, "comparison"), "missing").empty()) {
+    print_image_comparison(json_member(shown, "comparison"));
   }
   HF_CHECK(print_release(statement, json_string(shown, "manifests"), shown));
   // On a terminal, the list may have scrolled away.
@@ -457,7 +482,9 @@ Result<void> print_for_review(const sealed::ModuleStatement& statement, const bo
                            before));
   print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
                          json_text(shown, "needs"), joined_names(shown, "shown_to")));
+  print_code_reads(json_member(shown, "comparison"));
   if (json_text(shown, "state") == "submitted") {
+    print_line(fmt::format("rehearsal     {}", rehearsal_text(shown, statement.cluster() != nullptr)));
     for (const boost::json::value& each : machines) print_line("machine       " + preparation_text(each));
     print_line(
         json_member(shown, "in_force").is_object()
@@ -471,14 +498,19 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const std::string hash, find_submission(client, options));
+  if (options.prints_differences) {
+    HF_CHECK(print_differences(client, {options.name, hash, options.changed_path, options.ticket}, as_json));
+    return exit_ok;
+  }
   HF_TRY(const auto shown, workload::parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, envelope.statement());
   if (!options.out.empty()) HF_CHECK(save_shown_statement(options.out, envelope));
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
   const boost::json::array machines = machines_prepared(listed, hash);
+  HF_TRY(const boost::json::value reviewed, for_review(client, statement, shown, listed));
   if (as_json) {
-    boost::json::object out = with_changes(client, statement, shown, listed).as_object();
+    boost::json::object out = reviewed.as_object();
     if (json_text(shown, "state") == "submitted") out["machines"] = machines;
     print_json(out);
     return exit_ok;
@@ -494,7 +526,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
     return exit_ok;
   }
   if (lacks_settings(envelope, statement)) print_warning("only the signers see this release's settings");
-  HF_CHECK(print_for_review(statement, with_changes(client, statement, shown, listed), machines));
+  HF_CHECK(print_for_review(statement, reviewed, machines));
   return exit_ok;
 }
 
@@ -537,9 +569,10 @@ Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_jso
   }
   HF_CHECK(require_settings(envelope, statement));
   HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
-  if (!as_json)
-    HF_CHECK(
-        print_for_review(statement, with_changes(client, statement, shown, listed), machines_prepared(listed, hash)));
+  if (!as_json) {
+    HF_TRY(const boost::json::value reviewed, for_review(client, statement, shown, listed));
+    HF_CHECK(print_for_review(statement, reviewed, machines_prepared(listed, hash)));
+  }
   std::fflush(stdout);
   if (!options.is_confirmed && (as_json || isatty(STDIN_FILENO) != 1 || !signer_agrees("Sign and release this?"))) {
     return fail(Code::invalid, "workload.release.unconfirmed", options.name,
@@ -553,7 +586,24 @@ Result<std::string> review_and_sign_release(ApprovalOptions options, bool as_jso
   return out;
 }
 
+Result<int> go_ahead_unrehearsed(const ApprovalOptions& options, bool as_json) {
+  const std::string& name = options.file;
+  if (!check_workload_name(name))
+    return fail(Code::invalid, "cli.usage", "--unrehearsed", "give the workload's name, once its release is in force");
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto listed, fetch_listed_workload(client, name));
+  const auto version = static_cast<std::uint32_t>(json_number(json_member(listed, "release"), "version"));
+  HF_TRY(const auto logged, workload::parse_response(client.call("POST", "/v1/workloads/" + name + "/unrehearsed",
+                                                                 fmt::format(R"({{"version":{}}})", version),
+                                                                 workload::json_body_headers())));
+  const std::uint64_t receipt = json_number(logged, "receipt");
+  as_json ? print_json(boost::json::object{{"workload", name}, {"version", version}, {"receipt", receipt}})
+          : print_line(fmt::format("{} version {} starts on the live data now, log entry {}.", name, version, receipt));
+  return options.wait_s == 0 ? exit_ok : await_rollout(client, name, version, std::chrono::seconds(options.wait_s));
+}
+
 Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
+  if (options.is_unrehearsed) return go_ahead_unrehearsed(options, as_json);
   HF_TRY(const std::string source,
          options.signs ? review_and_sign_release(options, as_json) : Result<std::string>(options.file));
   HF_TRY(const StatementFile file, read_workload_statement(source));
@@ -575,16 +625,21 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
         "this release was never submitted, or it was withdrawn; 'holdfast workload submit' submits one";
   }
   HF_TRY(const auto response, workload::parse_response(released));
+  const bool is_held = json_text(listed, "rehearsals") != "none" && json_member(listed, "serving").is_object();
   for (const boost::json::value& each : machines_prepared(listed, to_hex(file.statement.module.view()))) {
     if (json_text(each, "images") != "missing" && json_text(each, "secrets") != "missing") continue;
-    print_warning(fmt::format("machine {}. The trustee must provide them{}", preparation_text(each),
-                              file.statement.cluster() ? "" : " within ten minutes, or the workload stops there"));
+    print_warning(
+        fmt::format("machine {}. The trustee must provide them{}", preparation_text(each),
+                    file.statement.cluster() || is_held ? "" : " within ten minutes, or the workload stops there"));
   }
   if (as_json) {
     print_release_json(file.statement, {{"receipt", json_number(response, "receipt")}});
   } else {
-    print_line(fmt::format("released: {} version {}, log entry {}. Running instances switch to it.",
-                           file.statement.name, file.statement.version, json_number(response, "receipt")));
+    print_line(fmt::format("released: {} version {}, log entry {}. Running instances switch to it{}.",
+                           file.statement.name, file.statement.version, json_number(response, "receipt"),
+                           !is_held                                        ? ""
+                           : json_text(listed, "rehearsals") == "required" ? " once it has passed its rehearsal"
+                                                                           : " after a snapshot"));
   }
   if (options.wait_s == 0) return exit_ok;
   return await_rollout(client, file.statement.name, file.statement.version, std::chrono::seconds(options.wait_s));
@@ -637,6 +692,14 @@ void add_workload_approval(CLI::App& group, Session& session) {
                    "Write the statement to this file; keeps the signatures that the file has");
 
   show->add_flag("--manifests", options->prints_manifests, "Print only the Kubernetes objects, as YAML");
+  CLI::Option* const diff =
+      show->add_option("--diff", options->changed_path,
+                       "Print only what has changed in the images' files, or in this file or folder; that is logged")
+          ->expected(0, 1)
+          ->excludes("--manifests", "--output");
+  show->parse_complete_callback([options, diff] { options->prints_differences = diff->count() > 0; });
+  show->add_option("--ticket", options->ticket, "Number of an approved ticket for the code; the trustee needs none")
+      ->needs(diff);
 
   CLI::App* sign = add("sign", "Add a signature to a workload's statement; does not need a server",
                        "  holdfast workload sign site-1.statement --key treasury.key\n"
@@ -649,6 +712,11 @@ void add_workload_approval(CLI::App& group, Session& session) {
                           "  holdfast workload release site --sign treasury.key --as treasury",
                           release_workload);
   add_release_signing(*release, options);
+  release
+      ->add_flag("--unrehearsed", options->is_unrehearsed,
+                 "As the trustee, let the release in force start without its rehearsal; STATEMENT is then the "
+                 "workload's name")
+      ->excludes("--sign");
   release
       ->add_option("--wait", options->wait_s,
                    "Wait this many seconds for the release's status; exit with 1 unless it is ready")

@@ -365,7 +365,9 @@ Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch
   if (has_waited)
     return fail(Code::unavailable, "workload.interrupted", "",
                 "the images are imported; the unit restarts to use them");
-  const workload::ReleasePreparer preparer(launch, control, images);
+  workload::Review review(images.store());
+  launch.review = std::bind_front(&workload::Review::answer, &review);
+  const workload::ReleasePreparer preparer(launch, control, images, review);
   // The files of --image may have been deleted since the start.
   return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release(), {}); });
 }
@@ -376,7 +378,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   const std::string state =
       std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
   HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
-  HF_TRY(const workload::RestoreRequest restore, restore_request(options.restore, launch));
+  HF_TRY(workload::RestoreRequest restore, restore_request(options.restore, launch));
   HF_TRY(const auto loads, load_options(options));
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
@@ -427,10 +429,18 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
+    if (json_number(json_member(control.listed(), "release"), "version") > release->version)
+      restore.held_after = release->version;
     const auto prepare = [&] { return workload::prepare_load(snapshots, spec, restore, loads); };
     HF_TRY(snapshots.state, settings.is_cluster ? prepare() : workload::follow_move(snapshots, restore, prepare));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
     snapshots.schema_check = workload::schema_check_of;
+    snapshots.fetch_held = [&](std::uint32_t version) -> Result<sealed::WorkloadSpec> {
+      HF_TRY(const sealed::ModuleStatement held, control.fetch_held(version));
+      sealed::WorkloadSpec next = held.workload.value_or(sealed::WorkloadSpec{});
+      HF_CHECK(images.require_beside(next));
+      return next;
+    };
     launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));

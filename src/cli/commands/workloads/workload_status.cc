@@ -103,7 +103,9 @@ void add_container_states(boost::json::object& workload) {
       if (!instance.is_object() || json_member(reported, "instance") != json_member(instance, "instance")) continue;
       const boost::json::array& containers = json_items(reported, "containers");
       instance.get_object()["containers"] = containers;
-      if (count_failing(containers) > 0) {
+      if (const boost::json::array& ports = json_items(reported, "failing_ports"); !ports.empty())
+        instance.get_object()["failing_ports"] = ports;
+      if (count_failing(containers) > 0 || !json_items(reported, "failing_ports").empty()) {
         instance.get_object()["state"] = "degraded";
       } else if (count_containers(containers, "waiting") + count_containers(containers, "starting") > 0) {
         instance.get_object()["state"] = "starting";
@@ -117,7 +119,10 @@ void add_container_states(boost::json::object& workload) {
 void print_instance(const boost::json::value& instance) {
   const boost::json::array& containers = json_items(instance, "containers");
   std::string state = json_text(instance, "state");
-  if (state == "degraded") {
+  if (state == "degraded" && count_failing(containers) == 0) {
+    state = fmt::format("DEGRADED (port {} answers mostly with errors)",
+                        to_plain(json_string(json_items(instance, "failing_ports").front())));
+  } else if (state == "degraded") {
     const std::ptrdiff_t failing = count_failing(containers);
     state = fmt::format("DEGRADED ({} of {} containers {})", failing, containers.size(),
                         failing == count_containers(containers, "restarting") ? "restarting" : "failing");
@@ -134,6 +139,19 @@ void print_instance(const boost::json::value& instance) {
   }
 }
 
+void print_held_release(const boost::json::value& workload) {
+  const std::string held = json_text(workload, "held"),
+                    step = json_text(json_member(workload, "activity"), "failed_step");
+  if (held.empty()) return;
+  const std::uint64_t serving = json_number(json_member(workload, "serving"), "version");
+  std::string why =
+      json_text(workload, "rehearsals") == "waived" ? "it waits for a snapshot" : "it waits for its rehearsal";
+  if (held == "failed") why = "it failed its rehearsal" + (step.empty() ? "" : " at the step '" + step + "'");
+  if (serving == 0) why += ", and the release before it is withdrawn";
+  print_line(fmt::format("  HELD         {}. The trustee can go ahead: holdfast workload release {} --unrehearsed", why,
+                         json_text(workload, "workload")));
+}
+
 void print_workload(const boost::json::value& workload, const boost::json::value& modules) {
   const boost::json::value& release = json_member(workload, "release");
   const boost::json::value& activity = json_member(workload, "activity");
@@ -141,6 +159,7 @@ void print_workload(const boost::json::value& workload, const boost::json::value
   print_line(fmt::format("{}: runs as {}; {}", name, json_text(workload, "party"),
                          release.is_object() ? fmt::format("version {} is released", json_number(release, "version"))
                                              : "no release is in force"));
+  print_held_release(workload);
   for (const boost::json::value& machine : machines_prepared(workload, json_text(release, "hash"))) {
     if (json_text(machine, "images") == "missing" || json_text(machine, "secrets") == "missing")
       print_line("  NOT STARTED  " + preparation_text(machine));
@@ -154,8 +173,9 @@ void print_workload(const boost::json::value& workload, const boost::json::value
   if (const std::string word = json_text(workload, "rollout"); !word.empty())
     print_line("  rollout      " + explain_rollout(word, json_text(workload, "runs_on") == "kubernetes"));
   for (const boost::json::value& each : json_items(activity, "tickets")) {
-    print_line(fmt::format("  ticket       {}: {}, for {} of {}", json_number(each, "ticket"), json_text(each, "state"),
-                           json_text(each, "engineer"), json_text(each, "party")));
+    const std::string engineer = json_text(each, "engineer");
+    print_line(fmt::format("  ticket       {}: {}, for {}{}", json_number(each, "ticket"), json_text(each, "state"),
+                           engineer.empty() ? "" : engineer + " of ", json_text(each, "party")));
   }
   for (const boost::json::value& each : json_items(workload, "instances")) print_instance(each);
   for (const boost::json::value& each : json_items(workload, "destinations")) {

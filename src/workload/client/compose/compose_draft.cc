@@ -46,6 +46,12 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {{every: 1h, keep: 7d, keep-last: true, test-every: 1d}}
+    # Who may read what a release changes in the images' files, by ticket.
+    code: {{to: [auditor], approved-by: trustee, for-at-most: 8h}}
+    # An operator in the subjects' country should learn whether a release starts, and read the app's output by ticket.
+    # Both can carry personal data, so decide on them for an operator abroad.
+    # release-status: operator
+    # logs: {{to: [company], use: essential.service, approved-by: trustee, for-at-most: 4h}}
     # Who administers the app, by ticket. 'holdfast agreement new DATABASE --into' this file fills it in if a mirror can
     # grant the rights. Otherwise give staff a port of their own, or waive the term; see move-in/staff.md.
     staff: ""
