@@ -24,6 +24,7 @@ class Inspection:
 
     def run(self):
         self.until("the site", self.serves)
+        self.until("the end of the copies", lambda: not list(self.site.state.glob("workloads/site/volumes/.copy-*")), 9)
         self.until("the rows", self.people.read_rows)
         self.until("the second database", self.read_numbers)
         self.until("the mirror", self.is_mirror_current)
@@ -50,6 +51,8 @@ class Inspection:
         code, *rows = answer.body.decode().split()
         applied = [(int(row.split("@")[0]), row.split("@")[1]) for row in rows]
         self.model.check_migrations(applied)
+        for each, _ in applied:
+            self.model.check_run(each, False)
         if int(code) not in dict(applied):
             raise Violation(3, f"code {code} serves without its migration")
         assert int(code) == self.operations.code_in_force(), f"code {code} still serves"

@@ -162,6 +162,7 @@ class Model:
         self.partly_checked = set()  # those of them whose receipt only a poll has lowered
         self.snapshots = {}  # for each saved one, when it began
         self.gaps, self.rights = [], Rights()
+        self.unsigned, self.flawed = set(), set()  # codes that lack a signature, and those that only a rehearsal may run
         self.in_vault = set()  # whom the flow has served since the last loss of the vault
 
     def begin_write(self, person, kind, now):
@@ -236,6 +237,10 @@ class Model:
         for (code, _), (again, _) in itertools.pairwise(sorted(set(applied))):
             if code == again:
                 raise Violation(3, f"migration {code} has run twice on this data")
+
+    def check_run(self, code, is_rehearsal):
+        if code in self.unsigned or (code in self.flawed and not is_rehearsal):
+            raise Violation(9, f"code {code} has run on {'a copy of the' if is_rehearsal else 'the live'} data")
 
     def check_numbers(self, found, sent):
         """`found` has the numbers in the second database."""

@@ -37,6 +37,8 @@ class Life:
     def note_gateway_line(self, line):
         if "[workload.snapshot.differs]" in line:
             self.outcomes.put(str(Violation(4, line)))
+        if ran := re.match(r"(starting site|rehearsing) version (\d+)", line):
+            self.spawn(self.model.check_run, self.operations.codes[int(ran[2])], ran[1] == "rehearsing")
         if saved := re.match(r"saved snapshot (\d+)", line):
             # It may have begun before the clock's last step.
             offset = next(offset for since, offset in reversed(self.site.clock.steps) if since < time.time() - 60)

@@ -23,6 +23,7 @@ from workload_rig import descendants
 
 #: Events that share one of these take turns, as the people who cause them would. All others overlap.
 LANES = {"release": {"operator"}, "fail-release": {"operator"}, "go-back": {"operator", "trustee"}, "test-snapshot": {"operator", "trustee"},
+         "force-release": {"operator"}, "propose": {"operator"},
          "amend": {"parties"}, "suspend": {"overseer"}, "pass-minutes": {"trustee"}, "lose-machine": {"trustee"},
          "lose-store": {"trustee", "parties"}, "hand-over": {"trustee", "parties"}, "vanish": {"trustee", "parties"},
          "move-disk": {"trustee"}, "pass-day": {"trustee"}, "roll-back-disk": {"trustee"}, "ticket:stall": {"trustee"}, "promote": {"staff"}}
@@ -43,7 +44,7 @@ class Operations:
         self.room = {name: threading.Lock() for name in ("server", "machine")}  # It is held while the disk is full, or must not be.
         self.releasing = threading.Lock()
         self.decided = {}  # for each gateway, how many of its lines the trustee has acted on
-        administrator.duties.append(self.decide_on_migration)
+        administrator.duties += [self.decide_on_migration, self.decide_on_held_release]
         self.surviving = 0  # entries in the last backup or copy of the log, at least
 
     def last(self, shortest, longest):
@@ -52,37 +53,85 @@ class Operations:
         time.sleep(seconds)
 
     # ---- releases
+    def listed(self):
+        return self.site.get("/v1/workloads")["workloads"][0]
+
     def code_in_force(self):
-        return self.codes.get((self.site.get("/v1/workloads")["workloads"][0].get("release") or {}).get("version"))
+        return self.codes.get((self.listed().get("release") or {}).get("version"))
+
+    def submit(self, code, flaw=None):
+        site, statement = self.site, self.site.folder / "site.statement"
+        self.codes[version := len(self.codes) + 1] = code
+        file = write_workload(site.folder, site.images, site.setup, version, code, flaw)
+        site.cli("workload", "submit", file, "--sign-with", site.folder / "bytedance.key", "-o", statement, profile="bytedance")
+        return statement
+
+    def propose(self):
+        """The overseer never signs it."""
+        def attempt():
+            with self.releasing:
+                return self.submit(code)
+
+        self.model.unsigned.add(code := next(self.site.numbers))
+        self.until("a proposal", attempt)
 
     def put_in_force(self, code, flaw=None):
-        site, statement = self.site, self.site.folder / "site.statement"
+        site = self.site
 
         def attempt():
             with self.releasing:
                 if self.code_in_force() == code:
                     return True
-                self.codes[version := len(self.codes) + 1] = code
-                file = write_workload(site.folder, site.images, site.setup, version, code, flaw)
-                site.cli("workload", "submit", file, "--sign-with", site.folder / "bytedance.key", "-o", statement, profile="bytedance")
+                statement = self.submit(code, flaw)
                 run("workload", "sign", statement, "--key", site.folder / "treasury.key")
                 return site.cli("workload", "release", statement, profile="bytedance")
 
         self.until(f"the release of code {code}", attempt)
 
-    def release(self):
+    def release(self, fate=""):
+        def has_begun():
+            return self.site.services["gateway"].said(f"rehearsing version {len(self.codes)} ") or not self.listed().get("held")
+
         self.good_codes.append(next(self.site.numbers))
         self.put_in_force(self.good_codes[-1])
+        if fate == "killed":
+            self.until("the rehearsal", has_begun)
+            self.last(0, 3)
+            self.kill(self.chance.choice(["gateway", "gateway", "server"]))
+
+    def await_verdict(self):
+        self.until("the end of the rehearsal", lambda: self.listed().get("held") != "pending")
 
     def fail_release(self, flaw):
-        self.put_in_force(next(self.site.numbers), flaw)
-        self.last(4, 9)
+        self.model.flawed.add(code := next(self.site.numbers))
+        self.put_in_force(code, flaw)
+        self.await_verdict()
         self.release()
+
+    def go_ahead(self):
+        self.until("the trustee's go-ahead", lambda: not self.listed().get("held") or self.site.cli("workload", "release", "site", "--unrehearsed"))
+
+    def force_release(self, flaw=None):
+        """The correction of a flaw is urgent too."""
+        if flaw:
+            self.put_in_force(next(self.site.numbers), flaw)
+            self.go_ahead()
+            self.last(4, 9)
+        self.release()
+        self.go_ahead()
+
+    def decide_on_held_release(self):
+        """A fault can fail a good release's rehearsal, and a restored log can have a flawed release as the one that serves."""
+        listed = self.listed()
+        release, serving = (self.codes.get((listed.get(name) or {}).get("version")) for name in ("release", "serving"))
+        if listed.get("held") and release in self.good_codes and (listed["held"] == "failed" or serving not in self.good_codes):
+            self.administrator.apply("workload release", "site", "--unrehearsed")
 
     def go_back(self, what):
         site = self.site
         if len(self.good_codes) == 1:
             self.release()
+            self.await_verdict()
             self.last(3, 6)
         if what == "code":
             self.good_codes.append(self.good_codes[-2])
@@ -93,6 +142,7 @@ class Operations:
         if self.codes[chosen["version"]] in self.good_codes:
             self.good_codes.append(self.codes[chosen["version"]])
         self.put_in_force(self.good_codes[-1])
+        self.go_ahead()
         with self.room["machine"]:
             shutil.rmtree(site.state / "workloads/site/volumes")
         self.restore(chosen, "--restore", chosen["snapshot"])
@@ -248,7 +298,9 @@ class Operations:
             # A log that is newer than the backup can name a release whose settings are lost.
             if not released and any("[module.missing]" in line for line in gateway.lines[-3:]):
                 log("  the operator submits another release")
-                released.append(self.release())
+                released.append(self.force_release())
+            if any("--unrehearsed" in line for line in gateway.lines[-2:]) and self.code_in_force() in self.good_codes:
+                self.go_ahead()
             assert self.site.visit("files").status == 200, "".join(gateway.lines[-1:])
             return True
 

@@ -85,6 +85,12 @@ def test_a_migration_runs_once_whatever_was_released_in_between(model):
     assert broken(model.check_migrations, [(7, "a"), (8, "b"), (7, "c")]) == 3
 
 
+def test_unsigned_code_never_runs_and_flawed_code_only_in_a_rehearsal(model):
+    model.unsigned, model.flawed = {1}, {2}
+    assert [broken(model.check_run, code, True) for code in (1, 2, 3)] == [9, None, None]
+    assert [broken(model.check_run, code, False) for code in (1, 2, 3)] == [9, 9, None]
+
+
 def test_the_second_database_loses_a_number_only_in_a_restore(model):
     write(model, "write", 10)
     assert [broken(model.check_numbers, found, 20) for found in (["1"], ["11"])] == [None, 3]
