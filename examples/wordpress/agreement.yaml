@@ -93,6 +93,7 @@ workloads:
     dns: answer-all
     collects: [user]
     snapshots: {every: 1h, keep: 7d, keep-last: true}                 # for backups, keyholders and a successor
+    code: {to: [treasury], approved-by: trustee, for-at-most: 8h}     # who may read what a release changes
     staff: {to: [support-us], use: essential.service, approved-by: trustee, for-at-most: 8h, rights: mirror}
     ports:
       web:

@@ -7,13 +7,14 @@ import pathlib
 import re
 
 from app_staff import Tickets
-from deployment import OPERATOR
+from deployment import OPERATOR, TRUSTEE
 from my_data_visit import MyDataVisit
 from site_demo import expect, heading, main, webdriver
 from wordpress_images import build_images
 from wordpress_people import Member, comment_as_guest
 from wordpress_search import ROWS_OF_OTHERS, query, search
 from wordpress_site import Site
+from wordpress_upgrade import MIGRATION_PATH, propose, read_changes
 
 
 class Demo:
@@ -68,8 +69,38 @@ class Demo:
             self.expect_access(True)
         self.expect_access(False)
 
+    def await_rehearsal(self, verdict: str) -> None:
+        statuses = []
+
+        def has_ended() -> bool:
+            statuses.append(self.site.port.fetch(f"/?p={self.priya.post}")[0])
+            return re.search(f"version {self.site.version} (passed|failed) its rehearsal", self.site.messages()) is not None
+        self.site.approve()
+        self.site.wait(has_ended, "the rehearsal")
+        expect(f"version {self.site.version} {verdict}" in self.site.messages(), f"a rehearsal that has {verdict}, but got {self.site.messages()}")
+        expect(set(statuses) == {200}, f"every page during the rehearsal, but got {set(statuses)}")
+        print(f"The rehearsal has {verdict}. The site answered all {len(statuses)} requests meanwhile.")
+
+    def upgrade(self) -> None:
+        heading("6. The operator proposes a new image. The overseer reads its changes under a ticket, and the operator sees that she did")
+        propose(self.site, "wp_comment")
+        difference, reads = read_changes(self.site)
+        expect("ALTER TABLE wp_comment " in difference and MIGRATION_PATH in reads, "the migration's text, and a record of its reading")
+
+        heading("7. All sign, but its migration fails on a copy of the data, so it never serves. The correction passes, and takes over")
+        self.await_rehearsal("failed")
+        expect("at the step 'tasks'" in self.site.deployment.holdfast("workload", "list", "--as", TRUSTEE), "the step that has failed")
+        propose(self.site, "wp_comments")
+        self.await_rehearsal("passed")
+        self.site.wait_for_release()
+        self.site.wait(lambda: query(self.site, "SHOW INDEX FROM wp_comments WHERE Key_name = 'comment_user'"), "the migration")
+        self.site.wait(lambda: self.site.port.responds(self.site.health_path), "the new release")
+        for member in (self.mira, self.noah, self.priya):
+            member.check_pages_and_files()
+        print("The migration has run. The rehearsal's trial erasure has touched nobody here.")
+
     def export(self) -> None:
-        heading("6. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
+        heading("8. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
         expect(self.mira.email not in self.site.deployment.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
         self.visit = MyDataVisit(self.site, self.browser, self.mira.email)
         self.visit.sign_in()
@@ -99,7 +130,7 @@ class Demo:
         return query(self.site, ROWS_OF_OTHERS.format(id=self.mira.id, comment=self.comment))
 
     def erase(self) -> None:
-        heading("7. The trustee takes a snapshot. mira then erases herself, and the search is repeated")
+        heading("9. The trustee takes a snapshot. mira then erases herself, and the search is repeated")
         self.earlier_rows, self.snapshot = self.rows_of_others(), self.site.take_snapshot()
         self.visit.erase()
         self.site.wait(lambda: any(self.site.outcomes().values()), "the outcome of mira's erasure")
@@ -108,7 +139,7 @@ class Demo:
         self.visit.check_receipt("Says that it has deleted your data, and that a search found no more")
 
     def restore(self) -> None:
-        heading("8. The volumes are lost, and the trustee restores that snapshot. The mirror erases mira again before the port opens")
+        heading("10. The volumes are lost, and the trustee restores that snapshot. The mirror erases mira again before the port opens")
         later = self.priya.call("POST", "/posts", title="After the snapshot", status="publish")["id"]
         self.site.restore(self.snapshot)
         expect(self.site.port.fetch(f"/?p={self.mira.post}")[0] == 404, "her post to be gone when the port opens")
@@ -120,10 +151,11 @@ class Demo:
     def run(self) -> None:
         self.set_up()
         self.require_tickets()
+        self.upgrade()
         self.export()
         self.erase()
         self.restore()
-        heading("9. The overseer verifies the evidence")
+        heading("11. The overseer verifies the evidence")
         print("Blocked attempts:", ", ".join(sorted(self.site.deployment.blocked(self.site.workload))) or "none")
         expect("GOOD" in self.site.deployment.verify(), "the verdict GOOD")
 

@@ -16,13 +16,17 @@ SETTINGS = {"apache2.conf": "/etc/apache2/apache2.conf", "php.ini": "/etc/php/si
             "config-default.php": "/etc/wordpress/config-default.php"}
 
 
-def build_images() -> dict[str, str]:
-    """Returns the image IDs, by service."""
+def write_app_image(layout: pathlib.Path, *more_layers: pathlib.Path) -> str:
     packages = ["wordpress", "wordpress-theme-twentytwentyone", "php-cli", "php-xml", "dash", "coreutils"]
     layers = [package_layer(packages, without=["*mysql-client*", "mariadb-*"]),
               file_layer({HERE / "image" / name: path for name, path in SETTINGS.items()})]
     config = {"Cmd": ["apache2", "-DFOREGROUND"], "Env": ["PATH=/usr/sbin:/usr/bin", "PHP_INI_SCAN_DIR=/etc/php/site"]}
-    return {"app": write_layout(IMAGES / "app", layers, config), "database": mariadb_image.write_image(IMAGES / "database")}
+    return write_layout(layout, [*layers, *more_layers], config)
+
+
+def build_images() -> dict[str, str]:
+    """Returns the image IDs, by service."""
+    return {"app": write_app_image(IMAGES / "app"), "database": mariadb_image.write_image(IMAGES / "database")}
 
 
 if __name__ == "__main__":

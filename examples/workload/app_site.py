@@ -57,14 +57,20 @@ class AppSite:
         expect(old in text, f"'{old}' in {name}")
         (self.folder / name).write_text(text.replace(old, new))
 
-    def release(self) -> None:
-        """The parties release the folder's files as the next version."""
+    def submit(self, shows: str = "all") -> None:
         if self.version:
             self.edit("workload.yaml", f"version: {self.version}", f"version: {self.version + 1}")
         self.version += 1
         self.deployment.holdfast("workload", "submit", "workload.yaml", "--export-secrets", "secrets",
-                                 "--sign-with", self.deployment.key(OPERATOR), "--as", OPERATOR)
+                                 "--sign-with", self.deployment.key(OPERATOR), "--as", OPERATOR, shows=shows)
+
+    def approve(self) -> None:
         self.deployment.approve(f"{self.workload}-{self.version}.statement", signers=(TRUSTEE, OVERSEER))
+
+    def release(self) -> None:
+        """The parties release the folder's files as the next version."""
+        self.submit()
+        self.approve()
 
     def messages(self) -> str:
         return (self.folder / f"{self.workload}.log").read_text()
@@ -73,7 +79,7 @@ class AppSite:
         return self.deployment.wait_while_running(self.workload, self.process, condition, what)
 
     def wait_for_release(self) -> None:
-        """The earlier release serves until its snapshot is saved, so a response alone does not show the new one."""
+        """The earlier release serves during the rehearsal, so a response alone does not show the new one."""
         def has_started() -> bool:
             return any(each["version"] == self.version for each in self.deployment.status(self.workload)["instances"])
         self.wait(lambda: has_started() and self.port.responds(self.health_path), self.title)

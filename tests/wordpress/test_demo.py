@@ -16,7 +16,7 @@ def test_a_member_leaves_without_a_trace_and_a_restore_repeats_it(tmp_path_facto
     print(done.stdout)
     assert done.returncode == 0
     for expected in ("Her 2 uploads are 15 files", "keeper is refused priya's address", "neither her password hash nor her session token",
-                     "a search found no more", "GOOD"):
+                     "a search found no more", "code read by", "The rehearsal has failed", "The migration has run", "GOOD"):
         assert expected in done.stdout
     assert done.stdout.count("finds nothing of mira, and none of her 15 files") == 2
     assert not list(temporary.glob("holdfast-*"))
