@@ -39,7 +39,9 @@ void add_psql_command(Error& error, const Mapping& mapping, const std::string& p
   std::string options;
   std::istringstream lines(error.what);
   for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("ALTER ") || line.starts_with("CREATE ") || line.starts_with("GRANT "))
+    // Each is an option of its own, because psql runs one option in one transaction, which ALTER SYSTEM refuses.
+    if (line.starts_with("ALTER ") || line.starts_with("CREATE ") || line.starts_with("GRANT ") ||
+        line.starts_with("SELECT "))
       options += " -c " + shell_word(line.substr(0, line.rfind(';')));
   }
   if (!options.empty()) error.what += "To apply it: " + command + options + "\n";

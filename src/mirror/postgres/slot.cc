@@ -165,8 +165,8 @@ std::string setting_advice(Hosting hosting, std::string_view name, std::string_v
     case Hosting::self:
       break;
   }
-  return fmt::format("ALTER SYSTEM SET {} = {}; {}", name, value,
-                     restarts ? " -- then restart PostgreSQL" : "SELECT pg_reload_conf();");
+  return fmt::format("ALTER SYSTEM SET {} = {};{}", name, value,
+                     restarts ? "  -- then restart PostgreSQL" : "\nSELECT pg_reload_conf();");
 }
 
 Result<Connection> check_prerequisites(Connection& source, const Mapping& mapping, const Catalogue& catalogue,
