@@ -77,10 +77,10 @@ std::string content_difference(const std::string& before, const std::string& aft
 std::string describe_difference(const std::string& old_root, const std::string& new_root, const std::string& path) {
   const struct stat was = facts_in_image(old_root, path), now = facts_in_image(new_root, path);
   const std::string old_kind = kind_text(was, old_root + path), new_kind = kind_text(now, new_root + path);
-  const std::string head = old_kind == new_kind ? ""
-                           : old_kind.empty()   ? fmt::format("[added: {}]\n", new_kind)
-                           : new_kind.empty()   ? fmt::format("[removed: {}]\n", old_kind)
-                                                : fmt::format("[was {}, and is {}]\n", old_kind, new_kind);
+  std::string head = old_kind == new_kind ? ""
+                     : old_kind.empty()   ? fmt::format("[added: {}]\n", new_kind)
+                     : new_kind.empty()   ? fmt::format("[removed: {}]\n", old_kind)
+                                          : fmt::format("[was {}, and is {}]\n", old_kind, new_kind);
   if (!S_ISREG(was.st_mode) && !S_ISREG(now.st_mode)) return head;
   if (std::max(was.st_size, now.st_size) > kDifferedFileBytesMax)
     return fmt::format("{}[a file of more than {} is not shown]\n", head, size_text(kDifferedFileBytesMax));

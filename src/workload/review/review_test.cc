@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/file.h"
+#include "base/hash.h"
 #include "workload/review/difference.h"
 #include "workload/review/summary.h"
 

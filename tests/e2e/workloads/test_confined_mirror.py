@@ -222,7 +222,7 @@ def test_a_rehearsal_checks_the_uploads_and_erases_only_in_the_copy(trustee):
     sql(one, TABLES)
     execute(one.says("following postgres://"), "mirror", "holdfast", "mirror", "status", "--wait")
     assert "only a gateway" in run("workload", "exec", "site", "mirror", "--state", one.state, "--dir", trustee.dir, "--as", "oracle", "--",
-                            "holdfast", "mirror", "run", "--rehearse", "erasure", input="", check=False).stderr
+                                   "holdfast", "mirror", "run", "--rehearse", "erasure", input="", check=False).stderr
     assert rehearse("mkdir /www/moved; mv /www/*.png /www/moved") == "uploads", one.logged()
     edit(mapping, "        sql:\n", "        sql:\n          - UPDATE users SET id = id / 0 WHERE id = $1\n")
     assert rehearse("true") == "erasure", one.logged()

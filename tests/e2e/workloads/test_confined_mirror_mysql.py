@@ -95,7 +95,7 @@ def test_dev_prints_what_drafts_the_mirror_and_gives_rights_by_ticket(folder):
         url, command = dev.line("database db").split()[2], dev.line("to mirror it")
         dev.line("ready: site version 1")
         query(TABLES)
-        follow(command.partition(" --observe")[0])
+        follow(command.partition(" --observe")[0] + " --erase users.avatar=unrelated")
         dev.line("My data  ")
         agreement.write_text(agreement.read_text().replace("# staff: ", "staff: "))
         workload.write_text(json.dumps({"workload": "site", "version": 1, "mirror": {"mapping": "mirror.yaml", "user": "1000"}, **APP}))

@@ -142,7 +142,7 @@ def test_a_snapshots_test_uses_health_checks_and_only_new_data_is_migrated_again
 @pytest.mark.full
 def test_a_later_release_fills_an_empty_volume_and_repeats_a_failed_task(trustee):
     proxy = {"proxy": task("cat /srv/index.html", volumes={"/srv": "assets"})}
-    trustee.release(containers=proxy)
+    trustee.release(containers=proxy, volumes={"assets": "none"})
     one = Machine(trustee, "one", ("--image", trustee.folder / "web.tar")).says("has failed")
-    trustee.release(containers=proxy | {"web": service("cat /www/index.html", volumes={"/www": "assets"})})
+    trustee.release(containers=proxy | {"web": service("cat /www/index.html", volumes={"/www": "assets"})}, volumes={"assets": "none"})
     one.says("web: hello").says("proxy: hello")

@@ -95,9 +95,11 @@ def test_a_restore_names_the_container_that_blocks_ready_and_continues_with_a_co
         one = Machine(trustee, "one", ("--image", tmp_path / "web.tar")).says("mirror: up")
         assert trustee.snapshot() and one.stop() == 0
         release("false", {"task": "completed"})
+        trustee.cli("workload", "release", "site", "--unrehearsed", profile="oracle")
         two = Machine(trustee, "two", ()).says("waiting for container 'web'")
         assert two.page() is None and "is open again" not in two.printed()
         release("false", {"web": "healthy"})
+        trustee.cli("workload", "release", "site", "--unrehearsed", profile="oracle")
         two.says("restored snapshot")
 
 

@@ -195,10 +195,12 @@ def test_postgresql_is_saved_as_files_in_a_pause_and_on_schedule_by_its_dump(tmp
     count = "create table if not exists starts (); insert into starts default values; select count(*) from starts"
     containers = {"db": {"image": "image", "volumes": {"/db": "database"},
                          "command": tool("[ -e $PGDATA ] || initdb --no-sync; exec postgres -k /tmp -c jit=off")},
+                  "web": service("httpd -p 8000"),
                   "app": {"image": "image", "restart": "on-failure", "command": tool(f"psql -qtAc '{count}'")}}
     with SnapshotTrustee(tmp_path) as old:
+        web = Image().save(tmp_path / "web.tar")
         old.release(containers=containers, volumes={"database": "files"})
-        one = Machine(old, "one", ("--image", tmp_path / "image")).says("app: 1\n")
+        one = Machine(old, "one", ("--image", tmp_path / "image", "--image", web)).says("app: 1\n")
         assert old.snapshot() and "is proven" in old.test().stdout and one.says("[test] 2\n")
         old.release(containers=containers, volumes={"database": {
             "container": "db", "save": tool("pg_dump --clean --if-exists"), "restore-when": tool("pg_isready"),

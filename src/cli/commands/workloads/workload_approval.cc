@@ -657,6 +657,17 @@ void add_release_signing(CLI::App& release, const std::shared_ptr<ApprovalOption
       ->needs(key);
 }
 
+void add_difference_options(CLI::App& show, const std::shared_ptr<ApprovalOptions>& options) {
+  CLI::Option* const diff =
+      show.add_option("--diff", options->changed_path,
+                      "Print only what has changed in the images' files, or in this file or folder; that is logged")
+          ->expected(0, 1)
+          ->excludes("--manifests", "--output");
+  show.parse_complete_callback([options, diff] { options->prints_differences = diff->count() > 0; });
+  show.add_option("--ticket", options->ticket, "Number of an approved ticket for the code; the trustee needs none")
+      ->needs(diff);
+}
+
 }  // namespace
 
 void add_workload_approval(CLI::App& group, Session& session) {
@@ -692,14 +703,7 @@ void add_workload_approval(CLI::App& group, Session& session) {
                    "Write the statement to this file; keeps the signatures that the file has");
 
   show->add_flag("--manifests", options->prints_manifests, "Print only the Kubernetes objects, as YAML");
-  CLI::Option* const diff =
-      show->add_option("--diff", options->changed_path,
-                       "Print only what has changed in the images' files, or in this file or folder; that is logged")
-          ->expected(0, 1)
-          ->excludes("--manifests", "--output");
-  show->parse_complete_callback([options, diff] { options->prints_differences = diff->count() > 0; });
-  show->add_option("--ticket", options->ticket, "Number of an approved ticket for the code; the trustee needs none")
-      ->needs(diff);
+  add_difference_options(*show, options);
 
   CLI::App* sign = add("sign", "Add a signature to a workload's statement; does not need a server",
                        "  holdfast workload sign site-1.statement --key treasury.key\n"

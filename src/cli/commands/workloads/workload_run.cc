@@ -372,6 +372,24 @@ Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch
   return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release(), {}); });
 }
 
+/// The version that serves in place of the one in force, or 0.
+std::uint32_t version_during_hold(const boost::json::value& listed) {
+  const std::uint64_t serving = json_number(json_member(listed, "serving"), "version");
+  return serving < json_number(json_member(listed, "release"), "version") ? static_cast<std::uint32_t>(serving) : 0;
+}
+
+void attach_snapshots(workload::Launch& launch, workload::SnapshotSetup& snapshots, workload::ServerControl& control,
+                      workload::WorkloadImages& images) {
+  snapshots.schema_check = workload::schema_check_of;
+  snapshots.fetch_held = [&control, &images](std::uint32_t version) -> Result<sealed::WorkloadSpec> {
+    HF_TRY(const sealed::ModuleStatement held, control.fetch_held(version));
+    sealed::WorkloadSpec next = held.workload.value_or(sealed::WorkloadSpec{});
+    HF_CHECK(images.require_beside(next));
+    return next;
+  };
+  launch.snapshots = &snapshots;
+}
+
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   std::error_code ignored;
@@ -429,19 +447,11 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
-    if (json_number(json_member(control.listed(), "release"), "version") > release->version)
-      restore.held_after = release->version;
+    restore.held_after = version_during_hold(control.listed());
     const auto prepare = [&] { return workload::prepare_load(snapshots, spec, restore, loads); };
     HF_TRY(snapshots.state, settings.is_cluster ? prepare() : workload::follow_move(snapshots, restore, prepare));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
-    snapshots.schema_check = workload::schema_check_of;
-    snapshots.fetch_held = [&](std::uint32_t version) -> Result<sealed::WorkloadSpec> {
-      HF_TRY(const sealed::ModuleStatement held, control.fetch_held(version));
-      sealed::WorkloadSpec next = held.workload.value_or(sealed::WorkloadSpec{});
-      HF_CHECK(images.require_beside(next));
-      return next;
-    };
-    launch.snapshots = &snapshots;
+    attach_snapshots(launch, snapshots, control, images);
   }
   HF_CHECK(add_vault_access(settings, launch));
   const Result<void> ended = follow_releases(options, launch, network, control, images, release);
