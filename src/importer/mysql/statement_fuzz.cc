@@ -1,3 +1,5 @@
+#include <cstdint>
+
 #include "importer/mysql/statement.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.

@@ -35,7 +35,10 @@ Row identity_of(const SourceTable& table, const Row& row);
 Row cells_of(const Row& row, const Columns& columns);
 
 /// Empty for NULL.
-inline std::string_view cell_text(const Row& row, std::size_t at) { return row[at] ? std::string_view(*row[at]) : ""; }
+inline std::string_view cell_text(const Row& row, std::size_t at) {
+  const auto& cell = row[at];
+  return cell ? std::string_view(*cell) : "";
+}
 /// True if the text has the account's name in any case, or as hexadecimal digits. Its address has the name too.
 bool has_name(std::string_view text, const Account& account);
 /// The position of `part` where no letter or digit adjoins it, or npos.

@@ -121,10 +121,11 @@ class PatternMaker {
   /// Folders such as a/b/ and ab/cd/ before the name abcdef.
   void take_shards() {
     constexpr std::size_t kShardBytesMax = 3;
-    const PathPart& anchor = anchor_->second;
+    if (!anchor_) return;
+    const auto& [anchor_at, anchor] = *anchor_;
     const std::string_view value = cell_text(row_, anchor.column).substr(anchor.from);
     std::size_t next = 0;
-    for (std::size_t at = rest_.find('/'); at < anchor_->first; at = rest_.find('/', at + 1)) {
+    for (std::size_t at = rest_.find('/'); at < anchor_at; at = rest_.find('/', at + 1)) {
       const std::string folder = rest_.substr(at + 1, rest_.find('/', at + 1) - at - 1);
       if (folder.empty() || folder.size() > kShardBytesMax || next > value.size()) continue;
       if (!value.substr(next).starts_with(folder) && !value.starts_with(folder)) continue;

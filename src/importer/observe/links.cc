@@ -91,7 +91,7 @@ class ColumnLinks {
   const SourceTable& table() const { return source_.tables[own_.table]; }
 
   const Issuer* issuer_of(const Cell& cell) const {
-    const auto found = issued_.find(*(*cell.row)[own_.column]);
+    const auto found = issued_.find(std::string(cell_text(*cell.row, own_.column)));
     return found == issued_.end() || found->second == own_ ? nullptr : &found->second;
   }
 

@@ -62,7 +62,7 @@ class RoleFinder {
   bool may_be_role(const SeenRole& role, const Row& row, std::size_t at) const {
     const draft::SourceColumn& column = source_.tables[role.table].columns[at];
     return row[at] && column.unusable.empty() && column.type != draft::FieldType::time &&
-           column.type != draft::FieldType::date && !has_name(*row[at], recording_.accounts[0]);
+           column.type != draft::FieldType::date && !has_name(cell_text(row, at), recording_.accounts[0]);
   }
 
   /// A column counts if the other account still has its former value.
@@ -122,7 +122,8 @@ class RoleFinder {
                            draft::sql_equals(roles, {name, value}, "n"));
       }
     }
-    return is_portable(*row[at]) ? draft::sql_literal(table.engine, *row[at]) : "";
+    const std::string value(cell_text(row, at));
+    return is_portable(value) ? draft::sql_literal(table.engine, value) : "";
   }
 
   const Source& source_;

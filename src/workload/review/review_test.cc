@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "base/file.h"
@@ -81,8 +82,9 @@ TEST(EarlierImage, ANewContainerIsComparedLikeOneWithTheSameImage) {
   const sealed::WorkloadSpec serving{{{"app", app}, {"db", database}}};
   const sealed::WorkloadSpec spec{
       {{"migrate", next}, {"app", next}, {"replica", database}, {"cache", sha256("cache")}}};
-  std::vector<std::optional<Hash>> found;
-  for (const auto& each : spec.containers) found.push_back(earlier_image(each, serving, spec));
+  std::vector<std::optional<Hash>> found(spec.containers.size());
+  std::ranges::transform(spec.containers, found.begin(),
+                         [&](const auto& each) { return earlier_image(each, serving, spec); });
   EXPECT_EQ(found, (std::vector<std::optional<Hash>>{app, app, database, std::nullopt}));
 }
 
