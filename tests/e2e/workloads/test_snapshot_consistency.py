@@ -219,8 +219,8 @@ def test_neither_a_suspension_nor_a_withdrawal_waits_for_the_snapshot_before_a_r
     assert one.page() == "hello\n"
     run("suspend", "site-us", "--key", old.folder / "oracle.key", "--dir", old.dir)
     one.says("port 'web' is closed")
-    old.cli("workload", "withdraw", "site", "--release", 1, profile="treasury")
     go_ahead(old)
+    old.cli("workload", "withdraw", "site", "--release", 1, profile="treasury")
     one.says("web: second")
     Site.assert_good(old)
 
