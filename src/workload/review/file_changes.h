@@ -35,7 +35,7 @@ struct TreeLimits {
 struct TreeChanges {
   std::vector<FileChange> changes;  ///< sorted within each folder. A folder is listed only for its own mode or owner.
   std::uint64_t files = 0;          ///< in the new image, without folders
-  std::vector<std::string> left_out;
+  std::vector<std::string> left_out{};
 };
 
 TreeChanges compare_trees(const ImageTree& before, const ImageTree& after, const TreeLimits& limits,
