@@ -203,9 +203,7 @@ class RuncRuntime final : public Runtime {
     if (!limits_.is_held || limits_.running.contains(container.name)) return false;
     // A database that loads a dump may need the task that prepares its folder.
     const auto awaits_it = [&](const auto& other) {
-      const auto& awaited = other->spec.depends_on;
-      return limits_.running.contains(other->spec.name) && awaited.contains(container.name) &&
-             awaited.at(container.name) == sealed::StartCondition::completed;
+      return limits_.running.contains(other->spec.name) && awaits_end_of(other->spec, container.name);
     };
     return !limits_.is_restoring || container.runs_once || !container.depends_on.empty() ||
            std::ranges::none_of(started_, awaits_it);

@@ -201,11 +201,15 @@ bool Pod::is_waiting(const Container& container) const {
   });
 }
 
+bool awaits_end_of(const sealed::ContainerSpec& container, const std::string& name) {
+  const auto awaited = container.depends_on.find(name);
+  return awaited != container.depends_on.end() && awaited->second == sealed::StartCondition::completed;
+}
+
 bool Pod::is_task(const Container& container) const {
   const sealed::ContainerSpec& spec = container.bundle->spec;
   return (spec.is_task() && !container.is_service) || std::ranges::any_of(containers_, [&spec](const Container& other) {
-           const auto& awaited = other.bundle->spec.depends_on;
-           return awaited.contains(spec.name) && awaited.at(spec.name) == sealed::StartCondition::completed;
+           return awaits_end_of(other.bundle->spec, spec.name);
          });
 }
 

@@ -21,6 +21,9 @@
 
 namespace holdfast::workload {
 
+/// True if `container` starts only after the one with this name has finished.
+bool awaits_end_of(const sealed::ContainerSpec& container, const std::string& name);
+
 /// Checks that this process may create sandboxes and that the tools are installed. It then gets its own mount
 /// namespace, so its mounts end with it. Call it before any thread starts. Errors: refused "workload.privileges";
 /// unavailable "workload.tool.missing".

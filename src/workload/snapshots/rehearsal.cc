@@ -5,6 +5,7 @@
 #include "base/disk_space.h"
 #include "protocol/mirror.h"
 #include "workload/port_probe.h"
+#include "workload/sandbox/pod.h"
 #include "workload/snapshots/awaited.h"
 #include "workload/snapshots/scratch.h"
 #include "workload/snapshots/volume_dump.h"
@@ -31,9 +32,7 @@ std::set<std::string> names_of_containers(const sealed::WorkloadSpec& spec) {
 
 bool is_meant_to_end(const sealed::WorkloadSpec& spec, const std::string& name) {
   return std::ranges::any_of(spec.containers, [&name](const sealed::ContainerSpec& each) {
-    const auto awaited = each.depends_on.find(name);
-    return (each.name == name && each.is_task()) ||
-           (awaited != each.depends_on.end() && awaited->second == sealed::StartCondition::completed);
+    return (each.name == name && each.is_task()) || awaits_end_of(each, name);
   });
 }
 
