@@ -33,7 +33,7 @@ class WorkloadFileReader {
       out_.name = text(*node, "a name");
       if (!sealed::is_release_name(out_.name)) expected(*node, "a name with a-z, 0-9 and '-'");
     }
-    if (const Node* node = terms.required("version", "a whole number, higher for each release")) {
+    if (const Node* node = terms.optional("version")) {
       out_.version = static_cast<std::uint32_t>(number(*node));
     }
     if (has_manifests) {
