@@ -12,31 +12,6 @@
 namespace holdfast::succession {
 namespace {
 
-std::string run_options(const Site& site, const agreement::Workload& workload) {
-  std::vector<std::string> words{"--dir", site.dir, "--as", "gateway-" + site.plan->parties[workload.party].name};
-  for (const auto& [name, endpoint] : port_addresses(site, workload))
-    words.insert(words.end(), {"--publish", name + "=" + listen_text(endpoint)});
-  for (const workload::CertificateFiles& each : site.certificates) {
-    if (!https_hosts(workload).empty())
-      words.insert(words.end(), {"--https-cert", each.chain, "--https-key", each.key});
-  }
-  words.insert(words.end(), site.other_options.begin(), site.other_options.end());
-  if (workload.is_kubernetes)
-    words.insert(words.end(), {"--kubeconfig", "FILE", "--network", "NAMESPACE", "--registry", "ADDRESS:PORT"});
-  for (std::string& word : words) word = shell_word(word);
-  return fmt::format("{}", fmt::join(words, " "));
-}
-
-/// A line of an EnvironmentFile of systemd.
-std::string options_line(const std::string& options) {
-  std::string out = "OPTIONS=\"";
-  for (const char each : options) {
-    if (each == '"' || each == '\\') out += '\\';
-    out += each;
-  }
-  return out + '"';
-}
-
 void add_gateway_commands(const Site& site, const agreement::Workload& workload, std::vector<std::string>& out) {
   const std::string options = run_options(site, workload), file = site.unit_options + "/" + workload.name + ".conf";
   if (!site.has_units) {
@@ -55,6 +30,30 @@ void add_gateway_commands(const Site& site, const agreement::Workload& workload,
 }
 
 }  // namespace
+
+std::string run_options(const Site& site, const agreement::Workload& workload) {
+  std::vector<std::string> words{"--dir", site.dir, "--as", "gateway-" + site.plan->parties[workload.party].name};
+  for (const auto& [name, endpoint] : port_addresses(site, workload))
+    words.insert(words.end(), {"--publish", name + "=" + listen_text(endpoint)});
+  for (const workload::CertificateFiles& each : site.certificates) {
+    if (!https_hosts(workload).empty())
+      words.insert(words.end(), {"--https-cert", each.chain, "--https-key", each.key});
+  }
+  words.insert(words.end(), site.other_options.begin(), site.other_options.end());
+  if (workload.is_kubernetes)
+    words.insert(words.end(), {"--kubeconfig", "FILE", "--network", "NAMESPACE", "--registry", "ADDRESS:PORT"});
+  for (std::string& word : words) word = shell_word(word);
+  return fmt::format("{}", fmt::join(words, " "));
+}
+
+std::string options_line(const std::string& options) {
+  std::string out = "OPTIONS=\"";
+  for (const char each : options) {
+    if (each == '"' || each == '\\') out += '\\';
+    out += each;
+  }
+  return out + '"';
+}
 
 std::vector<OldCaller> find_old_callers(const agreement::Plan& plan) {
   std::vector<OldCaller> out;

@@ -73,7 +73,8 @@ std::string default_directory() {
   const WorkDir here(".");
   if (exists(here.config()) || exists(here.authority_certificate())) return here.path();
   const std::string own = user_profile_directory();
-  return !own.empty() && exists(WorkDir(own).profile()) ? own : here.path();
+  if (!own.empty() && exists(WorkDir(own).profile())) return own;
+  return exists(WorkDir(kServiceDirectory).config()) ? kServiceDirectory : here.path();
 }
 
 }  // namespace

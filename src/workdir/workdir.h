@@ -9,11 +9,14 @@
 
 namespace holdfast {
 
+/// The working directory of the package's units.
+inline constexpr const char* kServiceDirectory = "/var/lib/holdfast";
+
 /// Where things lie in a working directory, which `holdfast init` makes and all commands share.
 class WorkDir {
  public:
   /// Empty: $HOLDFAST_DIR, or the current directory. If that is no working directory and the user has enrolled, the
-  /// user's profile (profile.h), which has the same layout.
+  /// user's profile (profile.h), which has the same layout. Failing that, kServiceDirectory, if this user can read it.
   explicit WorkDir(std::string path = {});
 
   const std::string& path() const { return path_; }
@@ -40,6 +43,10 @@ class WorkDir {
   std::string root_keys() const { return path_ + "/keys/root.keys"; }
   std::string log_key() const { return path_ + "/keys/log.key"; }
   std::string log_verifier_key() const { return path_ + "/keys/log.vkey"; }
+  /// certbot's configuration. While it exists, Holdfast gets and renews the public certificates.
+  std::string acme_settings() const { return path_ + "/acme/cli.ini"; }
+  /// Without ".crt" or ".key". `name` is "console", or "site-" and a workload's name.
+  std::string public_certificate(const std::string& name) const { return path_ + "/tls/" + name; }
   std::string data() const { return path_ + "/data"; }
   /// Written by a running server: its URLs, as JSON.
   std::string ready_file() const { return path_ + "/ready.json"; }

@@ -10,7 +10,7 @@ void add_client_options(CLI::App& command, ClientOptions& options) {
       ->group(group);
   command
       .add_option("--dir", options.dir,
-                  "Working directory or profile (default: $HOLDFAST_DIR, ., or ~/.config/holdfast)")
+                  "Working directory or profile (default: $HOLDFAST_DIR, ., ~/.config/holdfast, or /var/lib/holdfast)")
       ->group(group);
   command
       .add_option("--server", options.server, "Server URL (default: $HOLDFAST_SERVER, or from the working directory)")

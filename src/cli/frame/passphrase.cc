@@ -52,11 +52,14 @@ class SilentTerminal {
 
 Result<std::string> read_passphrase(const std::string& prompt) {
   if (const char* given = std::getenv("HOLDFAST_PASSPHRASE")) return std::string(given);
+  if (auto typed = read_hidden(prompt, "")) return typed;
+  return fail(Code::invalid, "cli.passphrase.missing", "",
+              "a passphrase is needed, but there is no terminal for the prompt; set HOLDFAST_PASSPHRASE");
+}
+
+Result<std::string> read_hidden(const std::string& prompt, const std::string& flag) {
   const SilentTerminal terminal;
-  if (!terminal.usable()) {
-    return fail(Code::invalid, "cli.passphrase.missing", "",
-                "a passphrase is needed, but there is no terminal for the prompt; set HOLDFAST_PASSPHRASE");
-  }
+  if (!terminal.usable()) return fail(Code::invalid, "cli.usage", flag, "give this option, or use a terminal");
   terminal.say(prompt);
   std::string line = terminal.read_line();
   terminal.say("\n");
