@@ -9,14 +9,15 @@ else()
   set(etc ${prefix}/etc)
   set(etc_here ${etc})
 endif()
-foreach(name holdfast holdfast-backup holdfast-escrow holdfast-mirror holdfast-watch holdfast-witness "holdfast-workload@")
+foreach(name holdfast holdfast-backup holdfast-certificates holdfast-escrow holdfast-mirror holdfast-watch holdfast-witness "holdfast-workload@")
   file(READ ${systemd}/${name}.service unit)
   string(REPLACE /usr/bin/ ${prefix}/bin/ unit "${unit}")
   string(REPLACE /etc/ ${etc}/ unit "${unit}")
   file(WRITE ${made}/${name}.service "${unit}")
   file(INSTALL ${made}/${name}.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
 endforeach()
-file(INSTALL ${systemd}/holdfast-backup.timer ${systemd}/holdfast-escrow.timer DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
+file(INSTALL ${systemd}/holdfast-backup.timer ${systemd}/holdfast-certificates.timer ${systemd}/holdfast-escrow.timer
+  DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
 file(INSTALL ${systemd}/holdfast.default DESTINATION ${etc_here}/default RENAME holdfast
   PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
 file(INSTALL ${systemd}/../debian/needrestart.conf DESTINATION ${etc_here}/needrestart/conf.d RENAME holdfast.conf

@@ -20,7 +20,7 @@ CODE = re.compile(r'"((?:sign-in|[a-z]+)(?:\.[a-z_-]+)+)"')
 NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
-OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(bucket\.vpce-|subject\.name|root\.keys|cluster\.key|agreement\.yaml|status\.json|people\.csv"
+OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(holdfast-[a-z]+\.(service|timer)|bucket\.vpce-|subject\.name|root\.keys|cluster\.key|agreement\.yaml|status\.json|people\.csv"
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|resources\.(limits|requests)|service\.(name|port\.name|port\.number)"
                             r"|(docker|podman)\.sock|loadbalancer\.server\.port|(fullchain|privkey)\.pem|state\.db|toc\.dat|workload\.yaml"

@@ -266,7 +266,12 @@ int run(int argc, char** argv) try {
   }
   const auto done = session.action();
   const bool told = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
-  if (done && told) return *done;
+  if (done && told) {
+    const CLI::App* chosen = program.get();
+    while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
+    renew_used_profile(*chosen);
+    return *done;
+  }
   const Error error = done ? answer_lost().error() : done.error();
   print_error(without_passwords(error, arguments), session.json);
   // Every user of the machine can read the status, and a message may name a person.

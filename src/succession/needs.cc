@@ -147,6 +147,9 @@ class NeedFinder {
         cannot_tell("mail", fmt::format("Sign-in mail goes through {}:{}", terms->host, terms->port),
                     "Make sure that this relay accepts mail from you as " + console->mail->from);
       }
+    } else if (terms && site_.has_units && ::getuid() == 0) {
+      cannot_tell("mail", fmt::format("Sign-in mail goes through {}:{}", terms->host, terms->port),
+                  "Get a login there, for which 'takeover' asks");
     } else if (terms) {
       lacks("mail", "People sign in with mailed codes, but your server has no settings for sign-in mail",
             fmt::format("Get a login for {}:{} from {}, and add this under 'console' in {}: mail: {{from: ADDRESS, "
@@ -190,7 +193,8 @@ class NeedFinder {
     want(is_known && std::ranges::any_of(release->second.containers, &sealed::ContainerSpec::has_init), "tini-static",
          "tini");
     want(!https_hosts(workload).empty(), "nginx", "nginx");
-    if (!packages.empty()) {
+    // Under the units, `takeover` as root installs them.
+    if (!packages.empty() && !(site_.has_units && is_runc && ::getuid() == 0)) {
       // The mask keeps Debian's default site off port 80.
       lacks("tools", fmt::format("Workload '{}' needs programs that this machine lacks", workload.name),
             fmt::format("Run as root: {}apt install {}", packages.back() == "nginx" ? "systemctl mask nginx; " : "",
@@ -210,9 +214,7 @@ class NeedFinder {
     if (hosts.empty()) return;
     cannot_tell("dns", fmt::format("Browsers find workload '{}' as {}", workload.name, fmt::join(hosts, ", ")),
                 "Point each name at your gateway once the old one has stopped. A short TTL in DNS shortens the outage");
-    const std::string folder = site_.folder_of(workload) + "/https/";
-    std::vector<workload::CertificateFiles> files = site_.certificates;
-    if (files.empty()) files.push_back({folder + "fullchain.pem", folder + "privkey.pem"});
+    const std::vector<workload::CertificateFiles> files = site_.certificates_of(workload);
     if (std::ranges::any_of(files,
                             [](const auto& each) { return is_unreadable(each.chain) || is_unreadable(each.key); })) {
       // A private folder looks the same without the files, and then the site would stay closed.
@@ -225,13 +227,17 @@ class NeedFinder {
     std::erase_if(hosts, [&](const std::string& host) { return chosen.contains(host); });
     if (hosts.empty()) return;
     const bool has_files = !site_.certificates.empty() || ::access(files.front().chain.c_str(), F_OK) == 0;
+    if (!has_files && ::access(WorkDir(site_.dir).acme_settings().c_str(), F_OK) == 0) {
+      return cannot_tell("https", fmt::format("The site stays closed until {} leads here", fmt::join(hosts, ", ")),
+                         "Then 'holdfast key certificate --public' gets its certificate, or a timer within 15 minutes");
+    }
     const std::string cause = has_files ? workload::choose_certificates({}, offer, {}, now).problem : "";
     lacks("https",
           fmt::format("Workload '{}' has no HTTPS certificate for {}{}{}", workload.name, fmt::join(hosts, ", "),
                       cause.empty() ? "" : ". ", cause),
           "Get one, by a DNS challenge while the name points at the old trustee. Name it with --https-cert and "
-          "--https-key, or save fullchain.pem and privkey.pem in " +
-              folder);
+          "--https-key, or save it as " +
+              files.front().chain + " and " + files.front().key);
   }
 
   void check_network(const agreement::Workload& workload) {

@@ -12,21 +12,13 @@
 namespace holdfast::succession {
 namespace {
 
-void add_gateway_commands(const Site& site, const agreement::Workload& workload, std::vector<std::string>& out) {
-  const std::string options = run_options(site, workload), file = site.unit_options + "/" + workload.name + ".conf";
-  if (!site.has_units) {
-    out.push_back(fmt::format("sudo holdfast workload run {} {}  # {}once the server is ready; keeps running",
-                              workload.name, options, workload.is_kubernetes ? "with your cluster's values, " : ""));
-    return;
-  }
-  const bool is_new = ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
-  if (is_new) {
-    out.push_back(fmt::format("printf '%s\\n' {} | sudo install -D -m 600 /dev/stdin {}{}",
-                              shell_word(options_line(options)), shell_word(file),
-                              workload.is_kubernetes ? "  # with your cluster's values" : ""));
-  }
-  out.push_back("sudo systemctl enable --now holdfast-workload@" + workload.name +
-                (is_new ? "" : "  # with your options in " + file));
+std::string gateway_command(const Site& site, const agreement::Workload& workload) {
+  const std::string options = run_options(site, workload),
+                    values = workload.is_kubernetes ? "with your cluster's values, " : "";
+  return site.has_units ? fmt::format("sudo holdfast workload run {} --service {}  # {}once the server is ready",
+                                      workload.name, options, values)
+                        : fmt::format("sudo holdfast workload run {} {}  # {}once the server is ready; keeps running",
+                                      workload.name, options, values);
 }
 
 }  // namespace
@@ -40,7 +32,7 @@ std::string run_options(const Site& site, const agreement::Workload& workload) {
       words.insert(words.end(), {"--https-cert", each.chain, "--https-key", each.key});
   }
   words.insert(words.end(), site.other_options.begin(), site.other_options.end());
-  if (workload.is_kubernetes)
+  if (workload.is_kubernetes && !std::ranges::contains(words, "--kubeconfig"))
     words.insert(words.end(), {"--kubeconfig", "FILE", "--network", "NAMESPACE", "--registry", "ADDRESS:PORT"});
   for (std::string& word : words) word = shell_word(word);
   return fmt::format("{}", fmt::join(words, " "));
@@ -81,14 +73,14 @@ std::vector<std::string> start_commands(const Site& site) {
   std::vector<std::string> out;
   for (const agreement::Workload& each : site.plan->workloads) {
     const std::string& party = site.plan->parties[each.party].name;
-    if (::access(WorkDir(site.dir).client_certificate("gateway-" + party).c_str(), F_OK) == 0) continue;
-    out.push_back(fmt::format("{}holdfast key certificate --gateway {} --dir {}",
-                              site.has_units ? "sudo -u holdfast " : "", party, shell_word(site.dir)));
+    if (site.has_units || ::access(WorkDir(site.dir).client_certificate("gateway-" + party).c_str(), F_OK) == 0)
+      continue;
+    out.push_back(fmt::format("holdfast key certificate --gateway {} --dir {}", party, shell_word(site.dir)));
   }
   out.push_back(site.has_units ? "sudo systemctl enable --now holdfast"
                                : "holdfast serve --dir " + shell_word(site.dir) + "  # keeps running");
   if (site.is_recovery) out.emplace_back("# Finish 'After a restore' in operate/backup.md before you let anybody in.");
-  for (const agreement::Workload& each : site.plan->workloads) add_gateway_commands(site, each, out);
+  for (const agreement::Workload& each : site.plan->workloads) out.push_back(gateway_command(site, each));
   return out;
 }
 

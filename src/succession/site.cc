@@ -1,13 +1,24 @@
 #include "succession/site.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <set>
 
 #include "base/json_access.h"
 #include "base/json_strict.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::succession {
+
+std::vector<workload::CertificateFiles> Site::certificates_of(const agreement::Workload& workload) const {
+  if (!certificates.empty()) return certificates;
+  const std::string own = folder_of(workload) + "/https/",
+                    base = WorkDir(dir).public_certificate("site-" + workload.name);
+  const bool is_managed = has_units || ::access(WorkDir(dir).acme_settings().c_str(), F_OK) == 0;
+  if (is_managed && ::access((own + "fullchain.pem").c_str(), F_OK) != 0) return {{base + ".crt", base + ".key"}};
+  return {{own + "fullchain.pem", own + "privkey.pem"}};
+}
 
 std::optional<OldConsole> ask_old_console(const ClientOptions& predecessor) {
   auto client = Client::create(predecessor);

@@ -37,9 +37,10 @@ struct Site {
   std::vector<std::string> other_options;
 
   bool has_units = false;  ///< The package's systemd units run this working directory.
-  std::string unit_options = "/etc/holdfast/workloads";
   std::function<bool(std::string_view name)> has_program;
 
+  /// Those that the trustee has named, or else where the gateway's unit is to look.
+  std::vector<workload::CertificateFiles> certificates_of(const agreement::Workload& workload) const;
   std::string folder_of(const agreement::Workload& workload) const { return state + "/workloads/" + workload.name; }
 };
 

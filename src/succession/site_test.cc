@@ -37,7 +37,6 @@ class SuccessorSite : public testing::Test {
     site.plan = plan;
     site.dir = "/nonexistent/new co";
     site.state = scratch / "state";
-    site.unit_options = scratch / "units";
     site.config.listen = {"127.0.0.1", 0};
     site.old_console.emplace();
     site.has_program = [](std::string_view) { return true; };
@@ -160,15 +159,19 @@ TEST_F(SuccessorSite, OnlyPortsForSubjectsOpenByDefault) {
   EXPECT_THAT(start_commands(site).back(), AllOf(HasSubstr("'wiki=[::1]:443'"), Not(HasSubstr("web="))));
 }
 
-TEST_F(SuccessorSite, UnitsKeepTheOptionsThatExist) {
+TEST_F(SuccessorSite, UnitsAreSetUpByTheGatewaysCommand) {
   site.has_units = true;
-  site.dir = "/nonexistent";
-  EXPECT_THAT(start_commands(site),
-              ElementsAre(StartsWith("sudo -u holdfast holdfast key"), "sudo systemctl enable --now holdfast",
-                          HasSubstr(R"('OPTIONS="--dir /nonexistent --as gateway-site-us"' | sudo install)"),
-                          "sudo systemctl enable --now holdfast-workload@site"));
-  create(site.unit_options + "/site.conf");
-  EXPECT_THAT(start_commands(site), testing::Each(Not(HasSubstr("install"))));
+  EXPECT_THAT(start_commands(site), ElementsAre("sudo systemctl enable --now holdfast",
+                                                StartsWith("sudo holdfast workload run site --service")));
+}
+
+TEST_F(SuccessorSite, CertbotSuppliesAMissingCertificate) {
+  add_https();
+  site.dir = scratch / "hf";
+  EXPECT_THAT(needs("https"), ElementsAre(HasSubstr("has no HTTPS certificate")));
+  create(site.dir + "/acme/cli.ini");
+  EXPECT_THAT(needs("https"), IsEmpty());
+  EXPECT_THAT(needs("https", false), ElementsAre(HasSubstr("until git.example leads here")));
 }
 
 TEST_F(SuccessorSite, OnlyAMirrorOutsideAWorkloadMustEnrol) {

@@ -4,6 +4,10 @@
 
 namespace holdfast::cli {
 
+/// Renews the certificate of the enrolled profile that `command` could use, once it is a month old. A party that runs a
+/// command now and then therefore needs no timer.
+void renew_used_profile(const CLI::App& command);
+
 /// The groups of commands, a file each: each declares its own under `program`.
 void add_dev(CLI::App& program, Session& session);
 void add_init(CLI::App& program, Session& session);

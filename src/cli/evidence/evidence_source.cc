@@ -4,8 +4,10 @@
 
 #include <boost/json.hpp>
 #include <sstream>
+#include <thread>
 
 #include "base/file.h"
+#include "base/service_status.h"
 #include "cli/evidence/auditor_options.h"
 #include "cli/evidence/evidence_place.h"
 #include "workdir/profile.h"
@@ -23,6 +25,10 @@ Result<void> complete_from_profile(EvidenceSource& source) {
   if (source.ca.empty()) source.ca = dir.authority_certificate();
   if (source.log_key.empty()) source.log_key = dir.log_verifier_key();
   if (!source.parties.empty()) return {};
+  // `enrol` starts the watcher's unit before its party has signed.
+  for (WaitStatus waiting; has_service_manager() && !read_file(dir.first_signers());
+       std::this_thread::sleep_for(std::chrono::seconds(1)))
+    waiting.set("waiting for this party's signature of the first agreement, or for --party");
   std::istringstream keys(read_file(dir.first_signers()).value_or(""));
   for (std::string key; std::getline(keys, key);) source.parties.push_back(key);
   if (!source.parties.empty()) return {};

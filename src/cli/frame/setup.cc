@@ -61,7 +61,7 @@ void Setup::require_packages(std::initializer_list<std::string_view> packages) {
   if (missing.empty()) return;
   if (std::ranges::contains(missing, "nginx") && has_systemd()) {
     add("mask nginx.service, so that Debian's default site stays off port 80", [] {
-      return systemctl({"mask", "nginx.service"});
+      return systemctl({"mask", "nginx"});
     });
   }
   add(fmt::format("install with apt: {}", fmt::join(missing, ", ")), [missing] { return install_packages(missing); });
@@ -82,6 +82,8 @@ bool Setup::write(const std::string& path, const std::string& content, unsigned 
 
 void Setup::start_unit(const std::string& unit, const std::string& by_hand, bool has_changed) {
   if (!has_systemd()) return leave(by_hand);
+  if (!has_changed && std::ranges::contains(units_, unit)) return;
+  units_.push_back(unit);
   if (systemctl({"is-active", unit})) {
     if (has_changed) return add("restart " + unit, [unit] { return start_now(unit); });
     if (!systemctl({"is-enabled", unit})) add("enable " + unit, [unit] { return systemctl({"enable", unit}); });
@@ -128,6 +130,25 @@ Result<void> systemctl(std::vector<std::string> arguments) {
   HF_TRY(std::string program, workload::find_program("systemctl", "systemd"));
   arguments.insert(arguments.begin(), {std::move(program), "--quiet", "--no-ask-password"});
   return workload::run_command({std::move(arguments)});
+}
+
+UnitOutput::UnitOutput(std::string unit) : unit_(std::move(unit)), since_(SystemClock().now()) {}
+
+Result<void> UnitOutput::print_new() {
+  HF_TRY(const std::string journal, workload::find_program("journalctl", "systemd"));
+  HF_CHECK(workload::run_command({{journal, "--sync"}}));
+  const std::string since = fmt::format("--since=@{}.{:03}", since_ / 1000, since_ % 1000);
+  HF_TRY(const std::string all,
+         workload::read_output({{journal, "--output=cat", since, "_SYSTEMD_UNIT=" + unit_}}, {}));
+  fmt::print(stderr, "{}", to_plain(all.substr(std::min(std::exchange(printed_, all.size()), all.size())), "\n"));
+  return {};
+}
+
+Result<unsigned> count_restarts(const std::string& unit) {
+  HF_TRY(const std::string program, workload::find_program("systemctl", "systemd"));
+  HF_TRY(const std::string count,
+         workload::read_output({{program, "show", "--value", "--property=NRestarts", unit}}, {}));
+  return static_cast<unsigned>(std::strtoul(count.c_str(), nullptr, 10));
 }
 
 bool can_ask() { return ::isatty(STDIN_FILENO) == 1; }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/result.h"
 
 namespace holdfast::cli {
@@ -38,7 +39,7 @@ class Setup {
 
  private:
   std::vector<std::pair<std::string, Step>> steps_;
-  std::vector<std::string> packages_, left_;
+  std::vector<std::string> packages_, units_, left_;
 };
 
 /// Adds --yes.
@@ -47,6 +48,22 @@ CLI::Option* add_setup_flag(CLI::App& command, bool& is_confirmed);
 bool has_systemd();
 /// Errors: those of run_command.
 Result<void> systemctl(std::vector<std::string> arguments);
+
+/// How often systemd has restarted the unit after a failure.
+Result<unsigned> count_restarts(const std::string& unit);
+
+/// What a unit writes to the journal from now on.
+class UnitOutput {
+ public:
+  explicit UnitOutput(std::string unit);
+  /// On standard error.
+  Result<void> print_new();
+
+ private:
+  std::string unit_;
+  UnixMillis since_;
+  std::size_t printed_ = 0;
+};
 
 /// True if a person can answer on standard input.
 bool can_ask();

@@ -10,6 +10,7 @@
 #include "base/key_kind.h"
 #include "base/plain.h"
 #include "base/secret.h"
+#include "cli/commands/audit/watch_service.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -27,7 +28,8 @@ constexpr std::string_view kPendingPrefix = ".enrolment-";
 
 struct EnrolOptions {
   std::string file, dir, signing_key;
-  bool passphrase = false, is_successor = false;
+  bool passphrase = false, is_successor = false, is_confirmed = false;
+  MailOptions mail;
 };
 
 bool is_present(const std::string& path) {
@@ -238,8 +240,8 @@ void Enrolment::print(bool as_json) const {
   print_line(fmt::format("Enrolled as {} at {}.\n\n  fingerprint  {}\n", profile_.name, profile_.server, fingerprint_));
   print_line("Compare this fingerprint with the trustee, by phone or in person.");
   print_line(
-      fmt::format("The certificate expires on {}. Unless a Holdfast service uses it, run 'holdfast key renew' daily.",
-                  to_rfc3339(not_after_).substr(0, 10)));
+      fmt::format("The certificate expires on {:.10}. Holdfast's commands and services renew it when they use it.",
+                  to_rfc3339(not_after_)));
   if (!signing_key.empty()) {
     print_line(fmt::format("Back up the signing key, which has no other copy: {}", signing_key));
     print_line(
@@ -256,7 +258,37 @@ void Enrolment::print(bool as_json) const {
                  : fmt::format("To use this profile, add --dir {} or set HOLDFAST_DIR.", shell_word(dir_.path())));
 }
 
+/// Without an invitation, or with one that this profile has used, only the services are set up.
+Result<int> enrol_with_watcher(EnrolOptions options, bool as_json) {
+  HF_TRY(const WorkDir dir, profile_directory(options.dir));
+  HF_TRY(const auto before, read_profile(dir));
+  std::string party = before ? before->name : "";
+  std::optional<Enrolment> enrolment;
+  if (!options.file.empty()) {
+    HF_TRY(pki::Invitation invitation, read_invitation(options.file));
+    party = invitation.invitee.profile();
+    if (!before || before->invitation != pki::invitation_id(invitation.secret))
+      enrolment.emplace(dir, std::move(invitation), options);
+  }
+  if (party.empty()) return fail(Code::invalid, "cli.usage", "FILE", "there is no profile yet, so give the invitation");
+  HF_TRY(const std::string password, complete_watcher_mail(options.mail));
+  Setup setup;
+  if (enrolment) {
+    setup.add(fmt::format("enrol as {}, with the keys in {}", party, dir.path()),
+              [&own = *enrolment, as_json]() -> Result<void> {
+                HF_CHECK(own.run());
+                own.print(as_json);
+                return {};
+              });
+  }
+  add_watcher_services(setup, dir, party, options.mail, password);
+  HF_CHECK(setup.apply(options.is_confirmed));
+  return exit_ok;
+}
+
 Result<int> run_enrol(const EnrolOptions& options, bool as_json) {
+  if (!options.mail.mail_to.empty()) return enrol_with_watcher(options, as_json);
+  if (options.file.empty()) return fail(Code::invalid, "cli.usage", "holdfast enrol", "FILE is required");
   HF_TRY(pki::Invitation invitation, read_invitation(options.file));
   HF_TRY(WorkDir dir, profile_directory(options.dir));
   Enrolment enrolment(std::move(dir), std::move(invitation), options);
@@ -274,7 +306,7 @@ void add_enrol(CLI::App& program, Session& session) {
                   "  holdfast enrol treasury.invitation --passphrase\n"
                   "  holdfast enrol - --dir /etc/myapp/holdfast < app-us.invitation",
                   [&session, options] { return run_enrol(*options, session.json); });
-  command->add_option("FILE", options->file, "Invitation file, or - for standard input")->required();
+  command->add_option("FILE", options->file, "Invitation file, or - for standard input");
   command->add_option("--dir", options->dir, "Profile directory (default: $HOLDFAST_DIR, or ~/.config/holdfast)");
   command->add_flag("--successor", options->is_successor,
                     "Move this profile to the trustee that has taken over, and keep its signing key");
@@ -284,6 +316,8 @@ void add_enrol(CLI::App& program, Session& session) {
   command
       ->add_option("--signing-key", options->signing_key, "Use this existing private signing key instead of a new one")
       ->excludes(passphrase);
+  add_mail_options(*command, options->mail, "Also start the watcher, with a copy of the log, and the escrow's timer");
+  add_setup_flag(*command, options->is_confirmed)->needs("--mail-to");
 }
 
 }  // namespace holdfast::cli

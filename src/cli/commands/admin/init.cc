@@ -14,10 +14,12 @@
 #include "base/file.h"
 #include "base/note.h"
 #include "base/plain.h"
+#include "cli/commands/admin/init_service.h"
 #include "cli/commands/admin/init_successor.h"
 #include "cli/commands/admin/invite.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
+#include "cli/evidence/evidence_place.h"
 #include "cli/frame/command.h"
 #include "cli/frame/signing_key.h"
 #include "workdir/config/config.h"
@@ -163,6 +165,8 @@ std::vector<std::string> files_of(const WorkDir& dir, const InitOptions& options
     out.push_back(dir.client_certificate(party));
     out.push_back(dir.client_key(party));
   }
+  if (options.is_console_public)
+    out.insert(out.end(), {dir.public_certificate("console") + ".crt", dir.public_certificate("console") + ".key"});
   if (options.enrolment) {
     out.insert(out.end(), {dir.signing_key(options.trustee), trustee_verifier_key(dir, options), dir.profile()});
   }
@@ -192,6 +196,11 @@ Result<void> make_certificates(const WorkDir& dir, const InitOptions& options) {
   const std::vector<std::string> hosts = with_local_hosts(options.hosts);
   HF_TRY(const PemPair server, authority.issue({hosts.front(), "", hosts, kCertificateDays}));
   HF_CHECK(write_pair(dir.server_certificate(), dir.server_key(), server));
+  if (options.is_console_public) {
+    // It lets the server start before a public certificate has replaced it.
+    HF_TRY(const PemPair first, authority.issue({hosts.front(), "", hosts, kCertificateDays}));
+    HF_CHECK(write_pair(dir.public_certificate("console") + ".crt", dir.public_certificate("console") + ".key", first));
+  }
   for (const std::string& party : parties_of(options)) {
     const Caller caller{Caller::Kind::party, party};
     HF_TRY(const PemPair pair, authority.issue(wish_of(caller, options.trust_domain, kCertificateDays)));
@@ -207,15 +216,21 @@ Result<void> make_trustee_profile(const WorkDir& dir, const InitOptions& options
   return write_profile(dir, {options.trustee});
 }
 
-/// Writes the invitations and prints the result. `result` is the JSON that every init prints.
-Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, const agreement::Plan* in_force,
-                           json::object result, bool as_json) {
+/// Writes the invitations that are missing. Returns what a person reads, and adds the same to `result`.
+Result<std::string> invite_parties(const WorkDir& dir, const InitOptions& options, const agreement::Plan* in_force,
+                                   json::object& result) {
   HF_TRY(const std::string key_text, read_file(trustee_verifier_key(dir, options)));
   HF_TRY(const VerifierKey key, VerifierKey::parse(key_text));
   std::string text = fmt::format("{}: ready.\n\n  fingerprint of {}  {}\n\nBack up its signing key: {}\n", dir.path(),
                                  options.trustee, pki::fingerprint(key), dir.signing_key(options.trustee));
   json::object files;
   for (const std::string& party : options.invited) {
+    // A repeated `init` must not cancel an invitation that was sent.
+    if (std::error_code unknown; fs::exists(dir.invitations() + "/" + party + ".invitation", unknown) ||
+                                 fs::exists(dir.parties() + "/" + party + ".crt", unknown)) {
+      text += fmt::format("{} was invited before; see 'holdfast invite --list'.\n", party);
+      continue;
+    }
     InvitationTerms terms{{party}};
     if (in_force) {
       const auto known = in_force->find_party(party);
@@ -232,16 +247,50 @@ Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, const
   }
   result["fingerprint"] = pki::fingerprint(key);
   result["invitations"] = std::move(files);
-  if (in_force && !as_json) {
-    print_line(fmt::format("{}\nThe next version is {}/next.yaml. If others own or control {}, add that to its entry.\n"
-                           "Have the parties sign it, and then run 'holdfast takeover'; see operate/succession.md.",
-                           text, dir.path(), options.trustee));
-    return exit_ok;
+  if (!in_force) return text;
+  return fmt::format(
+      "{}\nThe next version is {}/next.yaml. If others own or control {}, add that to its entry.\n"
+      "Have the parties sign it, and then run 'holdfast takeover'; see operate/succession.md.",
+      text, dir.path(), options.trustee);
+}
+
+json::object describe_workdir(const InitOptions& options, const std::string& log_key) {
+  const WorkDir dir(options.dir);
+  return {{"directory", dir.path()},
+          {"config", dir.config()},
+          {"trustee", options.trustee},
+          {"origin", options.origin},
+          {"log_key", log_key}};
+}
+
+Result<int> init_as_service(InitOptions options, const SuccessorOptions& successor, const ServiceOptions& service,
+                            bool as_json) {
+  const WorkDir dir(options.dir);
+  HF_TRY(const bool is_repeat, is_installed(options));
+  Predecessor before;
+  if (!successor.in_force.empty()) {
+    HF_TRY(before, read_predecessor(successor, options, is_repeat));
   }
-  as_json ? print_json(result)
-          : print_line(fmt::format("{0}\nStart it:         holdfast serve --dir {1}, or with systemd\n"
-                                   "Invite a party:   holdfast invite NAME --dir {1}",
-                                   text, shell_word(dir.path())));
+  HF_CHECK(check_init_options(options));
+  Setup setup;
+  if (!is_repeat) {
+    setup.add(fmt::format("create the keys and settings of {} in {}", options.trustee, dir.path()),
+              [&]() -> Result<void> {
+                HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(dir.path()));
+                HF_CHECK(make_workdir(options));
+                return {};
+              });
+  }
+  HF_CHECK(add_installation(setup, options, service, before.plan != nullptr));
+  HF_CHECK(setup.apply(service.is_confirmed));
+  HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(dir.path()));
+  HF_TRY(const VerifierKey log_key, read_verifier_key(dir.log_verifier_key()));
+  json::object result = describe_workdir(options, log_key.text());
+  if (std::error_code unknown; before.plan && !fs::exists(dir.path() + "/next.yaml", unknown)) {
+    HF_TRY(result["next_version"], write_next_version(before, successor, options));
+  }
+  HF_TRY(const std::string text, invite_parties(dir, options, before.plan.get(), result));
+  as_json ? print_json(result) : print_line(text);
   return exit_ok;
 }
 
@@ -250,15 +299,21 @@ Result<int> init(InitOptions options, const SuccessorOptions& successor, bool as
   options.enrolment = options.enrolment || !options.invited.empty();
   HF_TRY(const VerifierKey log_key, make_workdir(options));
   const WorkDir dir(options.dir);
-  json::object result{{"directory", dir.path()},
-                      {"config", dir.config()},
-                      {"trustee", options.trustee},
-                      {"origin", options.origin},
-                      {"log_key", log_key.text()}};
+  json::object result = describe_workdir(options, log_key.text());
   if (before.plan) {
     HF_TRY(result["next_version"], write_next_version(before, successor, options));
   }
-  if (options.enrolment) return invite_parties(dir, options, before.plan.get(), std::move(result), as_json);
+  if (options.enrolment) {
+    HF_TRY(std::string text, invite_parties(dir, options, before.plan.get(), result));
+    if (!before.plan) {
+      text += fmt::format(
+          "\nStart it:         holdfast serve --dir {0}, or with systemd\n"
+          "Invite a party:   holdfast invite NAME --dir {0}",
+          shell_word(dir.path()));
+    }
+    as_json ? print_json(result) : print_line(text);
+    return exit_ok;
+  }
   if (as_json) {
     print_json(result);
     return exit_ok;
@@ -298,8 +353,13 @@ std::string console_beside(const std::string& evidence_listen) {
 std::string configuration_of(const InitOptions& options) {
   const std::string sign_in =
       options.console_listen.empty() ? console_beside(options.evidence_listen) : options.console_listen;
-  const std::string console = sign_in == "off" ? "# console: {listen: \"127.0.0.1:8490\"}\n"
-                                               : fmt::format("console: {{listen: \"{}\"}}\n", sign_in);
+  std::string console = sign_in == "off" ? "# console: {listen: \"127.0.0.1:8490\"}\n"
+                                         : fmt::format("console: {{listen: \"{}\"}}\n", sign_in);
+  if (const auto listen = server::Endpoint::parse(sign_in); listen && options.is_console_public) {
+    console = fmt::format(
+        "console:\n  listen: \"{}\"\n  url: \"https://{}\"\n  tls: {{certificate: tls/console.crt, key: tls/console.key}}\n",
+        sign_in, server::authority_of({options.hosts.front(), listen->port}));
+  }
   const std::string evidence = options.evidence_listen == "off"
                                    ? "# evidence-listen: 127.0.0.1:8480\n"
                                    : fmt::format("evidence-listen: \"{}\"\n", options.evidence_listen);
@@ -325,14 +385,17 @@ std::string configuration_of(const InitOptions& options) {
       options.origin, options.trust_domain, options.listen, evidence, console, enrolment, options.witnesses);
 }
 
-Result<VerifierKey> make_workdir(InitOptions& options) {
-  const WorkDir dir(options.dir);
+Result<void> check_init_options(InitOptions& options) {
   HF_CHECK(check_options(options));
   if (options.origin.empty()) options.origin = options.trustee + ".example/evidence";
   HF_CHECK(SigningKey::generate(options.origin));  // refuses a name that no key can have, before anything is written
   HF_CHECK(check_token_options(options.token));
-  const std::string text = configuration_of(options);
-  HF_CHECK(check_configuration(options, text, dir.config()));
+  return check_configuration(options, configuration_of(options), WorkDir(options.dir).config());
+}
+
+Result<VerifierKey> make_workdir(InitOptions& options) {
+  const WorkDir dir(options.dir);
+  HF_CHECK(check_init_options(options));
   const std::vector<std::string> files = files_of(dir, options);
   HF_CHECK(clear_unfinished(dir));
   HF_CHECK(check_free(dir, files));
@@ -350,7 +413,7 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
     return fail(Code::unavailable, "cli.init.directory", unfinished_mark(dir),
                 "cannot be removed: " + failed.message());
   }
-  HF_CHECK(write_file(dir.config(), text));  // last: with it the directory is whole
+  HF_CHECK(write_file(dir.config(), configuration_of(options)));  // last: with it the directory is whole
   undo.keep();
   return log_key;
 }
@@ -358,13 +421,19 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
 void add_init(CLI::App& program, Session& session) {
   const auto options = std::make_shared<InitOptions>();
   const auto successor = std::make_shared<SuccessorOptions>();
-  CLI::App* command =
-      add_command(program, session, "init", "Create a working directory with configuration, keys and certificates",
-                  "  holdfast init /srv/holdfast --trustee oracle\n"
-                  "  holdfast init ./hf --trustee oracle --invite bytedance --invite treasury --listen 0.0.0.0:8443 "
-                  "--host hf.example",
-                  [&session, options, successor] { return init(*options, *successor, session.json); });
-  command->add_option("DIR", options->dir, "Directory to create")->required();
+  const auto service = std::make_shared<ServiceOptions>();
+  CLI::App* command = add_command(
+      program, session, "init", "Set up this machine as the trustee's server, or create a working directory",
+      "  sudo holdfast init --trustee oracle --invite bytedance --invite treasury --host hf.example\n"
+      "  holdfast init /srv/holdfast --trustee oracle",
+      [&program, &session, options, successor, service]() -> Result<int> {
+        if (!options->dir.empty()) return init(*options, *successor, session.json);
+        HF_CHECK(choose_service_defaults(*program.get_subcommand("init"), *options));
+        return init_as_service(*options, *successor, *service, session.json);
+      });
+  add_service_options(*command, *service,
+                      command->add_option("DIR", options->dir,
+                                          "Only create this directory, with local addresses, and start nothing"));
   command->add_option("--trustee", options->trustee, "Name of the trustee in the agreement")->capture_default_str();
   command->add_option("--party", options->parties, "Also issue a client certificate for this party; may be repeated")
       ->allow_extra_args(false);

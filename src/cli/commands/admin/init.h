@@ -25,6 +25,7 @@ struct InitOptions {
   bool passphrase = false;           ///< encrypts that key
   std::vector<std::string> invited;  ///< parties that get an invitation; implies `enrolment`
   std::string witnesses;             ///< that section of the configuration
+  bool is_console_public = false;    ///< under the first of `hosts`, with WorkDir::public_certificate
 };
 
 /// Where people sign in when nobody says: on this machine alone, ten ports above the evidence, so that servers that are
@@ -33,6 +34,8 @@ std::string console_beside(const std::string& evidence_listen);
 
 /// Makes it, or nothing; fills in the origin. Answers the evidence log's key.
 Result<VerifierKey> make_workdir(InitOptions& options);
+/// Checks all that can be told before a file is written, and fills in the origin.
+Result<void> check_init_options(InitOptions& options);
 /// The text of its holdfast.yaml.
 std::string configuration_of(const InitOptions& options);
 

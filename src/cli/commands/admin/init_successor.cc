@@ -37,7 +37,7 @@ Result<std::string> witness_configuration(const WitnessPolicy& policy, const std
 
 }  // namespace
 
-Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOptions& options) {
+Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOptions& options, bool is_repeat) {
   HF_TRY(const AgreementFile file, read_adopted(successor.in_force, successor.rules));
   if (!file.checked.plan) return std::unexpected(first_finding(file));
   const agreement::Plan& plan = *file.checked.plan;
@@ -45,7 +45,7 @@ Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOpti
     return fail(Code::invalid, "agreement.succession.none", successor.in_force,
                 "this version does not name its log key; first adopt one that has it under 'log'");
   }
-  if (std::error_code unknown; std::filesystem::exists(next_version_path(options), unknown)) {
+  if (std::error_code unknown; !is_repeat && std::filesystem::exists(next_version_path(options), unknown)) {
     return fail(Code::conflict, "cli.init.exists", next_version_path(options),
                 "this file already exists and is never overwritten; move it, or choose another folder");
   }

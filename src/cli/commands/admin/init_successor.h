@@ -17,7 +17,7 @@ struct Predecessor {
 };
 
 /// Reads the version in force, and sets the origin and the witnesses in `options`.
-Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOptions& options);
+Result<Predecessor> read_predecessor(const SuccessorOptions& successor, InitOptions& options, bool is_repeat = false);
 /// Writes the next version into the new working directory, and returns its path.
 Result<std::string> write_next_version(const Predecessor& before, const SuccessorOptions& successor,
                                        const InitOptions& options);

@@ -14,6 +14,7 @@
 #include "cli/commands/admin/init.h"
 #include "cli/commands/admin/key_root.h"
 #include "cli/commands/admin/key_token.h"
+#include "cli/commands/admin/public_certificates.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -34,7 +35,7 @@ struct KeyOptions {
   std::string name, out, file;
   bool passphrase = false;
   std::string dir, party, gateway, subject, csr;
-  bool server = false;
+  bool server = false, is_public = false;
   std::vector<std::string> hosts;
   int days = 365;
   ClientOptions client;
@@ -189,7 +190,10 @@ Result<int> certify_server(const KeyOptions& options, const WorkDir& dir, const 
 
 Result<int> make_certificate(const KeyOptions& options, bool as_json) {
   const WorkDir dir(options.dir);
+  if (options.is_public) return renew_public_certificates(dir, as_json);
   HF_TRY(const server::Config config, server::load_config(dir.config()));
+  // The server's user must be able to read its own folder, also for a backup.
+  HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(options.out.empty() ? dir.path() : "/"));
   return options.server ? certify_server(options, dir, config, as_json)
                         : certify_caller(options, dir, config.trust_domain, as_json);
 }
@@ -213,6 +217,10 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
       ->excludes(party)
       ->excludes(subject)
       ->excludes(server);
+  command
+      ->add_flag("--public", options->is_public,
+                 "Get or renew the certificates for browsers through certbot, as the package's timer does")
+      ->excludes(party, subject, server, "--gateway");
   party->excludes(subject)->excludes(server);
   subject->excludes(server);
   command
@@ -232,7 +240,7 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
   command->parse_complete_callback([options] {
-    if (!options->server && options->gateway.empty() && options->party.empty() == options->subject.empty()) {
+    if (!options->server && !options->is_public && options->gateway.empty() && options->party.empty() == options->subject.empty()) {
       throw CLI::ValidationError("give --party NAME, --subject ID or --server; for a workload, --gateway PARTY");
     }
   });

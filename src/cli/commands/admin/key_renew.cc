@@ -1,13 +1,16 @@
 // holdfast key renew
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <boost/json.hpp>
 #include <memory>
 
 #include "base/file.h"
+#include "base/service_status.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "workdir/profile.h"
 #include "workdir/renewal.h"
 #include "workdir/workdir.h"
 
@@ -27,7 +30,13 @@ Result<void> update_authority(const ClientOptions& options, const std::string& p
   return {};
 }
 
-Result<int> renew_own_certificate(const RenewOptions& options, bool as_json) {
+struct Renewal {
+  std::string path;
+  bool is_renewed = false;
+  UnixMillis not_after = 0;
+};
+
+Result<Renewal> renew_certificate_file(const RenewOptions& options) {
   HF_TRY(fetch::HttpOptions files, find_credentials(options.client));
   const std::string& path = files.cert_file;
   HF_CHECK(require_no_key(path));
@@ -46,6 +55,12 @@ Result<int> renew_own_certificate(const RenewOptions& options, bool as_json) {
     HF_CHECK(replace_files({{path, issued->certificate}}));
     not_after = issued->not_after;
   }
+  return Renewal{path, is_renewed, not_after};
+}
+
+Result<int> renew_own_certificate(const RenewOptions& options, bool as_json) {
+  HF_TRY(const Renewal renewal, renew_certificate_file(options));
+  const auto& [path, is_renewed, not_after] = renewal;
   if (as_json) {
     print_json(boost::json::object{{"certificate", path}, {"renewed", is_renewed}, {"expires", to_rfc3339(not_after)}});
   } else {
@@ -56,6 +71,27 @@ Result<int> renew_own_certificate(const RenewOptions& options, bool as_json) {
 }
 
 }  // namespace
+
+void renew_used_profile(const CLI::App& command) {
+  constexpr UnixMillis kMonth = std::chrono::milliseconds(std::chrono::days(30)).count();
+  const auto is_given = [&command](const char* name) {
+    const CLI::Option* const option = command.get_option_no_throw(name);
+    return option != nullptr && option->count() > 0;
+  };
+  if (command.get_option_no_throw("--as") == nullptr || is_given("--cert") || is_given("--server")) return;
+  RenewOptions options{true, {}};
+  if (is_given("--dir")) options.client.dir = command.get_option("--dir")->as<std::string>();
+  const WorkDir dir(options.client.dir);
+  const std::optional<Profile> profile = read_profile(dir).value_or(std::nullopt);
+  if (!profile || profile->server.empty() || has_service_manager()) return;
+  const auto facts = read_certificate(read_file(dir.client_certificate(profile->name)).value_or(""));
+  // The start of the validity stays the same in a renewal.
+  if (!facts || SystemClock().now() < facts->not_after - facts->lifetime + kMonth) return;
+  if (::access((dir.path() + "/clients").c_str(), W_OK) != 0) return;
+  const Result<Renewal> renewal = renew_certificate_file(options);
+  if (!renewal && SystemClock().now() >= facts->due_at())
+    print_warning("your certificate is due, and was not renewed: " + renewal.error().text());
+}
 
 void add_key_renew(CLI::App& group, Session& session) {
   const auto options = std::make_shared<RenewOptions>();

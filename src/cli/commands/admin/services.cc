@@ -22,15 +22,25 @@ bool has_units(const WorkDir& dir) {
 }
 
 void add_server_services(Setup& setup, const WorkDir& dir, bool has_changed) {
-  const std::string option = " --dir " + shell_word(dir.path());
-  const auto start = [&](const std::string& unit, const std::string& by_hand, bool restarts) {
-    has_units(dir) ? setup.start_unit(unit, by_hand, restarts) : setup.leave(by_hand);
-  };
-  start("holdfast.service", "holdfast serve" + option + "  # as the directory's owner; keeps running", has_changed);
-  if (std::error_code unknown; !std::filesystem::exists(dir.acme_settings(), unknown)) return;
+  const std::string by_hand = "holdfast serve --dir " + shell_word(dir.path()) + "  # as its owner; keeps running";
+  has_units(dir) ? setup.start_unit("holdfast.service", by_hand, has_changed) : setup.leave(by_hand);
+  if (std::error_code unknown; std::filesystem::exists(dir.acme_settings(), unknown))
+    add_certificates_service(setup, dir);
+}
+
+void add_certificates_service(Setup& setup, const WorkDir& dir) {
+  const std::string by_hand = "holdfast key certificate --public --dir " + shell_word(dir.path()) + "  # every hour";
   setup.require_packages({"certbot"});
-  start(std::string(kCertificatesUnit) + ".timer", "holdfast key certificate --public" + option + "  # every hour",
-        false);
+  has_units(dir) ? setup.start_unit(std::string(kCertificatesUnit) + ".timer", by_hand) : setup.leave(by_hand);
+}
+
+std::vector<std::string> saved_gateways(const WorkDir& dir) {
+  std::vector<std::string> out;
+  std::error_code none;
+  for (const auto& file : std::filesystem::directory_iterator(saved_options_folder(dir), none)) {
+    if (file.path().extension() == ".options") out.push_back(file.path().stem());
+  }
+  return out;
 }
 
 std::string gateway_service_options(const WorkDir& dir, const std::string& workload) {
@@ -38,10 +48,14 @@ std::string gateway_service_options(const WorkDir& dir, const std::string& workl
   return boost::algorithm::trim_copy(read_file(saved).value_or(""));
 }
 
+void add_gateway_packages(Setup& setup, bool serves_https) {
+  setup.require_packages({"runc", "umoci", "nftables", "iproute2", "tini"});
+  if (serves_https) setup.require_packages({"nginx"});
+}
+
 void add_gateway_service(Setup& setup, const WorkDir& dir, const std::string& workload, const std::string& options,
                          bool has_changed) {
-  setup.require_packages({"runc", "umoci", "nftables", "iproute2", "tini"});
-  if (options.contains("--https-cert")) setup.require_packages({"nginx"});
+  add_gateway_packages(setup, options.contains("--https-cert"));
   setup.write(saved_options_folder(dir) + "/" + workload + ".options", options + "\n", 0600);
   const std::string by_hand = fmt::format("sudo holdfast workload run {} {}  # keeps running", workload, options);
   if (!has_units(dir)) return setup.leave(by_hand);
@@ -56,16 +70,12 @@ void add_gateway_service(Setup& setup, const WorkDir& dir, const std::string& wo
       return write_file(file, line, 0600);
     });
   }
-  setup.start_unit("holdfast-workload@" + workload + ".service", by_hand, has_changed);
+  setup.start_unit(gateway_unit(workload), by_hand, has_changed);
 }
 
 void add_workload_services(Setup& setup, const WorkDir& dir) {
-  std::error_code none;
-  for (const auto& file : std::filesystem::directory_iterator(saved_options_folder(dir), none)) {
-    const std::string name = file.path().stem();
-    if (file.path().extension() == ".options")
-      add_gateway_service(setup, dir, name, gateway_service_options(dir, name));
-  }
+  for (const std::string& name : saved_gateways(dir))
+    add_gateway_service(setup, dir, name, gateway_service_options(dir, name));
 }
 
 }  // namespace holdfast::cli

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/frame/setup.h"
 #include "workdir/workdir.h"
@@ -13,14 +14,20 @@ bool has_units(const WorkDir& dir);
 
 /// The server, and the renewal of its public certificates. It reads the directory's files when it is called.
 void add_server_services(Setup& setup, const WorkDir& dir, bool has_changed = false);
+/// The timer for the public certificates.
+void add_certificates_service(Setup& setup, const WorkDir& dir);
 /// The gateway of each workload that has run from this directory.
 void add_workload_services(Setup& setup, const WorkDir& dir);
+void add_gateway_packages(Setup& setup, bool serves_https);
 /// One gateway, with its programs. `options` are those of `workload run`, quoted for a shell.
 void add_gateway_service(Setup& setup, const WorkDir& dir, const std::string& workload, const std::string& options,
                          bool has_changed = false);
+/// The workloads that add_gateway_service has set up.
+std::vector<std::string> saved_gateways(const WorkDir& dir);
 /// Those of the last add_gateway_service. Empty if there are none.
 std::string gateway_service_options(const WorkDir& dir, const std::string& workload);
 
+inline std::string gateway_unit(const std::string& workload) { return "holdfast-workload@" + workload + ".service"; }
 inline constexpr const char* kGatewaySettings = "/etc/holdfast/workloads";
 inline constexpr const char* kCertificatesUnit = "holdfast-certificates";
 

@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "base/plain.h"
+#include "cli/commands/audit/watch_service.h"
 #include "cli/frame/command.h"
 #include "workdir/pki/invitation.h"
 #include "workdir/profile.h"
@@ -40,7 +41,8 @@ Result<void> save_first_signers(const WorkDir& dir, const agreement::Plan& plan)
                 "nothing was signed: you signed a first agreement with other keys before. If that one was never "
                 "adopted, delete this file and sign again; otherwise the server has lost its agreement");
   }
-  return replace_files({{dir.first_signers(), keys}});
+  HF_CHECK(replace_files({{dir.first_signers(), keys}}));
+  return pass_first_signers_on(dir);
 }
 
 }  // namespace holdfast::cli

@@ -1,16 +1,20 @@
 // holdfast watch
-#include <boost/url/parse.hpp>
 #include <csignal>
 #include <cstdio>
 #include <map>
 #include <memory>
 #include <set>
+#include <thread>
 
+#include "audit/log_copy/update.h"
 #include "audit/watch/message.h"
 #include "audit/watch/watcher.h"
+#include "base/pause.h"
 #include "base/plain.h"
+#include "cli/commands/audit/watch_mail.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/workloads/https_doctor.h"
+#include "cli/evidence/evidence_place.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "server/signals.h"
@@ -21,49 +25,17 @@ namespace {
 
 struct WatchOptions {
   EvidenceSource source;
-  std::string state, metrics, smtp, mail_from;
-  std::vector<std::string> mail_to, reminders, programs;
-  fetch::MailRelay relay;
+  std::string state, metrics, copy;
+  std::vector<std::string> programs;
+  MailOptions mail;
   HttpsCheckFlags https;
   watch::Timing timing;
   UnixMillis interval = 10 * watch::kSecond, run_timeout = 30 * watch::kSecond;
   bool is_once = false, is_test = false;
 };
 
-Result<fetch::MailRelay> relay_of(const WatchOptions& options) {
-  const auto url = boost::urls::parse_absolute_uri(options.smtp);
-  const bool is_valid = url && (url->scheme() == "smtp" || url->scheme() == "smtps") && !url->encoded_host().empty() &&
-                        !url->has_userinfo() && !url->has_query() && url->encoded_path().size() <= 1 &&
-                        (!url->has_port() || url->port_number() != 0);
-  if (!is_valid) {
-    return fail(
-        Code::invalid, "cli.watch.smtp", "--smtp",
-        "expected smtp://HOST[:PORT] or smtps://HOST[:PORT]; give a login with --smtp-user and --smtp-password-file");
-  }
-  fetch::MailRelay out = options.relay;
-  out.host = url->host_address();
-  out.has_implicit_tls = url->scheme() == "smtps";
-  if (out.has_implicit_tls) out.port = fetch::kSubmissionsPort;
-  if (url->has_port()) out.port = url->port_number();
-  HF_CHECK(fetch::require_authority(out.ca_file));
-  if (!out.password_file.empty()) HF_CHECK(require_input(out.password_file));
-  return out;
-}
-
 Result<std::vector<watch::Channel>> watch_channels(const WatchOptions& options, bool as_json) {
-  std::vector<watch::Channel> out;
-  for (const std::string& to : std::set(options.mail_to.begin(), options.mail_to.end())) {
-    HF_TRY(const fetch::MailRelay relay, relay_of(options));
-    HF_TRY(out.emplace_back(), watch::mail_channel(relay, options.mail_from, to));
-  }
-  for (const std::string& each : std::set(options.reminders.begin(), options.reminders.end())) {
-    const std::size_t end = each.find_first_of("=:@");
-    if (end == 0 || end == std::string::npos || each[end] != '=')
-      return fail(Code::invalid, "cli.usage", "--remind", "expected PARTY=ADDRESS, such as oracle=ops@oracle.example");
-    HF_TRY(const fetch::MailRelay relay, relay_of(options));
-    HF_TRY(out.emplace_back(), watch::mail_channel(relay, options.mail_from, each.substr(end + 1)));
-    out.back().name = std::string(watch::kReminderChannel) + each.substr(0, end) + ":" + each.substr(end + 1);
-  }
+  HF_TRY(std::vector<watch::Channel> out, mail_channels(options.mail));
   for (const std::string& path : std::set(options.programs.begin(), options.programs.end())) {
     HF_TRY(out.emplace_back(),
            watch::program_channel(path, std::chrono::seconds(options.run_timeout / watch::kSecond)));
@@ -89,6 +61,40 @@ int send_test_message(const std::vector<watch::Channel>& channels, bool as_json)
     exit_code = exit_code_of(sent.error());
   }
   return exit_code;
+}
+
+/// A party that is no auditor gets the public log.
+Result<void> copy_log(const WatchOptions& options, const ClientOptions& auditor, std::string& copied) {
+  const EvidenceSource& source = options.source;
+  const auto copy = [&](const ClientOptions& as) -> Result<void> {
+    HF_TRY(const Evidence log, open_evidence({source.log, source.auditor.dir, source.ca, "", as}));
+    if (log.note == copied) return {};
+    HF_CHECK(log_copy::update_copy(log, options.copy, [](std::uint64_t, std::uint64_t) {}));
+    copied = log.note;
+    return {};
+  };
+  Result<void> whole = copy(auditor);
+  if (!whole && whole.error().code == Code::refused) HF_CHECK(copy({}));
+  return whole;
+}
+
+/// Each pass checks the whole copy, so the pauses grow with it. The server logs refusals, so they grow after those too.
+void keep_log_copy(const WatchOptions& options, const ClientOptions& auditor, const std::stop_token& stop) {
+  std::string copied, failure;
+  std::chrono::milliseconds pause{};
+  do {
+    const auto start = std::chrono::steady_clock::now();
+    const Result<void> done = copy_log(options, auditor, copied);
+    const std::chrono::milliseconds usual(options.interval);
+    pause = !done && done.error().code == Code::refused
+                ? std::clamp<std::chrono::milliseconds>(
+                      2 * pause, usual, std::max<std::chrono::milliseconds>(usual, std::chrono::hours(1)))
+                : std::max(usual,
+                           20 * std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - start));
+    const std::string cause(done ? "" : done.error().slug);
+    if (std::exchange(failure, cause) != cause && !done)
+      print_warning("the copy of the log is incomplete: " + to_plain(done.error().text()));
+  } while (pause_for(pause, stop));
 }
 
 Result<int> run_watch(const WatchOptions& options, bool as_json) {
@@ -118,12 +124,16 @@ Result<int> run_watch(const WatchOptions& options, bool as_json) {
   watch::Options wanted{std::move(log), options.state, options.metrics, options.timing, std::move(channels), warn};
   if (options.https.is_wanted) wanted.https = https;
   HF_TRY(const auto watcher, watch::Watcher::open(std::move(wanted), clock));
+  const ClientOptions auditor = keeper ? keeper->client() : ClientOptions();
   if (options.is_once) {
     HF_CHECK(watcher->run_once());
+    if (std::string copied; !options.copy.empty()) HF_CHECK(copy_log(options, auditor, copied));
     return exit_ok;
   }
   // A signal ends the process at once, because the state on disk is always complete.
   const server::Signals signals;
+  std::jthread copier;
+  if (!options.copy.empty()) copier = std::jthread([&] { keep_log_copy(options, auditor, signals.stop_token()); });
   watcher->run(std::chrono::milliseconds(options.interval), signals.stop_token());
   return exit_ok;
 }
@@ -132,16 +142,7 @@ void add_watch_delivery(CLI::App& command, WatchOptions& options) {
   const auto add = [&](const char* name, auto& value, const char* help) {
     return command.add_option(name, value, help)->allow_extra_args(false)->group("Delivery, besides standard output");
   };
-  CLI::Option* const to = add("--mail-to", options.mail_to, "Mail each message to this address; repeat for more");
-  to->needs(add("--mail-from", options.mail_from, "Sender's address")->needs(to));
-  to->needs(
-      add("--smtp", options.smtp, "Mail relay: smtp://HOST[:587] with STARTTLS, or smtps://HOST[:465]")->needs(to));
-  add("--remind", options.reminders, "Mail a party only what it must renew; repeat for more")
-      ->type_name("PARTY=ADDRESS")
-      ->needs(to);
-  add("--smtp-ca", options.relay.ca_file, "CA certificate of the relay (default: the system trust store)")->needs(to);
-  CLI::Option* const user = add("--smtp-user", options.relay.user, "User name at the relay")->needs(to);
-  user->needs(add("--smtp-password-file", options.relay.password_file, "File with that user's password")->needs(user));
+  add_mail_options(command, options.mail, "Delivery, besides standard output");
   add("--run", options.programs, "Run this program for each message, with JSON on its standard input; repeat for more");
   add("--metrics", options.metrics, "Prometheus text file (default: metrics.prom in the state's folder)");
 }
@@ -185,6 +186,7 @@ void add_watch(CLI::App& program, Session& session) {
   add_evidence_source(*command, options->source);
   command->add_option("--state", options->state, "Folder for the verified position, undelivered messages and proofs")
       ->required();
+  command->add_option("--copy", options->copy, "Also keep a copy of the log in this folder, as 'log export' writes it");
   command->add_flag("--once", options->is_once, "Do one round, send all that waits, and exit");
   command->add_flag("--test", options->is_test, "Send a test message through each channel, and exit");
   add_https_check_flags(*command, options->https);

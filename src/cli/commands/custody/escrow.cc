@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "base/plain.h"
+#include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/moved.h"
 #include "cli/commands/groups.h"
@@ -18,6 +19,7 @@
 #include "succession/keyholder.h"
 #include "succession/rehearsal.h"
 #include "workdir/certificate_keeper.h"
+#include "workdir/profile.h"
 
 namespace holdfast::cli {
 namespace {
@@ -25,13 +27,26 @@ namespace {
 struct EscrowOptions {
   std::string folder, key, out, order, scratch = "/var/tmp";
   std::vector<std::string> versions, shares;
-  bool is_log_only = false;
+  bool is_log_only = false, is_condition = false;
   ClientOptions client;
   EvidenceOptions evidence;
 };
 
+/// False if that is unknown, so that the fetch reports the cause.
+bool is_no_keyholder(const ClientOptions& options) {
+  Result<Client> client = Client::create(options);
+  const auto profile = read_profile(WorkDir(options.dir)).value_or(std::nullopt);
+  if (!client || !profile) return false;
+  const Result<agreement::PlanPtr> plan = read_in_force(*client, "");
+  if (!plan) return plan.error().slug == "agreement.none";
+  const auto party = (*plan)->find_party(profile->name);
+  const auto& escrow = (*plan)->escrow;
+  return !party || !escrow || !std::ranges::contains(escrow->keyholders, *party);
+}
+
 Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
   HF_TRY(const auto keeper, CertificateKeeper::start(options.client, "", terminal_reporter().warn));
+  if (options.is_condition) return is_no_keyholder(keeper->client()) ? exit_error : exit_ok;
   const auto done = succession::fetch_copy(options.folder, keeper->client(), options.is_log_only, terminal_reporter());
   if (!done) {
     return std::unexpected(
@@ -198,6 +213,8 @@ void add_escrow(CLI::App& program, Session& session) {
                                    [&session, options] { return fetch_escrow(*options, session.json); });
   fetching->add_option("COPY", options->folder, "Directory of the copy")->required();
   fetching->add_flag("--log-only", options->is_log_only, "Fetch only the new log entries");
+  fetching->add_flag("--check-keyholder", options->is_condition,
+                     "Fetch nothing, and exit with 1 if no agreement makes the profile's party a keyholder");
   add_client_options(*fetching, options->client);
 
   CLI::App* checking = add_command(*group, session, "check", "Check that a copy is intact, without opening it",

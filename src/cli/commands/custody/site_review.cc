@@ -10,6 +10,7 @@
 
 #include "base/plain.h"
 #include "base/process.h"
+#include "cli/commands/admin/services.h"
 #include "cli/commands/workloads/workload.h"
 #include "succession/app_data.h"
 #include "succession/next_steps.h"
@@ -20,6 +21,8 @@ namespace {
 
 /// Links stay, because an ACME client points them at each renewed file.
 std::string path_from_root(const std::string& path) { return std::filesystem::absolute(path).string(); }
+
+}  // namespace
 
 Result<void> read_site_flags(const SiteFlags& flags, succession::Site& site) {
   HF_TRY(const workload::GatewayOptions gateway, workload::gateway_options(flags.gateway));
@@ -40,8 +43,6 @@ Result<void> read_site_flags(const SiteFlags& flags, succession::Site& site) {
   for (const std::string& each : flags.gateway.resolve) words.insert(words.end(), {"--resolve", each});
   return {};
 }
-
-}  // namespace
 
 void add_site_flags(CLI::App& command, SiteFlags& flags) {
   const auto add = [&](const char* name, auto& value, const char* help) {
@@ -68,9 +69,7 @@ Result<SiteReview> SiteReview::create(const SiteFlags& flags, const succession::
   site.address = options.address;
   site.is_recovery = !options.copy.empty();
   HF_CHECK(read_site_flags(flags, site));
-  std::error_code unknown;
-  site.has_units = std::filesystem::equivalent(site.dir, "/var/lib/holdfast", unknown) &&
-                   std::filesystem::exists("/run/systemd/system", unknown);
+  site.has_units = has_units(WorkDir(site.dir));
   site.has_program = [](std::string_view name) { return workload::find_program(name, "").has_value(); };
   if (!site.is_recovery && !own.has_adopted()) site.old_console = succession::ask_old_console(options.predecessor);
   return out;
@@ -136,11 +135,14 @@ void SiteReview::print_callers() const {
     print_line("The mirror runs inside its workload, so it needs no invitation.");
 }
 
-void SiteReview::print_commands() const {
+void SiteReview::print_remaining() const {
   print_line("");
   for (const succession::Need& each : needs_) {
     if (each.is_missing || each.topic == "dns") print_line(fmt::format("Still to do: {}. {}", each.text, each.remedy));
   }
+}
+
+void SiteReview::print_commands() const {
   print_line("Bring the site up:");
   for (const std::string& each : succession::start_commands(site_)) print_line("  " + each);
 }

@@ -13,6 +13,8 @@ struct SiteFlags {
   workload::GatewayFlags gateway;
 };
 void add_site_flags(CLI::App& command, SiteFlags& flags);
+/// `site` has its plan. Errors: invalid "cli.usage".
+Result<void> read_site_flags(const SiteFlags& flags, succession::Site& site);
 
 class SiteReview {
  public:
@@ -26,12 +28,14 @@ class SiteReview {
   void examine_copy(const succession::SuccessorDir& own, std::map<std::string, std::uint64_t> snapshot_bytes);
   /// Prints a need that was found elsewhere. It counts until the next `examine`.
   void add(succession::Need need);
+  const succession::Site& site() const { return site_; }
   std::size_t missing() const;
   /// Gives a person at a terminal time to cancel. It needs no answer, because a script may have a terminal too.
   void pause_if_lacking() const;
 
   void add_to(boost::json::object& result, bool has_adopted) const;
   void print_callers() const;
+  void print_remaining() const;
   void print_commands() const;
 
  private:

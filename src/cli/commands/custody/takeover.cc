@@ -11,9 +11,11 @@
 #include "base/plain.h"
 #include "base/process.h"
 #include "cli/commands/admin/backup_rotate.h"
+#include "cli/commands/admin/services.h"
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/site_review.h"
+#include "cli/commands/custody/takeover_services.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -33,6 +35,8 @@ struct TakeoverArguments : succession::TakeoverOptions {
   std::string version, signing_key;
   bool confirms = false, deletes_volumes = false, is_check_only = false;
   SiteFlags site;
+  GatewayServiceOptions service;
+  bool starts_services = false;
 };
 
 /// A directory without the trustee's profile can still confirm.
@@ -106,12 +110,13 @@ void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, c
   print_line(fmt::format(
       "version {} is in force, and {} is the trustee. {}.", own.plan->version,
       own.plan->parties[own.plan->trustee()].name,
-      options.copy.empty()
+      options.starts_services ? "The services start now"
+      : options.copy.empty()
           ? "Start the server now, run 'holdfast key rotate-root', and take a backup. Only then run this command with "
             "--confirm, which destroys the old server's keys"
           : "Continue with 'After a restore' in operate/backup.md, and then run 'holdfast key rotate-root'"));
   for (const agreement::Workload& workload : own.plan->workloads) {
-    if (workload.snapshots)
+    if (workload.snapshots && !options.starts_services)
       print_line(fmt::format("'holdfast workload run {}' restores that workload's newest snapshot.", workload.name));
   }
 }
@@ -168,6 +173,30 @@ Result<int> run_takeover_check(const TakeoverArguments& options, bool as_json) {
   return review.missing() == 0 ? exit_ok : exit_error;
 }
 
+Result<int> copy_and_adopt(TakeoverArguments options, bool as_json) {
+  HF_TRY(const SigningKey key, load_successor_key(options));
+  HF_TRY(Note version, read_signed_note(options.version));
+  HF_TRY(const SuccessorDir own, SuccessorDir::open(options.predecessor.dir, std::move(version), key, load_server_key));
+  HF_TRY(SiteReview review, SiteReview::create(options.site, options, own, as_json));
+  review.examine();
+  options.on_copied = [&](auto snapshot_bytes) { review.examine_copy(own, std::move(snapshot_bytes)); };
+  options.before_stop = [&] { review.pause_if_lacking(); };
+  HF_TRY(json::object result, succession::take_over(options, own, key));
+  const ledger::Custody& custody = own.log->ledger().custody();
+  if (!custody.gaps.empty() && custody.gaps.back().version == own.plan->version) warn_of_gap(custody.gaps.back().gap);
+  if (!options.restores_ahead.empty()) return exit_ok;
+  if (as_json) {
+    review.add_to(result, own.has_adopted() && !options.starts_services);
+    print_json(result);
+    return exit_ok;
+  }
+  print_takeover(options, own, result);
+  review.print_callers();
+  if (own.has_adopted()) review.print_remaining();
+  if (own.has_adopted() && !options.starts_services) review.print_commands();
+  return exit_ok;
+}
+
 Result<int> run_takeover(TakeoverArguments options, bool as_json) {
   const bool is_planned = options.copy.empty();
   if (is_planned == options.predecessor.server.empty() ||
@@ -187,25 +216,25 @@ Result<int> run_takeover(TakeoverArguments options, bool as_json) {
   }
   static_cast<void>(harden_process().has_value());  // The server warns if this machine does not allow it.
   if (options.is_check_only) return run_takeover_check(options, as_json);
-  HF_TRY(const SigningKey key, load_successor_key(options));
-  HF_TRY(Note version, read_signed_note(options.version));
-  HF_TRY(const SuccessorDir own, SuccessorDir::open(options.predecessor.dir, std::move(version), key, load_server_key));
-  HF_TRY(SiteReview review, SiteReview::create(options.site, options, own, as_json));
-  review.examine();
-  options.on_copied = [&](auto snapshot_bytes) { review.examine_copy(own, std::move(snapshot_bytes)); };
-  options.before_stop = [&] { review.pause_if_lacking(); };
-  HF_TRY(json::object result, succession::take_over(options, own, key));
-  const ledger::Custody& custody = own.log->ledger().custody();
-  if (!custody.gaps.empty() && custody.gaps.back().version == own.plan->version) warn_of_gap(custody.gaps.back().gap);
-  if (!options.restores_ahead.empty()) return exit_ok;
-  if (as_json) {
-    review.add_to(result, own.has_adopted());
-    print_json(result);
-    return exit_ok;
+  const WorkDir dir(options.predecessor.dir);
+  if (::geteuid() != 0 || !has_units(dir)) return copy_and_adopt(options, as_json);
+  if (options.is_copy_only) {
+    HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(dir.path()));
+    return copy_and_adopt(options, as_json);
   }
-  print_takeover(options, own, result);
-  review.print_callers();
-  if (own.has_adopted()) review.print_commands();
+  HF_TRY(Note version, read_signed_note(options.version));
+  HF_TRY(const SuccessorDir own, SuccessorDir::read(dir.path(), std::move(version)));
+  HF_TRY(const SiteReview review, SiteReview::create(options.site, options, own, as_json));
+  options.starts_services = true;
+  HF_CHECK(take_over_with_services(review.site(), options.service, [&]() -> Result<void> {
+    HF_CHECK(copy_and_adopt(options, as_json));
+    return {};
+  }));
+  if (!as_json) {
+    print_line(is_planned
+                   ? "Once the site works, run this command with --confirm, which destroys the old server's keys."
+                   : "Continue with 'After a restore' in operate/backup.md.");
+  }
   return exit_ok;
 }
 
@@ -256,6 +285,7 @@ void add_takeover(CLI::App& program, Session& session) {
       ->excludes("--confirm");
   add_client_options(*command, options->predecessor);
   add_site_flags(*command, options->site);
+  add_gateway_service_options(*command, options->service);
 }
 
 }  // namespace holdfast::cli

@@ -24,8 +24,10 @@ void add_workload_snapshot(CLI::App& group, Session& session);
 void add_workload_run(CLI::App& group, Session& session);
 void add_workload_try(CLI::App& group, Session& session);
 
-/// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed.
-Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time);
+/// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed. An error of
+/// `between`, which runs after each question, ends the wait.
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time,
+                          const std::function<Result<void>()>& between = {});
 /// What each running machine has of a release: {machine, images, secrets}. `workload` is from GET /v1/workloads.
 boost::json::array machines_prepared(const boost::json::value& workload, const std::string& hash);
 std::string preparation_text(const boost::json::value& machine);

@@ -17,6 +17,7 @@
 #include "base/own_program.h"
 #include "base/plain.h"
 #include "base/service_status.h"
+#include "cli/commands/workloads/gateway_service.h"
 #include "cli/commands/workloads/workload.h"
 #include "dev/dev_gateway.h"
 #include "ledger/modules/workloads.h"
@@ -55,6 +56,7 @@ struct WorkloadRunOptions {
   workload::GatewayFlags gateway;
   unsigned stop_timeout_s = 10;
   ClientOptions client;
+  GatewayServiceOptions service;
 };
 
 /// Gives the workload credentials that only this gateway accepts.
@@ -465,12 +467,18 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
 
 void add_workload_run(CLI::App& group, Session& session) {
   const auto options = std::make_shared<WorkloadRunOptions>();
-  CLI::App* run =
-      add_command(group, session, "run", "Run the released version of a workload on this machine, confined; needs root",
-                  "  sudo holdfast workload run site --image web.tar --image db.tar --as gateway-app-us\n"
-                  "  sudo holdfast workload run site --publish web=0.0.0.0:443 --as gateway-app-us",
-                  [&session, options] { return run_workload(*options, session.json); });
-  run->add_option("NAME", options->name, "Name of the workload in the agreement")->required();
+  CLI::App* run = add_command(
+      group, session, "run", "Run the released version of a workload on this machine, confined; needs root",
+      "  sudo holdfast workload run\n"
+      "  sudo holdfast workload run site --publish web=0.0.0.0:443 --as gateway-app-us",
+      [&group, &session, options] {
+        if (!options->name.empty() && !options->service.is_wanted) return run_workload(*options, session.json);
+        const SiteFlags flags{options->state == kWorkloadStateDefault ? "" : options->state, options->gateway};
+        return run_as_service(*group.get_subcommand("run"), options->name, options->client, flags, options->service);
+      });
+  run->add_option("NAME", options->name, "Name of the workload in the agreement; without it, as --service");
+  run->add_flag("--service", options->service.is_wanted, "Set up and start the workload's unit, with these options");
+  add_gateway_service_options(*run, options->service);
   const auto add_list = [run](const char* name, std::vector<std::string>& values, const char* what) {
     run->add_option(name, values, what)->allow_extra_args(false);
   };

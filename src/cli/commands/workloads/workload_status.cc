@@ -281,12 +281,14 @@ std::string preparation_text(const boost::json::value& machine) {
                      json_text(machine, "secrets"));
 }
 
-Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time) {
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time,
+                          const std::function<Result<void>()>& between) {
   std::fflush(stdout);
   const auto until = std::chrono::steady_clock::now() + time;
   for (std::string last; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
     const auto rollout = workload::parse_response(client.call("GET", "/v1/workloads/" + name + "/rollout"));
+    if (between) HF_CHECK(between());
     if (!rollout && rollout.error().code == Code::unavailable) continue;
     HF_CHECK(rollout);
     const bool is_in_force = json_number(*rollout, "version") == version;

@@ -1,0 +1,211 @@
+#include "cli/commands/workloads/gateway_service.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <boost/json.hpp>
+#include <boost/url/parse.hpp>
+#include <filesystem>
+
+#include "base/file.h"
+#include "base/json_access.h"
+#include "base/plain.h"
+#include "cli/commands/admin/public_certificates.h"
+#include "cli/commands/admin/services.h"
+#include "cli/commands/agreement/agreement_adopt.h"
+#include "cli/commands/workloads/workload.h"
+#include "cli/frame/passphrase.h"
+#include "fetch/mail.h"
+#include "succession/next_steps.h"
+
+namespace holdfast::cli {
+namespace {
+
+std::string yaml_string(const std::string& text) { return boost::json::serialize(boost::json::string(text)); }
+
+bool is_there(const std::string& path) {
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
+}
+
+Result<void> issue_gateway_certificate(const succession::Site& site, const std::string& party) {
+  const WorkDir dir(site.dir);
+  HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(dir.path()));
+  HF_TRY(const Authority authority, open_authority(dir));
+  HF_TRY(const PemPair pair,
+         authority.issue(wish_of({Caller::Kind::party, party, true}, site.config.trust_domain, 365)));
+  return replace_pair(dir.client_certificate("gateway-" + party), dir.client_key("gateway-" + party), pair);
+}
+
+/// Those that SiteFlags does not have. A unit starts in another folder, so paths become absolute.
+Result<void> pass_options_on(const CLI::App& command, std::vector<std::string>& words) {
+  for (const char* name : {"--load", "--restore", "--server", "--cert"}) {
+    if (command.count(name) == 0) continue;
+    return fail(Code::invalid, "cli.usage", name,
+                "a unit cannot be set up with this option; give NAME without --service, or see examples/workload.conf");
+  }
+  for (const char* name : {"--image", "--secrets", "--metrics", "--kubeconfig", "--kubectl"}) {
+    for (const std::string& each : command.get_option(name)->results())
+      words.insert(words.end(), {name, std::filesystem::absolute(each)});
+  }
+  for (const char* name :
+       {"--own-address", "--machine", "--stop-timeout", "--image-limit", "--network", "--registry"}) {
+    for (const std::string& each : command.get_option(name)->results()) words.insert(words.end(), {name, each});
+  }
+  if (command.count("--gateway-only") > 0) words.emplace_back("--gateway-only");
+  return {};
+}
+
+Result<const agreement::Workload*> choose_workload(const agreement::Plan& plan, const std::string& name) {
+  std::vector<std::string> names;
+  for (const agreement::Workload& each : plan.workloads) {
+    if (each.name == name || (name.empty() && plan.workloads.size() == 1)) return &each;
+    names.push_back(each.name);
+  }
+  return fail(Code::invalid, "cli.usage", "NAME",
+              names.empty() ? "the agreement in force has no workload"
+                            : fmt::format("give one of these, with --service: {}", fmt::join(names, ", ")));
+}
+
+Result<int> await_gateway(Client& server, const std::string& name, std::uint32_t version, UnitOutput& output) {
+  const std::string unit = gateway_unit(name);
+  fmt::print(stderr, "Waiting for {}. It continues if you press Ctrl-C.\n", name);
+  HF_TRY(const unsigned before, count_restarts(unit));
+  return await_rollout(server, name, version, std::chrono::hours(24), [&]() -> Result<void> {
+    HF_CHECK(output.print_new());
+    HF_TRY(const unsigned restarts, count_restarts(unit));
+    // One restart is usual, after the images have arrived.
+    if (restarts < before + 2) return {};
+    return fail(Code::unavailable, "workload.interrupted", unit,
+                "this unit keeps failing; correct the cause above, and repeat the command");
+  });
+}
+
+}  // namespace
+
+void add_gateway_service_options(CLI::App& command, GatewayServiceOptions& options) {
+  const char* const group = "Setting up the units";
+  add_setup_flag(command, options.is_confirmed)->group(group);
+  command
+      .add_option("--mail-from", options.mail.from, "Sender of sign-in codes (default: my-data@ and My data's host)")
+      ->group(group);
+  CLI::Option* const user =
+      command.add_option("--mail-user", options.mail.user, "Your user name at the agreement's mail relay")
+          ->group(group);
+  command.add_option("--mail-password-file", options.mail.password_file, "File with that user's password")
+      ->needs(user)
+      ->group(group);
+}
+
+Result<std::string> with_console_mail(std::string config, const server::MailConfig& mail) {
+  const std::string login =
+      mail.user.empty() ? "" : fmt::format(", user: {}, password-file: keys/mail.password", yaml_string(mail.user));
+  const std::string setting = fmt::format("mail: {{from: {}{}}}", yaml_string(mail.from), login);
+  constexpr std::string_view kBlock = "\nconsole:\n", kFlow = "\nconsole: {";
+  if (const std::size_t block = config.find(kBlock); block != std::string::npos) {
+    config.insert(block + kBlock.size(), "  " + setting + "\n");
+  } else if (const std::size_t flow = config.find(kFlow); flow != std::string::npos) {
+    config.insert(flow + kFlow.size(), setting + ", ");
+  }
+  const Result<server::Config> edited = server::parse_config(config, "holdfast.yaml");
+  if (edited && edited->console && edited->console->mail) return config;
+  return fail(Code::invalid, "config.value", "holdfast.yaml",
+              "people sign in with mailed codes, so add this under 'console', and repeat the command: " + setting);
+}
+
+Result<bool> add_sign_in_mail(Setup& setup, const succession::Site& site, server::MailConfig mail) {
+  const auto& terms = site.plan->mail_sign_in;
+  const auto& console = site.config.console;
+  if (!terms || !console) return false;
+  const WorkDir dir(site.dir);
+  const bool is_given = !mail.from.empty() || !mail.user.empty();
+  if (console->mail && is_given &&
+      (console->mail->user != mail.user || (!mail.from.empty() && console->mail->from != mail.from)))
+    return fail(Code::invalid, "config.value", dir.config(), "'mail' under 'console' is set already; change it there");
+  if (!console->mail && !is_given)
+    mail.user = ask(fmt::format("Sign-in codes go through {}. Your own user name there, if it needs one", terms->host));
+  bool has_changed = false;
+  if (!mail.user.empty()) {
+    HF_TRY(const std::string password, mail.password_file.empty()
+                                           ? read_hidden("Password of " + mail.user + ": ", "--mail-password-file")
+                                           : read_input(mail.password_file, 4096));
+    has_changed =
+        setup.write(console->mail ? console->mail->password_file : dir.path() + "/keys/mail.password", password, 0600);
+  }
+  if (console->mail) return has_changed;
+  const auto url = boost::urls::parse_uri(console->url);
+  if (mail.from.empty()) mail.from = ask("Their sender", "my-data@" + (url ? url->host_address() : "localhost"));
+  if (!fetch::is_mail_address(mail.from))
+    return fail(Code::invalid, "cli.usage", "--mail-from", "expected one address, such as my-data@example.org");
+  HF_TRY(std::string config, read_file(dir.config()));
+  HF_TRY(config, with_console_mail(std::move(config), mail));
+  setup.add(fmt::format("send sign-in codes from {}, {} at {}", mail.from,
+                        mail.user.empty() ? "without a login" : "as " + mail.user, terms->host),
+            [dir, config]() -> Result<void> {
+              HF_TRY(const ActingAsOwner acting, ActingAsOwner::of(dir.path()));
+              return write_file(dir.config(), config);
+            });
+  return true;
+}
+
+Result<void> add_site_gateway(Setup& setup, succession::Site site, const agreement::Workload& workload,
+                              bool keeps_options, bool has_changed) {
+  const WorkDir dir(site.dir);
+  const std::string party = site.plan->parties[workload.party].name;
+  if (!is_there(dir.client_certificate("gateway-" + party))) {
+    setup.add("issue the certificate of the gateway of " + party,
+              [site, party] { return issue_gateway_certificate(site, party); });
+  }
+  if (keeps_options && has_units(dir) && is_there(fmt::format("{}/{}.conf", kGatewaySettings, workload.name))) {
+    setup.start_unit(gateway_unit(workload.name), "", has_changed);
+    return {};
+  }
+  site.certificates = site.certificates_of(workload);
+  std::string options = keeps_options ? gateway_service_options(dir, workload.name) : "";
+  if (options.empty()) options = succession::run_options(site, workload);
+  if (workload.is_kubernetes && options.contains("--kubeconfig FILE")) {
+    setup.leave(
+        fmt::format("sudo holdfast workload run {} --service --kubeconfig FILE --network NAMESPACE --registry "
+                    "ADDRESS:PORT  # with your cluster's values",
+                    workload.name));
+    return {};
+  }
+  add_gateway_service(setup, dir, workload.name, options, has_changed);
+  return {};
+}
+
+Result<int> run_as_service(const CLI::App& command, const std::string& name, const ClientOptions& client,
+                           const SiteFlags& flags, const GatewayServiceOptions& options) {
+  const WorkDir dir(client.dir);
+  if (!is_there(dir.config()) || (has_units(dir) && ::geteuid() != 0)) {
+    return fail(Code::invalid, "cli.usage", "holdfast workload run",
+                "run this as root on the server's machine to set up a unit; elsewhere, give NAME without --service");
+  }
+  succession::Site site;
+  site.dir = std::filesystem::canonical(dir.path());
+  HF_TRY(site.config, server::load_config(dir.config()));
+  HF_TRY(Client server, Client::create({site.dir, {}, {}, {}, {}, {}}));
+  HF_TRY(site.plan, read_in_force(server, site.config.rules));
+  HF_TRY(const agreement::Workload* const workload, choose_workload(*site.plan, name));
+  site.has_units = has_units(dir);
+  if (const std::string own = "gateway-" + site.plan->parties[workload->party].name;
+      !client.as.empty() && client.as != own)
+    return fail(Code::invalid, "cli.usage", "--as", "the unit runs as " + own);
+  HF_CHECK(read_site_flags(flags, site));
+  HF_CHECK(pass_options_on(command, site.other_options));
+  HF_TRY(const auto rollout,
+         workload::parse_response(server.call("GET", "/v1/workloads/" + workload->name + "/rollout")));
+  Setup setup;
+  HF_TRY(const bool restarts_server, add_sign_in_mail(setup, site, options.mail));
+  if (restarts_server) add_server_services(setup, dir, true);
+  const bool has_options = !site.other_options.empty() || !site.published.empty() || !site.certificates.empty();
+  HF_CHECK(add_site_gateway(setup, site, *workload, !has_options));
+  if (is_there(dir.acme_settings()) && !succession::https_hosts(*workload).empty()) add_first_certificates(setup, dir);
+  UnitOutput output(gateway_unit(workload->name));
+  HF_CHECK(setup.apply(options.is_confirmed));
+  if (!has_units(dir)) return exit_ok;
+  return await_gateway(server, workload->name, static_cast<std::uint32_t>(json_number(rollout, "version")), output);
+}
+
+}  // namespace holdfast::cli
