@@ -4,7 +4,9 @@
 
 #include <thread>
 
+#include "base/file.h"
 #include "base/json_access.h"
+#include "dev/app_agreement.h"
 #include "dev/dev_observation.h"
 #include "dev/dev_release.h"
 #include "workload/databases/databases.h"
@@ -40,7 +42,8 @@ DevApp::DevApp(DevProject project, DevAppOptions options, const DevFolder& folde
       as_json_(folder.frontend().as_json),
       output_(folder.frontend()),
       reader_output_(std::make_shared<DevOutput>(folder.frontend())),
-      watcher_(project_) {
+      watcher_(project_),
+      mirror_draft_(project_, options_.mirror, folder.dir().path(), folder.frontend()) {
   begin_reading();
 }
 
@@ -96,6 +99,9 @@ Result<void> DevApp::release(Result<workload::WorkloadFile> read) {
   } else if (file.name != released_.name) {
     return fail(Code::invalid, "cli.dev.workload", file.name, "to run another workload, start 'holdfast dev' again");
   }
+  if (const std::string note = use_local_host(file.spec, *declared, read_file("/etc/hosts").value_or(""));
+      !note.empty())
+    output_.say_once("note: " + note);
   HF_TRY(release_version_, release_for_dev(file, *plan_, folder_, as_trustee(), options_.public_values));
   // A gateway reads secrets only when it starts a release.
   if (file.spec == released_.spec && file.secret_values != released_.secret_values) running_words_.clear();
@@ -208,6 +214,7 @@ Result<std::optional<int>> DevApp::step() {
     output_.problem(done.error().text());
     status_ = nullptr;  // The next change tries again.
   }
+  if (is_ready_) mirror_draft_.step(layout_.databases, !plan_->collections.empty());
   if (!is_ready_ || as_json_) return std::nullopt;
   for (const std::string& line : coverage_.step(layout_.databases, released_.spec, plan_)) output_.say_once(line);
   return std::nullopt;

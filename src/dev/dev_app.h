@@ -6,6 +6,7 @@
 #include "dev/dev_addresses.h"
 #include "dev/dev_coverage.h"
 #include "dev/dev_gateway.h"
+#include "dev/dev_mirror_draft.h"
 #include "dev/dev_output.h"
 #include "dev/dev_project.h"
 #include "dev/dev_server.h"
@@ -16,6 +17,7 @@ namespace holdfast::dev {
 struct DevAppOptions {
   std::vector<std::string> publish, load, allowed, resolve, public_values;
   std::string secrets;
+  MirrorDraftOptions mirror;
   bool operator==(const DevAppOptions&) const = default;
 };
 
@@ -73,6 +75,7 @@ class DevApp {
   DevAddresses addresses_;
   Descriptor announcement_;
   DevCoverage coverage_;
+  DevMirrorDraft mirror_draft_;
   DevAddresses::Layout layout_;
   std::unique_ptr<DevGateway> gateway_;
   std::vector<std::string> running_words_, wanted_words_;  ///< of `workload run`

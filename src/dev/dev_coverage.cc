@@ -84,12 +84,6 @@ Result<std::string> describe_leftovers(const mirror::Mapping& mapping, const agr
                      people.id_prefix, id, some_of(places));
 }
 
-/// `url` is one that `dev` prints, and so has a path and a query.
-std::string with_database(std::string url, const std::string& database) {
-  const std::size_t query = url.find('?'), path = url.rfind('/', query) + 1;
-  return url.replace(path, query - path, percent_encode(database));
-}
-
 /// A database that is starting or has no people yet gives no line.
 std::vector<std::string> look_at_databases(const std::map<std::string, std::string>& databases,
                                            const std::optional<workload::ReleasedMapping>& released,
@@ -109,6 +103,11 @@ std::vector<std::string> look_at_databases(const std::map<std::string, std::stri
 }
 
 }  // namespace
+
+std::string with_database(std::string url, const std::string& database) {
+  const std::size_t query = url.find('?'), path = url.rfind('/', query) + 1;
+  return url.replace(path, query - path, percent_encode(database));
+}
 
 std::vector<std::string> DevCoverage::step(const std::map<std::string, std::string>& databases,
                                            const sealed::WorkloadSpec& spec, const agreement::PlanPtr& plan) {

@@ -10,6 +10,9 @@
 
 namespace holdfast::dev {
 
+/// `url` is one that `dev` prints, and so has a path and a query.
+std::string with_database(std::string url, const std::string& database);
+
 class DevCoverage {
  public:
   /// Returns the lines of a look that has finished, and starts the next when it is due. It does not wait, and only

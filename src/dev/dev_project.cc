@@ -11,7 +11,6 @@
 #include "base/file.h"
 #include "dev/dev_output.h"
 #include "workdir/named_file.h"
-#include "workload/client/compose/compose_draft.h"
 #include "workload/image/store.h"
 
 namespace holdfast::dev {
@@ -102,7 +101,7 @@ Result<std::optional<DevProject>> find_dev_project(const workload::ComposeSource
                     secrets.empty() ? folder + "secrets" : secrets};
 }
 
-Result<void> draft_dev_project(const DevProject& project, const Frontend& frontend) {
+Result<void> draft_dev_project(const DevProject& project, const Frontend& frontend, const DraftDecisions& decisions) {
   if (is_path_taken(project.workload) && is_path_taken(project.agreement)) return {};
   if (project.compose.files.empty()) {
     return fail(Code::not_found, "cli.dev.workload", project.agreement,
@@ -118,10 +117,18 @@ Result<void> draft_dev_project(const DevProject& project, const Frontend& fronte
     return {};
   };
   HF_TRY(const workload::ComposeDraft draft,
-         workload::draft_from_compose(project.compose, write,
+         workload::draft_from_compose(project.compose, write, decisions.accepts_override,
                                       [&output](std::string_view text) { output.say(std::string(text)); }));
+  if (!is_path_taken(project.agreement)) {
+    HF_TRY(const AppAnswers answers, decisions.answers());
+    const std::string text = draft_app_agreement(draft.name, draft.port, answers);
+    HF_CHECK(write("agreement.yaml", text));
+    if (text.contains("country: \"\""))
+      output.say(
+          "note: a country in the agreement is blank, so nobody can sign it yet. The countries decide what counts as "
+          "abroad");
+  }
   HF_CHECK(write("workload.yaml", draft.workload));
-  HF_CHECK(write("agreement.yaml", draft.agreement));
   for (const std::string& note : draft.notes) output.say("note: " + note);
   return {};
 }

@@ -6,7 +6,9 @@
 #include <set>
 #include <string>
 
+#include "dev/app_agreement.h"
 #include "dev/frontend.h"
+#include "workload/client/compose/compose_draft.h"
 #include "workload/client/release_checks.h"
 
 namespace holdfast::dev {
@@ -21,8 +23,14 @@ struct DevProject {
 /// "cli.usage" for several files or a profile without Compose.
 Result<std::optional<DevProject>> find_dev_project(const workload::ComposeSources& given, const std::string& secrets);
 
+/// What a draft leaves to the user.
+struct DraftDecisions {
+  workload::OverrideDecision accepts_override;
+  std::function<Result<AppAnswers>()> answers;  ///< called only for an agreement that is absent
+};
+
 /// Writes the workload file and the agreement, where they are absent. Errors: those of draft_from_compose.
-Result<void> draft_dev_project(const DevProject& project, const Frontend& frontend);
+Result<void> draft_dev_project(const DevProject& project, const Frontend& frontend, const DraftDecisions& decisions);
 
 /// Reads the workload file, with the IDs of its images and the values of all its secrets. It can take as long as a
 /// pull. Errors: those of parse_workload_file and ImageArchive; invalid "cli.dev.secret", "cli.dev.workload".

@@ -83,7 +83,7 @@ void DevApp::print_summary() {
     row("links", fmt::format("to other sites are blocked; to allow them, add 'external-links: true' under {}", term));
   for (const auto& [name, url] : layout_.databases) {
     row("database " + name, url);
-    if (plan_->collections.empty()) {
+    if (plan_->collections.empty() && !mirror_draft_.is_active() && options_.mirror.mode != "none") {
       row("to mirror it",
           fmt::format("{} agreement new {} --into {} --observe {}", program, shell_word(url), document, dir));
       row("", "run it once the app is installed; it leads you through using two test accounts");
@@ -97,12 +97,10 @@ void DevApp::print_summary() {
   output_.say(
       fmt::format("\nBlocked destinations and origins appear below. Saving a file applies it.\n"
                   "Ctrl-C stops the app{}.\n"
-                  "The same files go to production. Set the real parties and hosts in {}, then:\n"
-                  "  holdfast agreement add-keys {} --dir TRUSTEE-DIR   # the parties then sign and adopt it\n"
-                  "  holdfast workload submit {} --sign-with KEY --as OPERATOR   # then sign, release and run\n",
+                  "The same files go to production, with: holdfast workload submit {} --sign\n",
                   folder_.is_temporary() ? " and deletes its data; --keep FOLDER keeps it, and the unpacked images"
                                          : "; the same command resumes it",
-                  project_.agreement, document, shell_word(project_.workload)));
+                  shell_word(project_.workload)));
 }
 
 void DevApp::print_ready() {

@@ -2,12 +2,28 @@
 
 #include <fstream>
 
+#include "dev/app_agreement.h"
 #include "dev/dev_config.h"
 #include "dev/trial.h"
 #include "dev/watched.h"
 
 namespace holdfast::dev {
 namespace {
+
+TEST(AppAgreement, OnlyTheSitesOwnHostBecomesTheLocalOne) {
+  agreement::Workload declared;
+  declared.name = "shop";
+  declared.ports.emplace_back().https.emplace().hosts = {"shop.localhost", "shop.example"};
+  sealed::WorkloadSpec spec;
+  const std::string others = "a@shop.example smtp.shop.example myshop.example shop.example.org";
+  spec.containers.emplace_back().environment = {{"URL", "https://shop.example/,shop.example"}, {"OTHERS", others}};
+  const sealed::WorkloadSpec before = spec;
+  EXPECT_EQ(use_local_host(spec, declared, "127.0.0.1 localhost shop.example # mine\n"), "");
+  EXPECT_TRUE(spec == before);
+  EXPECT_TRUE(use_local_host(spec, declared, "# 127.0.0.1 shop.example\n192.0.2.7 shop.example").ends_with(" in URL"));
+  EXPECT_EQ(spec.containers[0].environment.at("URL"), "https://shop.localhost/,shop.localhost");
+  EXPECT_EQ(spec.containers[0].environment.at("OTHERS"), others);
+}
 
 TEST(DevConfig, KeepsAnEditUnlessTheRunNeedsItsOwn) {
   const std::string previous = "listen: a\nconsole: b\n", wanted = "listen: c\nconsole: d\n";

@@ -16,6 +16,7 @@ struct Places {
 /// What a trial needs from the command line. Any thread may call `print` and `warn`, which each take one line.
 struct Frontend {
   bool as_json = false;
+  bool may_ask = false;  ///< A person is at the terminal.
   std::function<void(std::string_view)> print{}, warn{};
   /// Both as `holdfast init` does.
   std::function<Result<void>(const Places&)> make_workdir{};

@@ -14,6 +14,7 @@
 #include "agreement/errors.h"
 #include "analysis/compare.h"
 #include "base/plain.h"
+#include "dev/app_agreement.h"
 #include "dev/watched.h"
 #include "workdir/certificates.h"
 #include "workdir/config/config.h"
@@ -81,8 +82,16 @@ class Trial {
         listener_(listener) {}
 
   /// Brings the document into force, in a copy under the trial's keys. Returns false if it was in force already.
-  Result<bool> adopt(const std::string& document, const PlanPtr& plan) {
-    if (app_) HF_CHECK(app_->check(*plan));
+  Result<bool> adopt(std::string document, PlanPtr plan) {
+    if (app_) {
+      HF_CHECK(app_->check(*plan));
+      std::string local = with_local_hosts(document, *plan);
+      // A name that is no host name, or is taken, leaves the agreed hosts.
+      if (PlanPtr checked = agreement::check_trial(local, server::packs_in(options_.rules), folder_.keys()).plan) {
+        document = std::move(local);
+        plan = std::move(checked);
+      }
+    }
     HF_CHECK(server_.serve());
     if (app_) server_.hide_requests();
     HF_TRY(Client client, Client::create(as_trustee(in_force_ ? *in_force_ : *plan)));

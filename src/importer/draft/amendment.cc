@@ -24,9 +24,10 @@ class DocumentEditor {
     }
     // An unmodified app hands out no links to My data, so the trustee must be able to.
     add_to_subjects("served-by", "[" + amendment.trustee + "]");
-    add_serving_party(amendment.app);
+    add_first_item({"subjects", "served-by"}, amendment.app);
     add_to_subjects("mirrored-by", fmt::format("{{party: {}, erase-within: 7d}}", amendment.app));
     if (!amendment.id_category.empty()) add_to_subjects("id-category", amendment.id_category);
+    if (!amendment.mail_sign_in.empty()) add_to_subjects("mail-sign-in", amendment.mail_sign_in);
     add_collections(amendment.collections);
     return text_;
   }
@@ -42,6 +43,27 @@ class DocumentEditor {
     const agreement::Position first = workload->value.members.front().at;
     const std::string end = is_in_brackets(workload->value) ? ", " : "\n" + std::string(first.column - 1, ' ');
     return text_.insert(offset_of(first), "staff: " + value + end);
+  }
+
+  std::string add_first_item(std::initializer_list<std::string_view> path, const std::string& item) {
+    const Node* node = &root_;
+    for (const std::string_view key : path) {
+      const Node::Member* const member = node->find(key);
+      if (!member) return text_;
+      node = &member->value;
+    }
+    const Node& list = *node;
+    if (list.text == item || std::ranges::count(list.items, item, &Node::text) > 0) return text_;
+    const std::size_t at = offset_of(list.at);
+    if (list.kind == Node::Kind::scalar) {
+      text_.insert(at + list.text.size() + (list.in_quotes ? 2 : 0), "]");
+      insert(at, "[" + item + ", ");
+    } else if (is_in_brackets(list)) {
+      insert(at + 1, list.items.empty() ? item : item + ", ");
+    } else {
+      insert(at, fmt::format("- {}\n{}", item, std::string(list.at.column - 1, ' ')));
+    }
+    return text_;
   }
 
  private:
@@ -86,22 +108,6 @@ class DocumentEditor {
     insert(end_of(subjects), fmt::format("{}{}: {}\n", std::string(first.column - 1, ' '), key, value));
   }
 
-  void add_serving_party(const std::string& party) {
-    const Node::Member* const member = section("subjects").find("served-by");
-    if (!member) return;
-    const Node& list = member->value;
-    if (list.text == party || std::ranges::count(list.items, party, &Node::text) > 0) return;
-    const std::size_t at = offset_of(list.at);
-    if (list.kind == Node::Kind::scalar) {
-      text_.insert(at + list.text.size() + (list.in_quotes ? 2 : 0), "]");
-      insert(at, "[" + party + ", ");
-    } else if (is_in_brackets(list)) {
-      insert(at + 1, list.items.empty() ? party : party + ", ");
-    } else {
-      insert(at, fmt::format("- {}\n{}", party, std::string(list.at.column - 1, ' ')));
-    }
-  }
-
   void add_collections(const std::string& drafted) {
     constexpr std::string_view kHeading = "\ncollections:";
     if (drafted.ends_with(kHeading)) return;
@@ -129,6 +135,12 @@ Result<std::string> amend_document(std::string document, const Amendment& amendm
 
 std::string with_staff_term(std::string document, const std::string& workload, const std::string& value) {
   return DocumentEditor(std::move(document)).add_staff_term(workload, value);
+}
+
+std::string with_first_host(std::string document, const std::string& workload, const std::string& port,
+                            const std::string& host) {
+  return DocumentEditor(std::move(document))
+      .add_first_item({"workloads", workload, "ports", port, "https", "hosts"}, host);
 }
 
 }  // namespace holdfast::importer::draft

@@ -9,6 +9,7 @@
 #include "agreement/taxonomy.h"
 #include "base/ascii.h"
 #include "base/near.h"
+#include "importer/draft/uploads.h"
 #include "importer/table/column_names.h"
 
 namespace holdfast::importer::draft {
@@ -168,6 +169,24 @@ Result<void> apply_corrections(Source& source, const Corrections& corrections) {
   for (const std::string& given : corrections.excluded) {
     HF_TRY(const Named named, find_named(source, given, Wanted::either, "--exclude"));
     (named.column ? named.table->columns[*named.column].unusable : named.table->unusable) = "--exclude names it";
+  }
+  return {};
+}
+
+Result<void> add_upload_folders(Source& source, const std::vector<std::string>& folders) {
+  for (const std::string& given : folders) {
+    auto [name, folder] = split_pair(given);
+    while (folder.ends_with('/')) folder.pop_back();
+    HF_TRY(const Named named, find_named(source, name, Wanted::column, "--files"));
+    const std::vector<UploadColumn> uploads = upload_columns(*named.table);
+    const auto upload = std::ranges::find(uploads, named.column.value_or(0), &UploadColumn::column);
+    if (!folder.starts_with('/') || upload == uploads.end() || !upload->key.empty()) {
+      return fail(Code::invalid, "cli.draft.answer", "--files " + given,
+                  "expected TABLE.COLUMN=/FOLDER, for a column that seems to name uploads; map others under 'files' in "
+                  "the mapping");
+    }
+    if (!is_decided(*named.table, *upload))
+      named.table->seen_uploads.push_back({folder, upload->path, false, {upload->column}, {}});
   }
   return {};
 }

@@ -23,5 +23,8 @@ std::vector<std::string> ambiguous_texts(const Source& source);
 
 /// Records them in the tables. invalid "cli.draft.name", "cli.draft.category".
 Result<void> apply_corrections(Source& source, const Corrections& corrections);
+/// Maps columns that name uploads, each given as "TABLE.COLUMN=FOLDER". The tables must have their samples, which show
+/// how a value becomes a path. invalid "cli.draft.name", "cli.draft.answer".
+Result<void> add_upload_folders(Source& source, const std::vector<std::string>& folders);
 
 }  // namespace holdfast::importer::draft

@@ -20,11 +20,6 @@ using agreement::Role;
 /// Names from the source are somebody else's text, and must not end the comment.
 std::string comment(std::string_view text) { return "# " + to_plain(text); }
 
-/// Norway's code is a truth value to other YAML readers. A country that nobody has stated stays blank.
-std::string country_code(const std::string& country) {
-  return country == "NO" || country.empty() ? agreement::yaml_quoted(country) : country;
-}
-
 /// Lines whose comments begin in one column.
 class CommentedLines {
  public:
@@ -134,16 +129,17 @@ void write_fields(std::string& out, const SourceTable& table, const ProposedColl
               why);
   }
   lines.append_to(out);
-  if (collection.lacks_verified_mark())
-    out += fmt::format("      # {}: {{type: boolean, category: user.account}}  # for mail-sign-in; see the mapping\n",
-                       kAssertedMark);
+  if (collection.asserts_verified || collection.lacks_verified_mark())
+    out += fmt::format("      {}{}: {{type: boolean, category: user.account}}  # for mail-sign-in; see the mapping\n",
+                       collection.asserts_verified ? "" : "# ", kAssertedMark);
 }
 
 /// The kind "email" would reject a row with "n/a", and "unique" a row whose value a stale record still has.
 void write_lookups(std::string& out, const ProposedCollection& collection) {
   std::vector<std::string> items;
   for (const ProposedField& field : collection.fields) {
-    if (field.is_lookup) items.push_back(field.name + ": exact");
+    if (field.is_lookup)
+      items.push_back(field.name + (field.name == collection.sign_in_address ? ": email" : ": exact"));
   }
   if (!items.empty())
     out += wrapped("    find-by: {", items, "}  # 'email' and 'name' ignore case, but reject rows with invalid values");
@@ -270,6 +266,10 @@ const DraftParty& Answers::app_host() const {
 
 bool Answers::withholds_from_depositor() const {
   return !allows_abroad && (is_abroad(depositor_of(*this)) || is_abroad(app_host()));
+}
+
+std::string country_code(const std::string& country) {
+  return country == "NO" || country.empty() ? agreement::yaml_quoted(country) : country;
 }
 
 bool is_in_eea(const std::string& country) {

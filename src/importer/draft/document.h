@@ -41,6 +41,8 @@ struct Answers {
   bool withholds_from_depositor() const;
 };
 
+/// Norway's code is a truth value to other YAML readers. A country that nobody has stated stays blank.
+std::string country_code(const std::string& country);
 bool is_in_eea(const std::string& country);
 
 /// Only the section `collections`, with its comments.

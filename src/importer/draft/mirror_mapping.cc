@@ -239,11 +239,11 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
     if (!query.fields.empty()) out += "    fields:\n";
     for (std::size_t i = 0; i < query.fields.size(); ++i)
       out += fmt::format("      {}: {}\n", collection.fields[i].name, yaml_text(query.fields[i]));
-    if (collection.lacks_verified_mark()) {
+    if (collection.asserts_verified || collection.lacks_verified_mark()) {
       out += fmt::format(
-          "      # {}: \"true\"  # for mail-sign-in, if the app stores only addresses that their owners have "
+          "      {}{}: \"true\"  # for mail-sign-in, if the app stores only addresses that their owners have "
           "confirmed\n",
-          kAssertedMark);
+          collection.asserts_verified ? "" : "# ", kAssertedMark);
     }
     const FileTerms files = file_terms(source.tables[collection.rows.table], collection, stores);
     has_guesses = has_guesses || !files.guessed.empty();

@@ -46,6 +46,8 @@ struct ProposedCollection {
   bool is_divided = false;               ///< by the keys of a table of keys and values
   std::vector<std::string> file_keys{};  ///< of a table of keys and values: those among its rows that name uploads
   bool has_revisions = false;            ///< it has the revisions of the person's rows
+  std::string sign_in_address{};         ///< the field of 'mail-sign-in'
+  bool asserts_verified = false;         ///< it has the field kAssertedMark
 
   /// True if it lists people and has their e-mail addresses, but no field says which of these are verified.
   bool lacks_verified_mark() const;

@@ -56,11 +56,11 @@ WORKLOAD = "workload: site\nversion: 1\ncontainers:\n  web:\n    image: web.tar\
 
 
 class DevApp:
-    def __init__(self, folder, *words, environment=None):
+    def __init__(self, folder, *words, environment=None, stdin=subprocess.DEVNULL):
         self.log, self.temporary, self.position = folder / "dev.log", folder / "tmp", 0
         self.temporary.mkdir(exist_ok=True)
         with open(self.log, "wb") as log:
-            self.process = subprocess.Popen([BINARY, "dev", *words], cwd=folder, stdout=log, stderr=log,
+            self.process = subprocess.Popen([BINARY, "dev", *words], cwd=folder, stdin=stdin, stdout=log, stderr=log,
                                             env=os.environ | {"TMPDIR": str(self.temporary)} | (environment or {}))
 
     def line(self, text):
@@ -292,6 +292,7 @@ def test_a_compose_file_is_drafted_run_and_mirrored_with_the_printed_commands(tm
             subprocess.run(["psql", "-w", database, "-c", f"insert into users values ({number}, '{address}', false)"], check=True)
         assert "It passed" in execute(draft, "\n\n\n")
         subprocess.run(["psql", "-w", database, "-c", "delete from users where id > 7"], check=True)
+        drafts[1].write_text(drafts[1].read_text().replace("    staff: {", "    # staff: {"))
         my_data = dev.line("My data  ")
         drafts[0].write_text(drafts[0].read_text() + "mirror: mirror.yaml\n")
         dev.line("ready: site version 3")

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <sstream>
+#include <thread>
 #include <utility>
 
 #include "agreement/drafted_terms.h"
@@ -20,6 +21,7 @@
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
 #include "cli/commands/agreement/draft_observation.h"
+#include "cli/commands/agreement/draft_sign_in.h"
 #include "cli/commands/agreement/draft_staff.h"
 #include "cli/commands/agreement/draft_target.h"
 #include "cli/frame/progress.h"
@@ -44,9 +46,11 @@ namespace holdfast::cli {
 namespace {
 
 struct NewOptions {
-  std::vector<std::string> sources, schemas;
+  std::vector<std::string> sources, schemas, folders;
   std::string out = "agreement.yaml", script, timezone, rules, into, container;
-  bool force = false, no_sample = false, allow_abroad = false, observes = false;
+  bool force = false, no_sample = false, allow_abroad = false, observes = false, awaits_account = false;
+  std::string workload;  ///< the file that gets the mirror; empty: none
+  SignInFlags sign_in;
   importer::draft::FileOptions files;
   importer::draft::Corrections corrections;
   AnswerFlags answers;
@@ -184,6 +188,7 @@ Result<importer::draft::Source> read_linked_source(const NewOptions& options, Dr
   if (drafted.observation) {
     HF_TRY(drafted.accounts, importer::observe::apply_recording(source, drafted.observation->recording));
   }
+  HF_CHECK(importer::draft::add_upload_folders(source, options.folders));
   if (source.is_database() && may_ask(options.answers)) {
     importer::draft::Source guessed = source;
     importer::draft::infer_keys(guessed);
@@ -194,7 +199,28 @@ Result<importer::draft::Source> read_linked_source(const NewOptions& options, Dr
   importer::draft::infer_keys(source);
   if (!source.is_database() || !may_ask(options.answers)) return source;
   HF_CHECK(ask_about_tables(source));
+  if (!options.workload.empty()) HF_CHECK(ask_about_uploads(source));
   return source;
+}
+
+/// An app creates its tables at its first start or in its installer, and has them all once it has an account.
+void await_first_account(const NewOptions& options) {
+  const auto look = [&options]() -> Result<bool> {
+    HF_TRY(importer::draft::Source source, read_database_source(options));
+    importer::draft::infer_keys(source);
+    HF_TRY(const importer::draft::Proposal proposal, importer::draft::propose(source));
+    return std::ranges::any_of(proposal.people, [&source](const importer::draft::PersonTable& people) {
+      return std::ranges::any_of(source.tables[people.table].columns,
+                                 [](const auto& each) { return !each.sample.empty(); });
+    });
+  };
+  for (std::string said;; std::this_thread::sleep_for(std::chrono::seconds(2))) {
+    const Result<bool> found = look();
+    if (found.value_or(false)) return;
+    const std::string text =
+        "the mirror's draft waits for the app's first account" + (found ? "" : ": " + found.error().text());
+    if (std::exchange(said, text) != text) fmt::print(stderr, "{}\n", to_plain(text));
+  }
 }
 
 /// Adds what nobody has answered to the things to check.
@@ -527,11 +553,12 @@ Result<void> write_mapping_file(Drafted& drafted, const NewOptions& options) {
                                                            options.timezone.empty() ? "UTC" : options.timezone));
 }
 
-void print_steps_after_into(const DraftTarget& target, const std::string& mapping) {
+void print_steps_after_into(const DraftTarget& target, const std::string& mapping, bool is_on) {
   print_line(fmt::format(
       "'{}' is the mirror's party. If version {} is in force in production, raise 'version' before the parties sign.\n"
       "Review how {} erases a person. SQL skips the app's counters and caches, so prefer its own deletion.",
       target.app, target.plan->version, shell_word(mapping)));
+  if (is_on) return print_line("The workload file now has the mirror.");
   print_line(target.container.empty()
                  ? fmt::format("Then run:\n  holdfast mirror run {} --as {}", shell_word(mapping), target.app)
                  : "Then add this line to the workload file:\n  mirror: mirror.yaml");
@@ -557,6 +584,7 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
                               options.answers.keep,
                               options.allow_abroad,
                               importer::mysql::is_url(options.sources.front())};
+  if (options.awaits_account) await_first_account(options);
   if (options.observes) {
     HF_CHECK(DraftTarget::read(wanted));  // A wrong agreement must not show only after the work in the app.
     HF_TRY(drafted.observation,
@@ -570,17 +598,25 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
            importer::observe::try_erasure(connection, drafted.source, drafted.proposal, observation->recording,
                                           drafted.accounts, observation->volumes));
   }
-  HF_TRY(const DraftTarget target, DraftTarget::read(std::move(wanted)));
-  HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal));
+  HF_TRY(DraftTarget target, DraftTarget::read(wanted));
+  const bool has_workload = !options.workload.empty();
+  HF_TRY(const std::string sign_in,
+         propose_mail_sign_in(target, drafted.proposal, options.sign_in, has_workload && may_ask(options.answers)));
+  // The user may have saved the agreement during the questions.
+  if (has_workload) {
+    HF_TRY(target, DraftTarget::read(std::move(wanted)));
+  }
+  HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal, sign_in));
   HF_CHECK(target.write(options.into, propose_staff_term(target, document, drafted.source, drafted.proposal)));
   HF_CHECK(target.write(drafted.mapping,
                         importer::draft::write_mapping(drafted.source, drafted.proposal, zone, target.container)));
+  HF_TRY(const bool is_on, has_workload ? target.turn_mirror_on(options.workload) : false);
   if (as_json) {
     print_draft_as_json(drafted, options.into);
   } else {
     print_proposal(drafted.proposal, options.into);
     if (drafted.observation && drafted.trial) print_observed(drafted.source, *drafted.trial, *drafted.observation);
-    print_steps_after_into(target, drafted.mapping);
+    print_steps_after_into(target, drafted.mapping, is_on);
   }
   return !drafted.trial || drafted.trial->has_passed() ? exit_ok : exit_error;
 }
@@ -626,6 +662,7 @@ void add_source_options(CLI::App& command, NewOptions& options) {
   add("--erase", corrections.fates,
       "What an erasure does: TABLE[.COLUMN]=delete, detach, keep or unrelated, or a file of such lines; may be "
       "repeated");
+  add("--files", options.folders, "Where the uploads are that a column names, as TABLE.COLUMN=FOLDER; may be repeated");
   add("--schema", options.schemas, "Read only this schema of PostgreSQL; may be repeated");
   add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
   add("--encoding", options.files.encoding,
@@ -672,6 +709,19 @@ void add_agreement_new(CLI::App& group, Session& session) {
                  "Learn from two test accounts in the app that 'holdfast dev' runs in --dir, and try an erasure")
       ->needs(into)
       ->excludes("--no-sample");
+  command
+      ->add_option("--verified", options->sign_in.verified,
+                   "Draft 'mail-sign-in', with the COLLECTION.FIELD that marks a confirmed address, or all, or none")
+      ->needs(into);
+  command
+      ->add_option("--address", options->sign_in.address,
+                   "The COLLECTION.FIELD that gets sign-in codes, if several have addresses")
+      ->needs(into);
+  command
+      ->add_option("--workload", options->workload,
+                   "Also ask about uploads and sign-in, and add the mirror to this workload file")
+      ->needs(into);
+  command->add_flag("--await-account", options->awaits_account)->needs(into)->group("");
 }
 
 }  // namespace holdfast::cli

@@ -4,15 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <functional>
-#include <iostream>
 #include <map>
 #include <optional>
 
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
-#include "disclosure/unicode.h"
+#include "cli/commands/agreement/draft_question.h"
 #include "importer/draft/erasure_sql.h"
 #include "importer/draft/nouns.h"
 #include "importer/draft/uploads.h"
@@ -24,47 +22,11 @@ namespace {
 
 using agreement::Role;
 
-/// Returns what was expected, or nothing if the answer is valid. It may tidy the answer.
-using AnswerCheck = std::function<std::string(std::string&)>;
-
-std::string check_name_answer(std::string& name) {
-  return agreement::is_name(name) ? "" : "a name of letters, digits, '-' and '_' that begins with a letter";
-}
-
-std::string check_country_answer(std::string& country) {
-  for (char& c : country) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return agreement::is_country(country) ? ""
-                                        : "an ISO 3166-1 code of two letters, such as DE, or GB for the United Kingdom";
-}
-
 std::string check_keep_answer(std::string& keep) {
   return agreement::parse_duration(keep) ? "" : "a duration such as 5y or 400d, at most 100y";
 }
 
 std::string check_line_answer(std::string& text) { return is_plain_line(text) ? "" : "one line of text"; }
-
-struct Question {
-  std::string option, prompt;
-  std::string given;
-  std::optional<std::string> fallback;  ///< nothing: it must be answered
-  AnswerCheck check;
-};
-
-Result<std::string> ask(const Question& question) {
-  const std::string shown = !question.fallback           ? ""
-                            : question.fallback->empty() ? " (Enter leaves it blank)"
-                                                         : fmt::format(" [{}]", *question.fallback);
-  for (std::string line;;) {
-    fmt::print(stderr, "{}{}: ", question.prompt, shown);
-    if (!std::getline(std::cin, line))
-      return fail(Code::invalid, "cli.draft.answer", question.option, "the input ended, and nothing was written");
-    std::string text(disclosure::trimmed(line));
-    if (text.empty()) text = question.fallback.value_or("");
-    const std::string expected = question.check(text);
-    if (expected.empty()) return text;
-    fmt::print(stderr, "Expected {}.\n", expected);
-  }
-}
 
 class Interview {
  public:
@@ -92,34 +54,10 @@ class Interview {
   }
 
  private:
-  Result<std::string> answer(Question question) const {
-    if (asks_ && question.given.empty()) return ask(question);
-    if (question.given.empty() && !question.fallback) {
-      return fail(
-          Code::invalid, "cli.draft.answer", question.option,
-          fmt::format("this option is required when the command is not run on a terminal. {}", question.prompt));
-    }
-    std::string text = question.given.empty() ? question.fallback.value_or("") : std::move(question.given);
-    if (const std::string expected = question.check(text); !expected.empty()) {
-      return fail(Code::invalid, "cli.draft.answer", fmt::format("{} {}", question.option, to_plain(text)),
-                  fmt::format("expected {}", expected));
-    }
-    return text;
-  }
+  Result<std::string> answer(Question question) const { return answer_question(std::move(question), asks_); }
 
   bool has_party(const std::string& name) const {
     return std::ranges::count(out_.parties, name, &importer::draft::DraftParty::name) > 0;
-  }
-
-  static std::string check_party_name(std::string& name) {
-    const bool is_reserved = agreement::parse_role(name) || name == "subject" || name == "any";
-    return is_reserved ? "the party's own short name, such as acme; this word is reserved" : check_name_answer(name);
-  }
-
-  static std::string given_for(const std::string& party, const std::vector<std::string>& pairs) {
-    const auto found =
-        std::ranges::find_if(pairs, [&](const std::string& pair) { return pair.starts_with(party + "="); });
-    return found == pairs.end() ? std::string() : importer::split_pair(*found).second;
   }
 
   Result<void> add_signer(Role role, const std::string& given, const std::string& placeholder, std::string_view who) {
@@ -151,15 +89,15 @@ class Interview {
     importer::draft::DraftParty party{name, role};
     const AnswerCheck check = [](std::string& text) { return text.empty() ? "" : check_country_answer(text); };
     const Question country{"--party-country", asks_ ? "  Its country" : "Country of " + name,
-                           given_for(name, flags_.countries), role == Role::recipient ? country_of_app_host() : "",
-                           check};
+                           given_for_party(name, flags_.countries),
+                           role == Role::recipient ? country_of_app_host() : "", check};
     // Complete flags spare a person the optional questions, but nobody can sign without this answer.
     const bool is_open = country.given.empty() && country.fallback->empty() && may_ask(flags_);
-    HF_TRY(party.country, is_open ? ask(country) : answer(country));
+    HF_TRY(party.country, is_open ? ask_user(country) : answer(country));
     HF_TRY(party.legal_name, answer({"--legal-name", "  Its legal name, which people see",
-                                     given_for(name, flags_.legal_names), "", check_line_answer}));
+                                     given_for_party(name, flags_.legal_names), "", check_line_answer}));
     HF_TRY(party.contact, answer({"--contact", "  Its contact, such as an e-mail address",
-                                  given_for(name, flags_.contacts), "", check_line_answer}));
+                                  given_for_party(name, flags_.contacts), "", check_line_answer}));
     out_.parties.push_back(std::move(party));
     return {};
   }
@@ -220,7 +158,11 @@ Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const
   return Interview(flags, defaults).run();
 }
 
-bool may_ask(const AnswerFlags& flags) { return !flags.no_input && ::isatty(STDIN_FILENO) == 1; }
+bool may_ask(const AnswerFlags& flags) {
+  // Reading would stop a job in the background.
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return !flags.no_input && ::isatty(STDIN_FILENO) == 1 && (foreground <= 0 || foreground == ::getpgrp());
+}
 
 Result<void> ask_about_tables(importer::draft::Source& source) {
   namespace draft = importer::draft;
@@ -228,7 +170,7 @@ Result<void> ask_about_tables(importer::draft::Source& source) {
     fmt::print(stderr, "These columns are not Unicode: {}\n", to_plain(importer::list_names(columns)));
     draft::Corrections answers;
     HF_TRY(answers.encoding,
-           ask({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "", "",
+           ask_user({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "", "",
                 check_line_answer}));
     HF_CHECK(draft::apply_corrections(source, answers));
   }
@@ -239,7 +181,7 @@ Result<void> ask_about_tables(importer::draft::Source& source) {
     const auto check = [words](std::string& text) {
       return text.empty() || draft::is_listed(text, words) ? "" : fmt::format("nothing, or one of: {}", words);
     };
-    HF_TRY(const std::string answer, ask({"--erase", to_plain(prompt), "", "", check}));
+    HF_TRY(const std::string answer, ask_user({"--erase", to_plain(prompt), "", "", check}));
     draft::Corrections answers;
     if (!answer.empty()) answers.fates = {name + "=" + answer};
     return draft::apply_corrections(source, answers);
@@ -284,6 +226,32 @@ Result<void> ask_about_tables(importer::draft::Source& source) {
   return {};
 }
 
+Result<void> ask_about_uploads(importer::draft::Source& source) {
+  namespace draft = importer::draft;
+  const auto proposal = draft::propose(source);
+  if (!proposal) return {};  // The caller reports it.
+  const auto check = [](std::string& text) {
+    return std::string(text.empty() || text == "unrelated" || (text.starts_with('/') && is_plain_line(text))
+                           ? ""
+                           : "a folder such as /srv/uploads, unrelated, or nothing");
+  };
+  for (const draft::Owned& rows : proposal->owned) {
+    const draft::SourceTable& table = source.tables[rows.table];
+    for (const draft::UploadColumn& each : draft::upload_columns(table)) {
+      if (table.use != draft::Use::unobserved || !each.key.empty() || draft::is_decided(table, each)) continue;
+      const std::string name = table.label_of(each.column);
+      HF_TRY(
+          const std::string answer,
+          ask_user({"--files",
+               to_plain(fmt::format("Folder in the app's container with the files that {} names, or unrelated", name)),
+               "", "", check}));
+      if (answer == "unrelated") source.tables[rows.table].columns[each.column].fate = draft::Fate::unrelated;
+      if (answer.starts_with('/')) HF_CHECK(draft::add_upload_folders(source, {fmt::format("{}={}", name, answer)}));
+    }
+  }
+  return {};
+}
+
 Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source) {
   namespace draft = importer::draft;
   std::vector<std::string> out;
@@ -307,7 +275,7 @@ Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& so
       return std::string(text.empty() || choices.contains(text) ? "" : "one of the numbers, or nothing");
     };
     HF_TRY(const std::string answer,
-           ask({"--owner", "Which one leads to the owner, whose erasure may then delete the rows", "", "", check}));
+           ask_user({"--owner", "Which one leads to the owner, whose erasure may then delete the rows", "", "", check}));
     if (!answer.empty()) out.push_back(name + "=" + choices.at(answer));
   }
   return out;

@@ -36,6 +36,8 @@ bool may_ask(const AnswerFlags& flags);
 /// Asks what an erasure does with each table that the draft cannot decide, and how the app writes text that is not
 /// Unicode. Records the answers in `source`.
 Result<void> ask_about_tables(importer::draft::Source& source);
+/// Asks for the folder of each column that seems to name uploads, in the tables that were not observed.
+Result<void> ask_about_uploads(importer::draft::Source& source);
 /// Asks about each table whose link to its owner is in doubt. Returns the answers in the form of --owner.
 Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& source);
 

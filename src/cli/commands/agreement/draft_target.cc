@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agreement/syntax/yaml.h"
 #include "base/file.h"
 #include "base/of_file.h"
 #include "base/plain.h"
@@ -92,8 +93,8 @@ Result<DraftTarget> DraftTarget::read(Options options) {
   return out;
 }
 
-Result<std::string> DraftTarget::extend(const importer::draft::Source& source,
-                                        importer::draft::Proposal& proposal) const {
+Result<std::string> DraftTarget::extend(const importer::draft::Source& source, importer::draft::Proposal& proposal,
+                                        const std::string& mail_sign_in) const {
   importer::draft::Proposal added = proposal;
   std::vector<importer::draft::Remark> remarks;
   for (const agreement::Collection& each : plan->collections) {
@@ -114,7 +115,7 @@ Result<std::string> DraftTarget::extend(const importer::draft::Source& source,
   const importer::draft::Amendment amendment{
       app, std::ranges::find(plan->parties, agreement::Role::trustee, &agreement::Party::role)->name,
       plan->collections.empty() ? proposal.id_category.name : "",
-      importer::draft::write_collections(source, added, answers)};
+      importer::draft::write_collections(source, added, answers), mail_sign_in};
   HF_TRY(std::string text, of_file(importer::draft::amend_document(document, amendment), options.path));
   const agreement::Checked checked = check_without_keys(text, options.rules);
   if (!checked.plan)
@@ -126,6 +127,21 @@ Result<std::string> DraftTarget::extend(const importer::draft::Source& source,
   }
   proposal.doubts.insert(proposal.doubts.begin(), remarks.begin(), remarks.end());
   return text;
+}
+
+Result<bool> DraftTarget::turn_mirror_on(const std::string& workload) const {
+  HF_TRY(std::string text, read_file(workload));
+  agreement::normalise_saved_text(text);
+  const auto has_mirror = [&text] {
+    agreement::Findings findings;
+    const std::optional<agreement::Node> root = agreement::read_yaml(text, findings);
+    return root && findings.empty() && root->find("mirror");
+  };
+  if (has_mirror()) return true;
+  text += "mirror: mirror.yaml\n";
+  if (!has_mirror()) return false;
+  HF_CHECK(write(workload, text));
+  return true;
 }
 
 Result<void> DraftTarget::write(const std::string& path, std::string_view text) const {

@@ -21,7 +21,10 @@ struct DraftTarget {
   /// Errors: the agreement's first finding; invalid "cli.draft.into".
   static Result<DraftTarget> read(Options options);
   /// Returns the valid, extended document, and adds what to check to `proposal`.
-  Result<std::string> extend(const importer::draft::Source& source, importer::draft::Proposal& proposal) const;
+  Result<std::string> extend(const importer::draft::Source& source, importer::draft::Proposal& proposal,
+                             const std::string& mail_sign_in) const;
+  /// Adds the mapping to this workload file, unless it has a mirror. Returns false if its layout prevents that.
+  Result<bool> turn_mirror_on(const std::string& workload) const;
   /// Writes a file with the agreement's owner, mode and line endings, because the command often runs under sudo.
   Result<void> write(const std::string& path, std::string_view text) const;
 };

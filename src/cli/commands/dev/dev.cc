@@ -1,5 +1,6 @@
 // holdfast dev
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <filesystem>
@@ -7,10 +8,13 @@
 
 #include "cli/commands/admin/init.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/dev/dev_answers.h"
 #include "cli/commands/dev/dev_printer.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
+#include "cli/frame/setup.h"
 #include "dev/dev_example.h"
+#include "workdir/config/rules_folder.h"
 #include "workload/sandbox/pod.h"
 
 namespace holdfast::cli {
@@ -42,8 +46,9 @@ InitOptions init_options_of(const dev::Places& places) {
   return out;
 }
 
-dev::Frontend make_frontend(bool as_json) {
+dev::Frontend make_frontend(bool as_json, bool asks) {
   return {.as_json = as_json,
+          .may_ask = asks,
           .print = print_event,
           .warn = print_warning,
           .make_workdir = [](const dev::Places& places) -> Result<void> {
@@ -54,15 +59,32 @@ dev::Frontend make_frontend(bool as_json) {
           .configuration_of = [](const dev::Places& places) { return configuration_of(init_options_of(places)); }};
 }
 
-Result<int> run_dev(dev::DevOptions options, bool as_json) {
-  const dev::Frontend frontend = make_frontend(as_json);
+Result<void> prepare_app(const dev::DevProject& project, const DevAnswerFlags& answers, const dev::Frontend& frontend) {
+  // Not every app needs each tool, and a missing one is reported where it is needed.
+  if (::geteuid() == 0 && (frontend.may_ask || answers.installs_tools)) {
+    Setup setup;
+    setup.require_packages({"runc", "umoci", "nftables", "iproute2", "tini", "nginx", "skopeo"});
+    const Result<void> installed = setup.apply(answers.installs_tools);
+    if (!installed && answers.installs_tools) return installed;
+    if (!installed) print_warning(installed.error().what);
+  }
+  HF_CHECK(workload::prepare_host());
+  if (std::error_code absent; answers.has_agreement_answers() && std::filesystem::exists(project.agreement, absent))
+    print_warning(project.agreement + " exists, so the answers for its draft are not used; edit it, or delete it");
+  return dev::draft_dev_project(project, frontend, draft_decisions(answers, frontend.may_ask));
+}
+
+Result<int> run_dev(dev::DevOptions options, const DevAnswerFlags& answers, bool as_json) {
+  const dev::Frontend frontend = make_frontend(as_json, !as_json && may_ask(answers.parties));
   HF_TRY(const std::optional<dev::DevProject> project, dev::find_dev_project(options.given, options.app.secrets));
   if (!options.given.files.empty()) options.file = options.given.files.front();
   if (project) {
-    HF_CHECK(workload::prepare_host());
-    HF_CHECK(dev::draft_dev_project(*project, frontend));
+    HF_CHECK(prepare_app(*project, answers, frontend));
+    if (!options.encoding.empty() && options.data.empty())
+      options.app.mirror.words.push_back("--encoding=" + options.encoding);
+    if (options.rules != server::default_rules_folder()) options.app.mirror.words.push_back("--rules=" + options.rules);
     options.file = project->agreement;
-  } else if (options.app != dev::DevAppOptions()) {
+  } else if (options.app != dev::DevAppOptions() || answers.has_agreement_answers()) {
     if (!options.file.empty()) HF_CHECK(require_input(options.file));
     return fail(Code::invalid, "cli.usage", "FILE", "the options for an app need its Compose file or workload file");
   }
@@ -94,11 +116,12 @@ void add_dev_app_options(CLI::App& command, dev::DevAppOptions& options) {
 
 void add_dev(CLI::App& program, Session& session) {
   const auto options = std::make_shared<dev::DevOptions>();
+  const auto answers = std::make_shared<DevAnswerFlags>();
   CLI::App* command =
       add_command(program, session, "dev", "Try out an agreement or a Compose app locally, with temporary keys",
                   "  sudo holdfast dev compose.yaml\n"
                   "  holdfast dev agreement.yaml --data people.csv --data views=events.ndjson",
-                  [&session, options] { return run_dev(*options, session.json); });
+                  [&session, options, answers] { return run_dev(*options, *answers, session.json); });
   command->add_option(
       "FILE,-f", options->given.files,
       "Agreement, workload file, or one or more Compose files (default: agreement.yaml, created if it does not exist)");
@@ -113,13 +136,16 @@ void add_dev(CLI::App& program, Session& session) {
       ->allow_extra_args(false);
   command->add_option("--subject", options->subject, "Column containing the subject id")->capture_default_str();
   command->add_option("--encoding", options->encoding,
-                      "Character encoding of the CSV files that are not UTF-8, such as windows-1252");
+                      "Character encoding of the CSV files that are not UTF-8, such as windows-1252. For an app's "
+                      "MySQL, that of the columns which are not Unicode: utf-8 or declared");
   command->add_option(
       "--keep", options->keep,
       "Keep keys and data in this directory and reuse them on the next run (default: delete them on exit)");
   command->add_option("--listen", options->listen,
                       "Loopback address to listen on (default: 127.0.0.1:8443, or any free port)");
   add_dev_app_options(*command, options->app);
+  add_dev_answer_options(*command, *answers, options->app.mirror);
+  add_setup_flag(*command, answers->installs_tools);
   add_rules_option(*command, options->rules);
 }
 

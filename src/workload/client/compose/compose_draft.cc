@@ -5,7 +5,6 @@
 #include <boost/json.hpp>
 #include <sstream>
 
-#include "agreement/drafted_terms.h"
 #include "agreement/syntax/yaml.h"
 #include "base/file.h"
 #include "base/json_access.h"
@@ -23,54 +22,6 @@
 
 namespace holdfast::workload {
 namespace {
-
-constexpr const char* kDraftedAgreement =
-    R"yaml(# Drafted from a Compose file. Before production, fill in each "", and set the parties' names and the site's host.
-holdfast: 1
-agreement: {0}
-version: 1
-subjects:
-  country: ""
-
-parties:
-  company:   {{role: operator, country: ""}}
-  custodian: {{role: trustee, country: ""}}
-  auditor:   {{role: overseer, country: ""}}
-  app:       {{role: recipient, country: "", operated-by: custodian}}
-
-auditors: [auditor]
-
-workloads:
-  {0}:
-    runs-as: app
-    dns: answer-all
-    collects: [user]
-    snapshots: {{every: 1h, keep: 7d, keep-last: true, test-every: 1d}}
-    # Who may read what a release changes in the images' files, by ticket.
-    code: {{to: [auditor], approved-by: trustee, for-at-most: 8h}}
-    # An operator in the subjects' country should learn whether a release starts, and read the app's output by ticket.
-    # Both can carry personal data, so decide on them for an operator abroad.
-    # release-status: operator
-    # logs: {{to: [company], use: essential.service, approved-by: trustee, for-at-most: 4h}}
-    # Who administers the app, by ticket. 'holdfast agreement new DATABASE --into' this file fills it in if a mirror can
-    # grant the rights. Otherwise give staff a port of their own, or waive the term; see move-in/staff.md.
-    staff: ""
-    ports:
-      web:
-        port: {1}
-        to: subjects
-        limit: 1GiB per address and hour
-        https:
-          hosts: [{0}.localhost]
-          isolated: true
-          # Links to other sites work only with the next line. Pages can then send any data there, in a link's address.
-          # external-links: true
-
-changes:
-  agreement: {{signed-by: [operator, trustee, overseer]}}
-  workload:  {{signed-by: [operator, overseer]}}
-  suspend:   {{signed-by: overseer}}
-{2})yaml";
 
 bool is_configuration_folder(const std::string& target) {
   return target.ends_with(".d") || mentions(target, {"/docker-entrypoint", "/etc/nginx", "/etc/caddy", "/etc/apache2",
@@ -244,9 +195,9 @@ Result<ComposeProject> read_with_listed_files(ComposeSources& sources) {
   return read_compose_project(sources, {});
 }
 
-/// Adds an override file to `sources` if the project needs one, and its changes are safe.
-Result<void> apply_drafted_override(const DraftWriter& write, ComposeSources& sources, ComposeProject& project,
-                                    std::vector<std::string>& notes) {
+/// Adds an override file to `sources` if the project needs one, and its changes are accepted.
+Result<void> apply_drafted_override(const DraftWriter& write, const OverrideDecision& accepts, ComposeSources& sources,
+                                    ComposeProject& project, std::vector<std::string>& notes) {
   ComposeChoices choices;
   choose_host_paths(project, choices);
   const ComposeOverride needed = draft_override(project, translate_compose(project, choices));
@@ -256,7 +207,8 @@ Result<void> apply_drafted_override(const DraftWriter& write, ComposeSources& so
   sources.files = project.sources.files;
   sources.files.push_back(path);
   const bool is_as_drafted = read_file(path).value_or("") == needed.text;
-  if (needed.is_safe && is_as_drafted) {
+  HF_TRY(const bool is_accepted, is_as_drafted ? accepts(needed) : false);
+  if (is_accepted) {
     for (const std::string& change : needed.changes) notes.push_back(fmt::format("{} ({})", change, kDraftedOverride));
     HF_TRY(project, read_compose_project(sources, {}));
     return {};
@@ -356,11 +308,12 @@ bool is_compose_file(const std::string& path) {
 }
 
 Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWriter& write,
+                                        const OverrideDecision& accepts,
                                         const std::function<void(std::string_view)>& notify) {
   notify(fmt::format("reading {}", fmt::join(sources.files, ", ")));
   ComposeDraft out;
   HF_TRY(ComposeProject project, read_with_listed_files(sources));
-  HF_CHECK(apply_drafted_override(write, sources, project, out.notes));
+  HF_CHECK(apply_drafted_override(write, accepts, sources, project, out.notes));
   ComposeChoices choices;
   choices.is_draft = true;
   choices.images_folder = project.folder / kImagesFolder;
@@ -373,15 +326,15 @@ Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWrite
   if (!sealed::is_release_name(out.name)) out.name.insert(0, "site-");
   const WebPortGuess web = guess_web_port(project, release);
   note_drafted_port(project, web, out.notes);
-  out.agreement = fmt::format(kDraftedAgreement, out.name, web.port, agreement::kDraftedSuccession);
+  out.port = web.port;
 
   std::vector<std::string> files;
   files.reserve(sources.files.size());
   for (const std::string& each : sources.files)
     files.push_back(drafted_scalar(std::filesystem::path(compose_path(each)).lexically_relative(project.folder)));
   choices.secret_variables.merge(choices.secret_paths);
-  out.workload = fmt::format("workload: {}\nversion: 1\ncompose: [{}]\nports: {{web: {}}}\n", out.name,
-                             fmt::join(files, ", "), drafted_scalar(web.service));
+  out.workload = fmt::format("workload: {}\ncompose: [{}]\nports: {{web: {}}}\n", out.name, fmt::join(files, ", "),
+                             drafted_scalar(web.service));
   std::ranges::transform(sources.profiles, sources.profiles.begin(), drafted_scalar);
   if (!sources.profiles.empty()) out.workload += fmt::format("profiles: [{}]\n", fmt::join(sources.profiles, ", "));
   out.workload += drafted_list(
@@ -396,8 +349,6 @@ Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWrite
       "a service without 'mem_limit' and 'pids_limit' gets 4,096 processes and 4 GiB of memory, which includes its "
       "files in /tmp. What it writes outside volumes "
       "is lost when it restarts");
-  out.notes.emplace_back(
-      "the agreement's countries are blank, so nobody can sign it yet. They decide what counts as abroad");
   return out;
 }
 

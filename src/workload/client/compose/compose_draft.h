@@ -1,11 +1,11 @@
-// Drafts a workload file and an agreement from a Compose project.
+// Drafts a workload file from a Compose project.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <vector>
 
-#include "workload/client/compose/compose_tool.h"
+#include "workload/client/compose/compose_override.h"
 
 namespace holdfast::workload {
 
@@ -14,16 +14,20 @@ bool is_compose_file(const std::string& path);
 
 struct ComposeDraft {
   std::string name;
-  std::string workload, agreement;  ///< texts for the folder of the first Compose file
-  std::vector<std::string> notes;   ///< without the warnings that parse_workload_file gives
+  std::string workload;            ///< a text for the folder of the first Compose file
+  std::uint64_t port = 0;          ///< of the service that the HTTPS address leads to
+  std::vector<std::string> notes;  ///< without the warnings that parse_workload_file gives
 };
 
 /// Writes a file with this name beside the first Compose file, unless one is there.
 using DraftWriter = std::function<Result<void>(const std::string& name, const std::string& text)>;
 
+using OverrideDecision = std::function<Result<bool>(const ComposeOverride&)>;
+
 /// Pulls the images, and may have `write` create an override file. Errors: invalid "workload.compose.unsupported" if
-/// the user must accept that file; those of read_compose_project and resolve_compose.
+/// that file is not accepted; those of read_compose_project and resolve_compose.
 Result<ComposeDraft> draft_from_compose(ComposeSources sources, const DraftWriter& write,
+                                        const OverrideDecision& accepts,
                                         const std::function<void(std::string_view)>& notify);
 
 }  // namespace holdfast::workload

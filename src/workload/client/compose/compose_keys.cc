@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "base/address.h"
 #include "base/ascii.h"
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
@@ -164,6 +165,36 @@ class ServiceKeyChecker {
   ComposeRelease& out_;
 };
 
+/// True if the text has an address of the subnet, also with a port or as the start of a range.
+bool has_address_in(const std::string& text, const AddressRange& subnet) {
+  const char* const alphabet = subnet.first.is_v4() ? "0123456789." : "0123456789abcdefABCDEF:";
+  for (std::size_t at = text.find_first_of(alphabet); at != std::string::npos;) {
+    const std::size_t end = text.find_first_not_of(alphabet, at);
+    const std::optional<IpAddress> address = IpAddress::parse(text.substr(at, end - at));
+    if (address && subnet.contains(*address)) return true;
+    at = text.find_first_of(alphabet, end);
+  }
+  return false;
+}
+
+/// Such a variable often lists the trusted proxies or the allowed clients, and then fails without a message.
+void note_replaced_subnets(const ComposeProject& project, const boost::json::value& network, ComposeRelease& release) {
+  for (const boost::json::value& pool : json_items(json_member(network, "ipam"), "config")) {
+    const std::string written = json_string(pool, "subnet");
+    const std::optional<AddressRange> subnet = AddressRange::parse(written, true);
+    if (!subnet) continue;
+    for (const auto& each : running_services(project)) {
+      const boost::json::value& service = json_member(json_member(project.model, "services"), each.first);
+      for (const auto& variable : json_object(service, "environment")) {
+        if (!has_address_in(json_string(variable.value()), *subnet)) continue;
+        release.notes.add(each.first,
+                          fmt::format("{} still has an address of the subnet {}, which 172.30.254.0/24 replaces",
+                                      std::string(variable.key()), written));
+      }
+    }
+  }
+}
+
 }  // namespace
 
 void check_service_keys(const std::string& name, const boost::json::value& service, ComposeRelease& release) {
@@ -190,6 +221,7 @@ void check_compose_networks(const ComposeProject& project, ComposeRelease& relea
           json_member(network, "enable_ipv6") == true)
         release.notes.add(
             "", fmt::format("the settings of network '{}' are not applied: all addresses are in 172.30.254.0/24", key));
+      note_replaced_subnets(project, network, release);
       if (json_member(network, "internal") == true)
         release.notes.add(
             "", fmt::format("network '{}' is not internal: every service can reach the agreed destinations", key));

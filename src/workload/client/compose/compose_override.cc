@@ -146,9 +146,11 @@ class OverrideDrafter {
                                                 : fmt::format("{}", fmt::join(others, ", "));
     const bool is_http3 = std::ranges::all_of(
         others, [&tcp](std::uint64_t port) { return tcp.contains(port) && (port == 443 || port == 8443); });
-    explain(is_http3, fmt::format("UDP at port {} is left out, {}", ports,
-                                  is_http3 ? "and browsers use TCP in place of HTTP/3"
-                                           : "because only TCP can be published. What needs it does not work"));
+    explain(is_http3,
+            fmt::format("UDP at port {} is left out, {}", ports,
+                        is_http3 ? "and browsers use TCP in place of HTTP/3. Calls through it do not work"
+                                 : "because only TCP can be published. What needs it, such as calls, does not work"));
+    out_.drops_udp = true;
     lines_ += fmt::format("    ports: !override [{}]\n", fmt::join(tcp, ", "));
   }
 

@@ -12,6 +12,7 @@ struct ComposeOverride {
   std::string text;
   std::vector<std::string> changes;  ///< one sentence for each; empty if the project needs none
   bool is_safe = true;               ///< False if the app may lose a function or a protection.
+  bool drops_udp = false;            ///< A port that looks like HTTP/3 counts as safe, but may be a relay for calls.
 };
 
 /// `release` is the project's translation, which has the mounted files. The text has none of the project's variables.
