@@ -1913,7 +1913,9 @@ paths:
     post:
       tags: [governing]
       operationId: propose
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: adopt, in: query, description: Asks the last signer's client to adopt it, schema: {enum: [when-signed]}}
       summary: Propose the first agreement or its next version for other parties to sign
       description: |
         The server keeps up to 32 proposals. Proposals are not logged: the log records an agreement and its signatures when it is adopted.
@@ -2303,7 +2305,7 @@ paths:
       summary: Submit a workload's release for approval (parties with a signing key)
       description: |
         The body is a statement with the predicate `urn:holdfast:workload:2`, which names each container's image and a hash of the settings.
-        The statement becomes public, but not the envelope's `settings`. The predicate `urn:holdfast:workload:1` publishes the settings too. The images are not uploaded. The release is then shown, released and withdrawn under
+        The statement becomes public, but not the envelope's `settings`. The predicate `urn:holdfast:workload:1` publishes the settings too. It has no images. The release is then shown, released and withdrawn under
         `/v1/modules/{hash}`, where the hash is the digest of the statement's subject. `holdfast workload submit` sends this request.
 
         For Kubernetes, the predicate is `urn:holdfast:kubernetes-workload:2`, and the body also has the manifests. They do not become
@@ -2341,6 +2343,141 @@ paths:
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/keys:
+    get:
+      tags: [workloads]
+      operationId: listKeys
+      summary: Get the public keys that a draft and an upload need (parties only)
+      responses:
+        '200':
+          description: The signing keys of the enrolled parties by name, the log's key, and the key to which uploads are encrypted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [parties, log, gateway]
+                properties: {parties: {type: object, additionalProperties: {type: string}}, log: {type: string}, gateway: {type: string}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+  /v1/releases:
+    get:
+      tags: [workloads]
+      operationId: listOfferedReleases
+      summary: List the releases whose signatures the server collects (their signers and reviewers)
+      responses:
+        '200':
+          description: At most one for each workload.
+          content:
+            application/json:
+              schema: {type: object, required: [releases], properties: {releases: {type: array, items: {$ref: '#/components/schemas/OfferedRelease'}}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+  /v1/releases/{workload}:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    get:
+      tags: [workloads]
+      operationId: showOfferedRelease
+      summary: Show a release that waits for its agreement
+      description: That the caller has seen it is logged after its submission. From then on, `/v1/modules/{hash}` shows it.
+      responses:
+        '200':
+          description: How far the release is.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OfferedRelease'}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+    put:
+      tags: [workloads]
+      operationId: offerRelease
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Have the server collect a release's signatures (operator only)
+      description: It replaces the workload's earlier offer. Once its agreement is in force, it is submitted in the operator's name.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [envelope]
+              properties:
+                envelope: {$ref: '#/components/schemas/Envelope'}
+                manifests: {type: string, description: As in a submission}
+                agreement: {type: string, description: The id of the proposal that it waits for}
+      responses:
+        '200':
+          description: How far the release is.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OfferedRelease'}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+  /v1/releases/{workload}/signatures:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: signOfferedRelease
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Add signatures to an offered release, and release it if it then has all
+      description: Send `{}` after an adoption, to submit and release what has waited for it.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, properties: {envelope: {$ref: '#/components/schemas/Envelope'}}}}}
+      responses:
+        '200':
+          description: How far the release is.
+          content: {application/json: {schema: {$ref: '#/components/schemas/OfferedRelease'}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+  /v1/workloads/{workload}/uploads:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    get:
+      tags: [gateways]
+      operationId: listWorkloadUploads
+      summary: List what waits for the gateway (operator, trustee and gateway)
+      responses:
+        '200':
+          description: '`uploads`, each with `name`, `tag`, `bytes`, `complete` and `at`.'
+          content: {application/json: {schema: {type: object}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+  /v1/workloads/{workload}/uploads/{upload}:
+    parameters:
+      - {$ref: '#/components/parameters/workload'}
+      - {name: upload, in: path, required: true, description: '`image.ID`, `secret.COMMITMENT`, `pack.VOLUME` or `pack`', schema: {type: string}}
+    get:
+      tags: [gateways]
+      operationId: readWorkloadUpload
+      parameters:
+        - {$ref: '#/components/parameters/GatewayProof'}
+        - &upload_tag {name: tag, in: query, required: true, description: It differs for other content, schema: {type: string}}
+        - &upload_offset {name: offset, in: query, schema: {type: integer}}
+      summary: Read up to 4 MiB of a complete upload (gateway only)
+      responses:
+        '200':
+          description: The bytes.
+          content: {application/octet-stream: {schema: {type: string}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+    put:
+      tags: [gateways]
+      operationId: writeWorkloadUpload
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, *upload_tag, *upload_offset, {name: last, in: query, schema: {type: boolean}}]
+      summary: Write up to 4 MiB of an upload (operator only)
+      requestBody: {content: {application/octet-stream: {schema: {type: string}}}}
+      responses:
+        '200':
+          description: The bytes are on the disk.
+          content: {application/json: {schema: {type: object}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
+    delete:
+      tags: [gateways]
+      operationId: deleteWorkloadUpload
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Delete an upload, or with `pack` the whole pack (operator, trustee and gateway)
+      responses:
+        '200':
+          description: It no longer exists.
+          content: {application/json: {schema: {type: object}}}
+        '403': {$ref: '#/components/responses/Refused'}
+        default: {$ref: '#/components/responses/Invalid'}
   /v1/workloads/{workload}/activity:
     parameters: [{$ref: '#/components/parameters/workload'}]
     get:
@@ -4280,6 +4417,24 @@ components:
         blocked: {type: boolean, description: True if it cannot be adopted unless a party that has declined signs it}
         missing: {type: string, description: What prevents adoption. Absent when the proposal is complete}
         complete: {type: boolean}
+        adopt-when-signed: {type: boolean, description: Present if the proposer asks the last signer to adopt it}
+    OfferedRelease:
+      type: object
+      required: [workload, version, hash, by, agreement, state, signed_by, needs, to_be_shown_to, may_sign]
+      properties:
+        workload: {type: string}
+        version: {type: integer}
+        hash: {type: string}
+        by: {type: string}
+        agreement: {type: string, description: The id of the proposal that it waits for. Empty if there is none}
+        state: {enum: [waiting, submitted, released]}
+        signed_by: {type: array, items: {type: string}}
+        needs: {type: string}
+        to_be_shown_to: {type: array, items: {type: string}, description: The parties that must still see it}
+        may_sign: {type: boolean, description: True if the caller's signature counts and is missing}
+        envelope: {$ref: '#/components/schemas/Envelope'}
+        manifests: {type: string}
+        receipt: {type: integer, description: The entry of the release}
     Job:
       type: object
       required: [job, flow, product, state, started, module]
@@ -4491,6 +4646,7 @@ components:
         party: {type: string, description: The party that it runs as}
         runs_on: {enum: [runc, kubernetes]}
         dns: {enum: [agreed-only, answer-all]}
+        next_version: {type: integer, description: A number that no submission has used}
         release_status: {type: boolean, description: True if its releases have a status word}
         proposals:
           type: array

@@ -30,6 +30,7 @@ bounds:
   connections: 10000
   header-bytes: 16384
   body-bytes: 1048576               # per request; imports and batches are streamed
+  uploads: 64GiB                    # images, secrets and data that wait for workloads' gateways
   handshake-seconds: 5
   header-seconds: 10
   idle-seconds: 60

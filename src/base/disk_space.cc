@@ -28,6 +28,11 @@ DiskSpace DiskSpace::at(const std::string& path) {
           disk.f_files == 0 || disk.f_favail >= kInodesMin};
 }
 
+std::uint64_t DiskSpace::spare_bytes() const {
+  if (size_bytes == 0) return UINT64_MAX;
+  return free_bytes - std::min({free_bytes, size_bytes / 10, std::uint64_t{5} << 30});
+}
+
 bool DiskSpace::has_room() const {
   constexpr std::uint64_t kRoomBytes = 64U << 20;
   return has_inodes && free_bytes >= std::min(kRoomBytes, size_bytes / 10);

@@ -21,6 +21,8 @@ struct DiskSpace {
   /// True if 64 MiB, or a tenth of a small disk, are free. A failed write may give back a little space, which must
   /// not count.
   bool has_room() const;
+  /// What another party may fill. A tenth of the disk stays free, but at most 5 GiB.
+  std::uint64_t spare_bytes() const;
 
   std::uint64_t free_bytes = 0, size_bytes = 0;
   bool has_inodes = true;

@@ -1,5 +1,7 @@
 #include "server/core.h"
 
+#include "server/files/upload_shelf.h"
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -24,7 +26,7 @@ std::vector<Operation> all_operations() {
        {evidence_routes, console_routes,   sign_in_routes,  flow_routes,   collection_routes, following_routes,
         subject_routes,  governing_routes, proposal_routes, module_routes, module_log_routes, workload_routes,
         job_routes,      order_routes,     ticket_routes,   notice_routes, download_routes,   upload_routes,
-        archive_routes,  health_routes,    enrolment_routes, custody_routes}) {
+        archive_routes,  health_routes,    enrolment_routes, custody_routes, release_routes}) {
     for (const Operation& operation : group()) all.push_back(operation);
   }
   return all;
@@ -94,6 +96,7 @@ Shared::Shared(const Config& configuration, trustee::Trustee& trustee)
       metrics(routes_of(operations)),
       log(config.log_level),
       service{config, trustee, metrics, log, nullptr, stopping} {
+  service.uploads = std::make_shared<UploadShelf>(config.folder + "/uploads", config.bounds.upload_bytes);
   if (config.console) service.console = &console.emplace(*config.console);
   certificates = [&trustee](const Peer& peer) {
     return trustee.may_connect(peer.caller.value_or(Caller{}), peer.serial, peer.issued).has_value();

@@ -30,6 +30,8 @@ struct Launch {
   std::string metrics_file;               ///< empty for a trial
   /// Answers a request about a release's images. Any thread may call it.
   std::function<Result<std::string>(const protocol::ReviewRequest&)> review{};
+  /// Fetches the uploaded secrets that a release names and a folder lacks. Any thread may call it.
+  std::function<Result<void>(const sealed::WorkloadSpec&, const std::string& folder)> fetch_secrets{};
 };
 
 /// Fetches the release that may start, which the next Control::start names, and imports its images. It runs on a thread

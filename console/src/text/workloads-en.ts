@@ -327,6 +327,7 @@ export const workloads = {
       shm: "Shared memory",
       stopSignal: "Stop signal",
       stopGrace: "Time to stop",
+      uploadedSecrets: "Digests of uploaded secrets",
       network: "Network",
       hostname: "Host name",
       aliases: "Other host names",

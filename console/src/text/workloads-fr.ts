@@ -335,6 +335,7 @@ export const workloads: typeof english.workloads = {
       shm: "Mémoire partagée",
       stopSignal: "Signal d’arrêt",
       stopGrace: "Délai d’arrêt",
+      uploadedSecrets: "Empreintes des secrets envoyés",
       network: "Réseau",
       hostname: "Nom d’hôte",
       aliases: "Autres noms d’hôte",

@@ -85,6 +85,8 @@ boost::json::object options_to_json(const ContainerSpec& container) {
   if (container.millicpus != 0) out["millicpus"] = container.millicpus;
   if (container.shm_bytes != 0) out["shm_bytes"] = container.shm_bytes;
   if (container.stop_grace_s != 0) out["stop_grace_s"] = container.stop_grace_s;
+  if (!container.secret_commitments.empty())
+    out["secret_commitments"] = boost::json::value_from(container.secret_commitments);
   return out;
 }
 
@@ -107,6 +109,8 @@ bool options_from_json(const boost::json::value& object, StrictMembers& members,
     if (name == kConditionNames.end()) return false;
     container.depends_on.emplace(each.key(), static_cast<StartCondition>(name - kConditionNames.begin()));
   }
+  for (const auto& each : json_object(object, "secret_commitments"))
+    container.secret_commitments.emplace(each.key(), json_string(each.value()));
   container.runs_once = members.has("once");
   container.has_writable_root = members.has("writable_root");
   container.has_init = members.has("init");

@@ -1,5 +1,7 @@
 #include "sealed/provenance/workload_spec.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <boost/json.hpp>
@@ -121,6 +123,11 @@ Result<void> check_options(const ContainerSpec& container) {
   for (const auto& [place, text] : texts) {
     if (!parse_secret_template(text))
       return bad_spec(name, place, "expected ${NAME} or ${NAME:url} with a secret's name; write $$ for a dollar sign");
+  }
+  const std::set<std::string> secrets = container.all_secrets();
+  for (const auto& [secret, commitment] : container.secret_commitments) {
+    if (!secrets.contains(secret) || commitment.size() != 64 || to_hex(from_hex(commitment).value_or("")) != commitment)
+      return bad_spec(name, "secret_commitments", "expected 64 hex digits for each of some secrets of this container");
   }
   const HealthCheck& health = container.health;
   if (health.command.size() > kSettingsMax || !std::ranges::all_of(health.command, is_readable))
@@ -367,6 +374,12 @@ std::set<std::string> ContainerSpec::all_secrets() const {
     }
   }
   return out;
+}
+
+std::string ContainerSpec::secret_file(const std::string& folder, const std::string& secret) const {
+  const auto uploaded = secret_commitments.find(secret);
+  if (uploaded == secret_commitments.end() || access((folder + "/" + secret).c_str(), F_OK) == 0) return secret;
+  return kUploadedSecrets + uploaded->second;
 }
 
 bool ContainerSpec::is_mirror() const {

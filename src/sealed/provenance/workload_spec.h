@@ -24,6 +24,9 @@ inline constexpr const char* kOwnImageName = "holdfast";
 /// The mirror's commands find the mapping here without options.
 inline constexpr const char* kMirrorMappingPath = "/holdfast/mirror.yaml";
 
+/// In the folder of secrets, it has the uploaded ones, each named by its commitment.
+inline constexpr const char* kUploadedSecrets = ".uploaded/";
+
 enum class Restart : std::uint8_t {
   always,
   on_failure,  ///< A container that exits with 0 is not started again.
@@ -82,10 +85,15 @@ struct ContainerSpec {
   std::string stop_signal{};                   ///< empty: the image's
   std::uint64_t millicpus = 0, shm_bytes = 0;  ///< 0: no limit of its own
   std::uint64_t stop_grace_s = 0;              ///< 0: the machine's
+  /// Of the secrets that the operator has uploaded, by name: the SHA-256 in hex of a salt and the value. Only the
+  /// gateway gets the salt, so a signer cannot guess the value.
+  std::map<std::string, std::string> secret_commitments{};
   bool operator==(const ContainerSpec&) const = default;
 
   /// Those of `secrets`, `files` and `templates`.
   std::set<std::string> all_secrets() const;
+  /// The secret's file, relative to `folder`. The trustee's own comes before an uploaded one.
+  std::string secret_file(const std::string& folder, const std::string& secret) const;
   /// True if `mirror:` has added it, so that it runs the trustee's program. Before 0.8.0, `image` was the submitter's.
   bool is_mirror() const;
   /// True if it is meant to end.

@@ -17,8 +17,12 @@ Task<void> list_proposals(Service& service, Exchange& exchange) {
 
 Task<void> propose(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media("text/plain"));
+  const std::string& query = exchange.match().query;
+  if (!query.empty() && query != "adopt=when-signed")
+    co_return fail(Code::invalid, "request.query", "", "expected adopt=when-signed");
   HF_CO_TRY(std::string text, co_await exchange.body());
-  HF_CO_TRY(std::string body, co_await service.trustee.governance().propose(exchange.caller(), std::move(text)));
+  HF_CO_TRY(std::string body,
+            co_await service.trustee.governance().propose(exchange.caller(), std::move(text), !query.empty()));
   answer_json(exchange, 201, std::move(body));
   co_return Result<void>{};
 }
@@ -77,7 +81,7 @@ Task<void> ask_draft(Service& service, Exchange& exchange) {
 std::vector<Operation> proposal_routes() {
   return {
       {{"GET", "/v1/proposals"}, Discloses::nothing(), Audience::certificate, list_proposals},
-      {{"POST", "/v1/proposals"}, Discloses::nothing(), Audience::certificate, propose},
+      {{"POST", "/v1/proposals", false, true}, Discloses::nothing(), Audience::certificate, propose},
       {{"GET", "/v1/proposals/{id}"}, Discloses::nothing(), Audience::certificate, show_proposal},
       {{"POST", "/v1/proposals/{id}/signatures"}, Discloses::nothing(), Audience::certificate, sign_proposal},
       {{"POST", "/v1/proposals/{id}/declines"}, Discloses::nothing(), Audience::certificate, decline_proposal},

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -16,6 +17,8 @@
 
 namespace holdfast::server {
 
+class UploadShelf;
+
 /// What the handlers work with; outlives every request.
 struct Service {
   const Config& config;
@@ -25,6 +28,7 @@ struct Service {
   ConsoleAccess* console;  ///< null: nobody can sign in here
   const std::atomic<bool>& stopping;
   RateLimiter subject_rates{};
+  std::shared_ptr<UploadShelf> uploads{};
 };
 
 /// Who may ask.
@@ -94,6 +98,7 @@ std::vector<Operation> enrolment_routes();
 std::vector<Operation> module_routes();
 std::vector<Operation> module_log_routes();
 std::vector<Operation> workload_routes();
+std::vector<Operation> release_routes();
 std::vector<Operation> job_routes();
 std::vector<Operation> evidence_routes();
 std::vector<Operation> order_routes();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -43,7 +44,8 @@ class Governance {
   // the evidence and are none: what holds is on record when one is adopted.
   /// `text`: a document, signed or not. Answers what `proposals` says of it. invalid: its first finding; conflict
   /// agreement.version.stale, agreement.name.other; exhausted proposal.many.
-  Task<std::string> propose(Caller caller, std::string text);
+  /// `adopts` asks the last signer to adopt it.
+  Task<std::string> propose(Caller caller, std::string text, bool adopts = false);
   /// {"proposals":[{"id","name","version","at","by","signed-by","to-sign","declined","blocked","missing",
   /// "complete"}]}, the newest first.
   Task<std::string> proposals(Caller caller);
@@ -64,6 +66,21 @@ class Governance {
   /// `json`: {"question":"can …"} and, to ask of another than the agreement in force, "draft". Answers as
   /// analysis::answer_json, unless the question is not whole yet, with "completions". invalid draft.question.
   Task<std::string> ask_draft(Caller caller, std::string json);
+
+  // ---- offers (offers.cc): a workload's release whose signatures the server collects, also before its agreement is
+  // in force. A workload has one at most. docs/openapi.yaml describes the JSON.
+  Task<std::string> offers(Caller caller);
+  /// Adds the envelope, unless the release is submitted. Errors: not_found "module.unknown".
+  Task<std::string> show_offer(Caller caller, std::string workload);
+  /// Stores the operator's offer if `is_new`, and otherwise adds signatures. Then it submits and releases the offer, as
+  /// far as the agreement in force allows.
+  Task<std::string> put_offer(Caller caller, std::string workload, std::string json, bool is_new, Modules& modules);
+
+  enum class UploadUse : std::uint8_t { prepare, list, read, write, remove };
+  /// Runs `work` on a job thread, if the caller may use the workload's uploads in this way. Errors: refused
+  /// "caller.role", "caller.gateway", "party.suspended", "workload.release".
+  Task<std::string> use_uploads(Caller caller, std::string workload, UploadUse use,
+                                std::function<Result<std::string>()> work, bool is_of_pack = false);
 
   // Orders, by which parties stop something with their signature alone: ledger/governance/order.h.
   /// `text`: the signed order, from whoever carries it; `caller` may be nobody. From its entry on it holds. Errors,
@@ -90,6 +107,9 @@ class Governance {
   Task<bool> log_certificate(std::string party, evidence::CertificateUsed used);
 
  private:
+  /// The agreement in force, if there is one, and then the proposed ones. The caller holds `proposing_`.
+  Result<std::vector<agreement::PlanPtr>> current_plans() const;
+
   Trustee::Impl* impl_;
   Workloads* workloads_;
   std::mutex proposing_;          ///< guards the stored proposals, so that a signer finds all earlier signatures

@@ -43,6 +43,7 @@ struct Proposal {
   std::size_t revision = 0;
   Note note;
   std::vector<Decline> declines{};  ///< at most one for each party, the oldest first
+  bool adopts = false;              ///< The proposer asks the last signer to adopt it.
 
   std::string blob() const {
     std::string number = std::to_string(revision);
@@ -55,7 +56,8 @@ struct Proposal {
       declined.push_back(
           json::object{{"party", each.party}, {"at", each.at}, {"reason", each.reason}, {"times", each.times}});
     }
-    return json::serialize(json::object{{"at", at}, {"by", by}, {"note", text()}, {"declined", std::move(declined)}});
+    return json::serialize(json::object{
+        {"at", at}, {"by", by}, {"note", text()}, {"declined", std::move(declined)}, {"adopts", adopts}});
   }
   /// The note; without signatures the document alone, which is no note yet.
   std::string text() const { return note.signatures.empty() ? note.text : note.encode(); }
@@ -100,6 +102,7 @@ Result<Proposal> read_proposal(const std::string& name, const std::string& bytes
   out.revision = static_cast<std::size_t>(std::stoul("0" + name.substr(slash + 1)));
   HF_TRY(out.note, read_text(text("note")));
   out.declines = stored_declines(*members);
+  out.adopts = json_member(*members, "adopts") == true;
   return out;
 }
 
@@ -228,6 +231,7 @@ Result<void> check_may_decline(const Proposal& proposal, agreement::PartyIndex w
 /// Says how far it is; `packs` read its rules.
 json::object describe(const Proposal& proposal, const agreement::Plan& in_force, const agreement::PackReader& packs) {
   json::object out{{"id", proposal.id}, {"at", proposal.at}, {"by", proposal.by}};
+  if (proposal.adopts) out["adopt-when-signed"] = true;
   const auto plan = agreement::compile(proposal.note.text, packs);
   const auto signed_by = agreement::signers(in_force, proposal.note);
   if (plan) {
@@ -317,7 +321,19 @@ Result<std::shared_ptr<const Active>> governing_proposal(const Trustee::Impl& se
 
 }  // namespace
 
-Task<std::string> Governance::propose(Caller caller, std::string text) {
+Result<std::vector<agreement::PlanPtr>> Governance::current_plans() const {
+  std::vector<agreement::PlanPtr> out;
+  const auto active = impl_->state->active();
+  if (active) out.push_back(active->plan);
+  HF_TRY(const std::vector<Proposal> all, read_proposals(impl_->store, ""));
+  for (const Proposal& each : all) {
+    const auto plan = agreement::compile(each.note.text, [this](const auto& pack) { return impl_->find_pack(pack); });
+    if (plan && (!active || (*plan)->version > active->plan->version)) out.push_back(*plan);
+  }
+  return out;
+}
+
+Task<std::string> Governance::propose(Caller caller, std::string text, bool adopts) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
     const auto adopted = impl_->state->active();
     if (adopted) HF_CHECK(impl_->party(*adopted, caller));
@@ -337,6 +353,7 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
     const std::lock_guard lock(proposing_);
     if (adopted) HF_CHECK(drop_stale(impl_->store, in_force, packs));
     Proposal made{to_hex(plan->hash.view()), caller.name, to_rfc3339(impl_->clock.now()), 0, std::move(note)};
+    made.adopts = adopts;
     HF_TRY(const std::vector<Proposal> there, read_proposals(impl_->store, ""));
     const auto same = std::ranges::find(there, made.id, &Proposal::id);
     if (same != there.end()) return json::serialize(describe(*same, in_force, packs));

@@ -9,8 +9,6 @@
 #include "agreement/party_names.h"
 #include "base/hash.h"
 #include "base/json_access.h"
-#include "base/near.h"
-#include "ledger/modules/workloads.h"
 #include "sealed/provenance/statement.h"
 #include "trustee/impl.h"
 #include "trustee/modules/admission.h"
@@ -211,27 +209,8 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
   const std::string envelope = manifests.empty() ? submission : json_display(parts, "envelope");
   HF_TRY(const Said said, read_envelope(envelope, *active->plan));
   const sealed::ModuleStatement& statement = said.statement;
-  if (!statement.workload) {
-    return fail(Code::invalid, "module.statement.other", statement.name,
-                "the statement is about a sealed module; submit it with 'holdfast module submit'");
-  }
-  if (!active->plan->find_workload(statement.name)) {
-    std::vector<std::string_view> known;
-    known.reserve(active->plan->workloads.size());
-    for (const agreement::Workload& each : active->plan->workloads) known.emplace_back(each.name);
-    return fail(
-        Code::refused, "workload.undeclared", statement.name,
-        "the agreement in force declares no such workload under 'workloads'" + did_you_mean(statement.name, known));
-  }
-  const std::optional<Hash> settings = statement.workload->settings;
-  if (settings && said.settings.empty()) {
-    return fail(Code::invalid, "sealed.envelope.malformed", "settings",
-                "the envelope lacks the settings that its statement names; submit it with 'holdfast workload submit'");
-  }
-  for (const agreement::PublishedPort& port : active->plan->find_workload(statement.name)->ports) {
-    if (statement.workload) HF_CHECK(sealed::check_port_is_served(*statement.workload, port.name));
-  }
-  if (statement.workload) HF_CHECK(check_volumes_listed(*active->plan->find_workload(statement.name), *statement.workload, manifests));
+  HF_CHECK(check_submission(*active->plan, statement, !said.settings.empty(), manifests));
+  const std::optional<Hash> settings = statement.workload ? statement.workload->settings : std::nullopt;
   const std::lock_guard together(module_documents);
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},
@@ -239,9 +218,6 @@ Result<SubmittedWorkload> submit_statement(Trustee::Impl& self, std::mutex& modu
   if (settings && !self.module_files->get(*settings))
     HF_CHECK(documents.put({self.module_files->sealed(*settings, said.settings)}));
   if (const sealed::ClusterSpec* const cluster = statement.cluster()) {
-    const agreement::Workload& declared = *active->plan->find_workload(statement.name);
-    HF_CHECK(ledger::check_runtime(declared, true));
-    HF_CHECK(check_manifests(declared, *cluster, manifests));
     if (!self.module_files->get(cluster->manifests)) {
       HF_CHECK(documents.put({self.module_files->sealed(cluster->manifests, manifests)}));
     }

@@ -5,7 +5,9 @@
 #include <set>
 
 #include "base/json_access.h"
+#include "base/near.h"
 #include "base/plain.h"
+#include "ledger/modules/workloads.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/checks.h"
@@ -61,15 +63,6 @@ std::vector<workload::EarlierRelease> earlier_releases(const Trustee::Impl& self
   return out;
 }
 
-}  // namespace
-
-bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload) {
-  const auto& quorum = plan.release_quorum(workload);
-  return plan.parties[party].role != agreement::Role::recipient ||
-         (quorum && std::ranges::count(quorum->all, party) > 0) ||
-         std::ranges::count(plan.release_seen_by(workload), party) > 0;
-}
-
 Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
                              const std::string& document) {
   HF_TRY(const auto release, workload::ClusterRelease::parse(document, spec));
@@ -95,6 +88,41 @@ Result<void> check_volumes_listed(const agreement::Workload& workload, const sea
       to_plain(fmt::format("no snapshot would have these volumes: {}. Under the workload file's top-level 'volumes', "
                            "give each 'files', 'postgresql', 'mysql', a 'save' command, or 'none'",
                            fmt::join(unlisted, ", "))));
+}
+
+}  // namespace
+
+bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, const std::string& workload) {
+  const auto& quorum = plan.release_quorum(workload);
+  return plan.parties[party].role != agreement::Role::recipient ||
+         (quorum && std::ranges::count(quorum->all, party) > 0) ||
+         std::ranges::count(plan.release_seen_by(workload), party) > 0;
+}
+
+Result<void> check_submission(const agreement::Plan& plan, const sealed::ModuleStatement& statement, bool has_settings,
+                              const std::string& manifests) {
+  if (!statement.workload) {
+    return fail(Code::invalid, "module.statement.other", statement.name,
+                "the statement is about a sealed module; submit it with 'holdfast module submit'");
+  }
+  const sealed::WorkloadSpec& spec = *statement.workload;
+  const agreement::Workload* const declared = plan.find_workload(statement.name);
+  if (!declared) {
+    std::vector<std::string_view> known;
+    known.reserve(plan.workloads.size());
+    for (const agreement::Workload& each : plan.workloads) known.emplace_back(each.name);
+    return fail(Code::refused, "workload.undeclared", statement.name,
+                "the agreement declares no such workload under 'workloads'" + did_you_mean(statement.name, known));
+  }
+  if (spec.settings && !has_settings) {
+    return fail(Code::invalid, "sealed.envelope.malformed", "settings",
+                "the envelope lacks the settings that its statement names; submit it with 'holdfast workload submit'");
+  }
+  for (const agreement::PublishedPort& port : declared->ports) HF_CHECK(sealed::check_port_is_served(spec, port.name));
+  HF_CHECK(check_volumes_listed(*declared, spec, manifests));
+  if (!spec.cluster) return {};
+  HF_CHECK(ledger::check_runtime(*declared, true));
+  return check_manifests(*declared, *spec.cluster, manifests);
 }
 
 Result<std::vector<std::string>> manifest_warnings(const Trustee::Impl& self, const agreement::Plan& plan,

@@ -14,13 +14,10 @@ bool reads_manifests(const agreement::Plan& plan, agreement::PartyIndex party, c
 /// The same, and the parties under the workload's `code`.
 bool sees_comparisons(const agreement::Plan& plan, agreement::PartyIndex party, const agreement::Workload& workload);
 
-/// Errors: invalid "workload.manifest".
-Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
-                             const std::string& document);
-
-/// With snapshots, a release must say how each volume is saved. Errors: invalid "workload.spec.malformed".
-Result<void> check_volumes_listed(const agreement::Workload& workload, const sealed::WorkloadSpec& spec,
-                                  const std::string& manifests);
+/// Checks a release against an agreement. With snapshots, it must say how each volume is saved. Errors: refused
+/// "workload.undeclared"; invalid "module.statement.other", "workload.manifest", "workload.spec.malformed".
+Result<void> check_submission(const agreement::Plan& plan, const sealed::ModuleStatement& statement, bool has_settings,
+                              const std::string& manifests);
 
 /// What will not work as the manifests say. It is empty unless `party` may read manifests, because it quotes them.
 Result<std::vector<std::string>> manifest_warnings(const Trustee::Impl& self, const agreement::Plan& plan,

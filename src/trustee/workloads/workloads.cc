@@ -124,6 +124,15 @@ json::object describe_release(const ledger::Ledger::ReleasedModule& release) {
           {"released", to_rfc3339(release.at)}};
 }
 
+std::uint32_t next_version(const ledger::Ledger& ledger, const std::string& workload) {
+  const auto last = ledger.module_releases().find(workload);
+  std::uint32_t highest = last == ledger.module_releases().end() ? 0 : last->second.used;
+  for (const auto& [hash, each] : ledger.submitted_modules()) {
+    if (each.module == workload) highest = std::max(highest, each.version);
+  }
+  return highest + 1;
+}
+
 /// "required", "waived" or "none".
 std::string_view rehearsals_of(const agreement::Plan& plan, const agreement::Workload& workload) {
   if (!workload.holds_releases()) return "none";
@@ -136,6 +145,7 @@ json::object describe_workload(const ledger::Ledger& ledger, const agreement::Wo
   out["workload"] = workload.name;
   out["release_status"] = workload.has_release_status;
   out["proposals"] = describe_proposals(ledger, workload.name);
+  out["next_version"] = next_version(ledger, workload.name);
   out["party"] = ledger.plan()->parties[workload.party].name;
   out["rehearsals"] = rehearsals_of(*ledger.plan(), workload);
   if (const auto* release = ledger.released_module(workload.name)) out["release"] = describe_release(*release);

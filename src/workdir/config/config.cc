@@ -188,6 +188,7 @@ void read_bounds(Reader& reader, const Node& node, Bounds& bounds) {
              {{"connections", false, [&](const Node& n) { bounds.connections = reader.number(n, 1, 1'000'000); }},
               {"header-bytes", false, [&](const Node& n) { bounds.header_bytes = reader.number(n, 1024, 1u << 20); }},
               {"body-bytes", false, [&](const Node& n) { bounds.body_bytes = reader.number(n, 1024, 64u << 20); }},
+              {"uploads", false, [&](const Node& n) { bounds.upload_bytes = reader.memory(n, 1, 65536); }},
               {"handshake-seconds", false, seconds(bounds.handshake)},
               {"header-seconds", false, seconds(bounds.header)},
               {"idle-seconds", false, seconds(bounds.idle)},
@@ -410,6 +411,7 @@ void check_store(Reader& reader, const Node& root, const Config& config) {
 
 void read_all(Reader& reader, const Node& root, Config& config) {
   std::string store;
+  config.folder = reader.beside(".");
   config.backups.fallback = reader.beside("backups");
   reader.map(root, "the configuration",
              {{"origin", true, [&](const Node& n) { reader.text(n, config.origin); }},

@@ -37,6 +37,7 @@ struct Bounds {
   std::uint32_t subject_exports_per_hour = 60;
   std::uint32_t subject_requests_per_hour = 300;  ///< the subject's other requests
   std::uint32_t party_exports_per_hour = 600;     ///< by each party that serves subjects
+  std::uint64_t upload_bytes = std::uint64_t{64} << 30;  ///< of all that waits for workloads' gateways
 };
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };
@@ -107,6 +108,7 @@ struct BackupsConfig {
 struct Config {
   bool is_trial = false;     ///< `dev` started this server; no file sets it
   std::string origin;        ///< the log's name in its checkpoints: "log.example/evidence"
+  std::string folder;        ///< of the configuration file
   std::string trust_domain;  ///< of the SPIFFE URIs in client certificates
   Endpoint listen;
   std::optional<Endpoint> evidence_listen;  ///< the public evidence paths once more, over plain HTTP

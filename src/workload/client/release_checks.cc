@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/errors.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "sealed/provenance/statement.h"
@@ -18,7 +19,9 @@ constexpr std::size_t kStatementsSearchedMax = 50;
 
 /// The comparison happens here, so that no new value reaches the server.
 Result<std::set<std::string>> fetch_published_secrets(Client& client, const std::string& name) {
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  const auto response = client.call("GET", "/v1/modules");
+  if (!response && agreement::is_without_agreement(response.error())) return std::set<std::string>();
+  HF_TRY(const auto listed, parse_response(response));
   std::multimap<std::uint64_t, std::string> statements;
   for (const boost::json::value& each : json_items(listed, "modules")) {
     if (json_text(each, "module") == name)
@@ -27,8 +30,8 @@ Result<std::set<std::string>> fetch_published_secrets(Client& client, const std:
   }
   std::set<std::string> out;
   for (const auto& [version, hash] : statements) {
-    HF_TRY(const auto response, client.call("GET", "/log/statement/" + hash));
-    HF_TRY(const auto envelope, sealed::Envelope::parse(response.body));
+    HF_TRY(const auto document, client.call("GET", "/log/statement/" + hash));
+    HF_TRY(const auto envelope, sealed::Envelope::parse(document.body));
     HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
     for (const EvidentSecret& each : find_evident_secrets(statement.workload.value_or(sealed::WorkloadSpec())))
       out.insert(each.values.begin(), each.values.end());

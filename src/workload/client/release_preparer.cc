@@ -72,7 +72,28 @@ Result<void> ReleasePreparer::step(const std::stop_token& stop) {
   if (launch_.cluster || !control_.is_serving(json_text(in_force, "hash"))) return {};
   HF_TRY(const sealed::WorkloadSpec started, spec_of(in_force));
   HF_CHECK(images_.note_started(started));
+  HF_CHECK(delete_unused_secrets(releases));
   return delete_unused(*all);
+}
+
+Result<void> ReleasePreparer::delete_unused_secrets(const boost::json::array& releases) {
+  // Several workloads may share the folder of --secrets.
+  if (!launch_.pod.secrets_folder.starts_with(launch_.output_folder + "/")) return {};
+  std::set<std::string> needed;
+  for (const boost::json::value& each : releases) {
+    HF_TRY(const sealed::WorkloadSpec spec, spec_of(each));
+    for (const sealed::ContainerSpec& container : spec.containers) {
+      for (const auto& [name, commitment] : container.secret_commitments) needed.insert(commitment);
+    }
+  }
+  std::error_code absent;
+  for (const auto& file :
+       std::filesystem::directory_iterator(launch_.pod.secrets_folder + "/" + sealed::kUploadedSecrets, absent)) {
+    // Another thread may just have fetched it, for a release that is newer than this list.
+    const auto age = std::filesystem::file_time_type::clock::now() - file.last_write_time(absent);
+    if (!needed.contains(file.path().filename()) && age > kDeleteImagesEvery) std::filesystem::remove(file, absent);
+  }
+  return {};
 }
 
 Result<void> ReleasePreparer::compare(const boost::json::value& own, const boost::json::array& releases,
@@ -94,10 +115,15 @@ Result<void> ReleasePreparer::compare(const boost::json::value& own, const boost
 
 Result<void> ReleasePreparer::prepare_locally(const std::string& hash, const sealed::WorkloadSpec& spec) {
   Preparation& out = prepared_[hash];
-  out.secrets = presence_word(std::ranges::all_of(spec.containers, [this](const sealed::ContainerSpec& container) {
-    return std::ranges::all_of(container.all_secrets(), [this](const std::string& name) {
+  const std::string& folder = launch_.pod.secrets_folder;
+  const Result<void> fetched = launch_.fetch_secrets ? launch_.fetch_secrets(spec, folder) : Result<void>();
+  const std::string problem = fetched ? "" : fetched.error().text();
+  if (std::exchange(out.problem, problem) != problem && !fetched)
+    launch_.gateway.notify("a secret was not fetched: " + problem);
+  out.secrets = presence_word(std::ranges::all_of(spec.containers, [&](const sealed::ContainerSpec& container) {
+    return std::ranges::all_of(container.all_secrets(), [&](const std::string& name) {
       std::error_code absent;
-      return std::filesystem::is_regular_file(launch_.pod.secrets_folder + "/" + name, absent);
+      return std::filesystem::is_regular_file(folder + "/" + container.secret_file(folder, name), absent);
     });
   }));
   HF_CHECK(images_.prepare(spec, [&] {

@@ -25,9 +25,11 @@ class ReleasePreparer {
   Result<void> compare(const boost::json::value& own, const boost::json::array& releases, const std::stop_token& stop);
   void publish();
   Result<void> delete_unused(const boost::json::value& all);
+  Result<void> delete_unused_secrets(const boost::json::array& releases);
 
   struct Preparation : protocol::Preparation {
     Moment check_at{};  ///< for a cluster
+    std::string problem{};
   };
   const Launch& launch_;
   ServerControl& control_;

@@ -24,7 +24,7 @@ struct WorkloadFile {
     std::optional<Hash> digest;
   };
   std::string name;
-  std::uint32_t version = 1;
+  std::uint32_t version = 0;        ///< 0: the file leaves it to the server
   sealed::WorkloadSpec spec;        ///< The image IDs are not filled in.
   std::vector<ImageSource> images;  ///< one for each container but the mirror's, which is the last
 

@@ -141,6 +141,28 @@ Result<void> WorkloadImages::import_from(const std::string& path, const sealed::
   return out;
 }
 
+void WorkloadImages::import_uploaded(const sealed::WorkloadSpec& spec, const std::function<void()>& on_import) {
+  const std::string scratch = folder_ + "/scratch", path = scratch + "/uploaded.tar";
+  for (const Hash& id : spec.images()) {
+    if (!settings_.download || !lacks(spec, {id}) || std::chrono::steady_clock::now() < download_again_at_[id])
+      continue;
+    const Result<void> imported = [&]() -> Result<void> {
+      HF_TRY(const bool exists, settings_.download(id, path, on_import));
+      if (!exists) return {};
+      // Nobody but the operator need have signed it. An import writes the archive's files, the layers and their files.
+      const std::uint64_t bytes_max = std::min(settings_.image_bytes_max, DiskSpace::at(folder_).spare_bytes() / 3);
+      HF_TRY(const auto archive, ImageArchive::open(path, scratch, bytes_max));
+      HF_TRY(const Image* const image, archive.choose(id));
+      return store_.import(archive, *image, scratch);
+    }();
+    unlink(path.c_str());
+    if (imported) continue;
+    settings_.notify("the uploaded image " + sealed::image_digest_text(id) +
+                     " was not imported: " + imported.error().text());
+    download_again_at_[id] = std::chrono::steady_clock::now() + kImportRetryAfter;
+  }
+}
+
 Result<void> WorkloadImages::require(const sealed::WorkloadSpec& spec, const std::vector<std::string>& named) {
   HF_CHECK(pin_release(spec));
   return require_beside(spec, named);
@@ -165,12 +187,14 @@ Result<void> WorkloadImages::require_beside(const sealed::WorkloadSpec& spec, co
         others += fmt::format("; {} has {}", path, sealed::image_digest_text(id));
     }
   }
+  import_uploaded(spec, [] {});
   for (const sealed::ContainerSpec& each : spec.containers) {
     if (each.is_mirror() || store_.has(each.image)) continue;
     if (no_room) return std::unexpected<Error>(*no_room);
     return fail(Code::invalid, "workload.image.digest", each.name,
                 fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with "
-                            "--image, or copy it to {}/inbox. Nothing was started",
+                            "--image, copy it to {}/inbox, or have the operator repeat 'holdfast workload submit "
+                            "--sign'. Nothing was started",
                             sealed::image_digest_text(each.image), others, folder_));
   }
   return {};
@@ -193,6 +217,7 @@ Result<void> WorkloadImages::prepare(const sealed::WorkloadSpec& spec, const std
     if (const Result<void> imported = import_from(path, spec); !imported)
       settings_.notify("skipped " + imported.error().text());
   }
+  import_uploaded(spec, on_import);
   return {};
 }
 

@@ -18,6 +18,9 @@ class WorkloadImages {
     std::function<std::vector<std::string>()> list_archives;
     std::function<void(const std::string&)> notify;
     OwnImage own{};
+    /// Writes the operator's upload of an image to `path`, and calls `on_begin` first. False if there is none.
+    std::function<Result<bool>(const Hash& id, const std::string& path, const std::function<void()>& on_begin)>
+        download{};
   };
   explicit WorkloadImages(Settings settings);
 
@@ -54,6 +57,8 @@ class WorkloadImages {
   bool is_unchanged(const std::string& path);
   bool is_worth_reading(const Archive& archive, const sealed::WorkloadSpec& spec) const;
   Result<void> import_from(const std::string& path, const sealed::WorkloadSpec& spec);
+  /// A failure is only reported, because the image may still arrive in another way.
+  void import_uploaded(const sealed::WorkloadSpec& spec, const std::function<void()>& on_import);
 
   const Settings settings_;
   const std::string folder_;
@@ -61,8 +66,9 @@ class WorkloadImages {
   std::mutex pins_mutex_;  ///< guards the next two; it is taken before lock_pins()
   std::vector<Hash> release_;
   std::optional<Hash> own_;
-  std::mutex import_mutex_;  ///< guards archives_, and is held during an import
+  std::mutex import_mutex_;  ///< guards the rest, and is held during an import
   std::map<std::string, Archive> archives_;
+  std::map<Hash, std::chrono::steady_clock::time_point> download_again_at_;
 };
 
 }  // namespace holdfast::workload

@@ -170,12 +170,14 @@ class BundleWriter {
     }
     for (const auto& [name, content] : pod_.credentials) HF_CHECK(write_secret("holdfast", name, content));
     for (const std::string& name : container_.all_secrets()) {
-      const std::string path = pod_.secrets_folder + "/" + name;
+      const std::string path = pod_.secrets_folder + "/" + container_.secret_file(pod_.secrets_folder, name);
       Result<std::string> content = read_file(path, kSecretBytesMax);
       if (!content && content.error().code == Code::not_found) {
         return fail(Code::not_found, "workload.secret.missing", path,
-                    "container '" + container_.name +
-                        "' needs this secret; create the file, or name its folder with --secrets");
+                    "container '" + container_.name + "' needs the secret " + name +
+                        (container_.secret_commitments.contains(name)
+                             ? "; the operator sends it again by repeating 'holdfast workload submit'"
+                             : "; create the file, or name its folder with --secrets"));
       }
       HF_CHECK(content);
       bundle_.secrets_digest = sha256({bundle_.secrets_digest.view(), *content});

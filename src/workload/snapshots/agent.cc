@@ -284,7 +284,9 @@ Result<void> SnapshotAgent::load(const Work& work) {
   } else {
     return fail(Code::conflict, "workload.load.unfinished", "", "the release changed during the load; run this again");
   }
-  return enter(Phase::checking);
+  HF_CHECK(enter(Phase::checking));
+  if (setup_.on_loaded) setup_.on_loaded();
+  return {};
 }
 
 /// Destinations stay closed until the `ready` commands have passed, because the data may have people who were erased

@@ -78,6 +78,7 @@ struct SnapshotSetup {
   std::function<SchemaCheck(const sealed::WorkloadSpec&)> schema_check{};
   /// Fetches this version, which is in force but held, and imports its images.
   std::function<Result<sealed::WorkloadSpec>(std::uint32_t version)> fetch_held{};
+  std::function<void()> on_loaded{};  ///< once the inputs of `loads` are no longer needed
 };
 
 }  // namespace holdfast::workload

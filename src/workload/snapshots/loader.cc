@@ -293,6 +293,16 @@ Result<void> require_as_loaded(const LoadOption& option, const std::string& load
 
 }  // namespace
 
+Result<void> check_loadable(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
+                            const std::vector<LoadOption>& options) {
+  HF_TRY(const VolumeState state, setup.data.read_state());
+  HF_TRY(const std::set<std::string> existing, setup.data.volumes());
+  VolumeState next;
+  for (const LoadOption& each : options) next.loaded[each.volume] = each.text();
+  HF_CHECK(require_new_volumes(setup, spec, state, existing, next));
+  return request.is_declined ? Result<void>() : require_no_snapshots(setup);
+}
+
 Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
                                  const std::vector<LoadOption>& options) {
   using Phase = VolumeState::Phase;
@@ -310,13 +320,11 @@ Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpe
     if (state.phase == Phase::checking) return state;
     return prepare_volumes(setup, spec, request);
   }
+  HF_CHECK(check_loadable(setup, spec, request, options));
   VolumeState next{Phase::loading};
-  for (const LoadOption& each : options) next.loaded[each.volume] = each.text();
-  HF_CHECK(require_new_volumes(setup, spec, state, existing, next));
-  if (!request.is_declined) HF_CHECK(require_no_snapshots(setup));
   for (const LoadOption& each : options) {
     HF_CHECK(add_load_plan(setup, spec, each));
-    next.loaded[each.volume] += fmt::format("\n{}", setup.loads.back()->fingerprint);
+    next.loaded[each.volume] = fmt::format("{}\n{}", each.text(), setup.loads.back()->fingerprint);
   }
   HF_TRY(next.confirmed, setup.store.replaced_at(setup.machine));
   if (state.phase == Phase::loading) {

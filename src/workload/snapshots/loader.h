@@ -12,6 +12,10 @@ namespace holdfast::workload {
 Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
                                  const std::vector<LoadOption>& options);
 
+/// The checks of prepare_load that need only the options' volumes.
+Result<void> check_loadable(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
+                            const std::vector<LoadOption>& options);
+
 /// Logs `launch.snapshots->loads`, and then writes them. It blocks until that is done or `stop` is requested.
 Result<void> load_existing_data(const Launch& launch, const Runtime& runtime, const std::stop_token& stop,
                                 const VolumeCopier::BeforeWriting& before_writing,

@@ -131,8 +131,9 @@ class LocalData final : public WorkloadData {
     std::map<std::string, std::string> out;
     for (const sealed::ContainerSpec& container : spec.containers) {
       for (const std::string& name : container.all_secrets()) {
-        HF_TRY(const std::string content, read_file(pod_.secrets_folder + "/" + name));
-        out[name] = to_base64(content);
+        const std::string file = container.secret_file(pod_.secrets_folder, name);
+        HF_TRY(const std::string content, read_file(pod_.secrets_folder + "/" + file));
+        out[file] = to_base64(content);
       }
     }
     return out;

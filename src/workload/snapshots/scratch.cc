@@ -81,6 +81,8 @@ Result<void> run_in_copy(const Launch& live, const ScratchRequest& request, cons
   HF_TRY(const VolumeState state,
          begin_restore(setup, request.spec, request.snapshot,
                        {request.snapshot.snapshot, false, copy->path() + "/secrets", copy->path() + "/images", true}));
+  // As in a restore, the release may have newer secrets than the snapshot.
+  if (launch.fetch_secrets) HF_CHECK(launch.fetch_secrets(request.spec, launch.pod.secrets_folder));
   HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
   Sandbox sandbox(launch, network, nullptr);
   HF_CHECK(sandbox.prepare(launch.events));

@@ -23,6 +23,8 @@ ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertific
 ALWAYS_REFUSED |= {"addSnapshotPieces", "reportSnapshot", "askForSnapshot", "readSnapshot", "relayVolumeDeletion"}
 #: They have no staff port either. test_staff_port.py checks who gets a link.
 ALWAYS_REFUSED |= {"createStaffLinks", "recordStaffSignIn"}
+#: Nothing is offered or uploaded here, and only an operator could do that. test_shipping.py checks who can read it.
+ALWAYS_REFUSED |= {"showOfferedRelease", "offerRelease", "signOfferedRelease", "readWorkloadUpload"}
 NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBundle"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
@@ -492,6 +494,22 @@ def read_module_log(search, party):
 @route("listWorkloads", "listSnapshots", "askForSnapshot", "workloadRollout", "workloadManifests")
 def name_workload(search, party):
     yield Request({"workload": WORKLOAD, "hash": search.known.get("release", "0")})
+
+
+@route("listKeys", "listOfferedReleases", "showOfferedRelease", "listWorkloadUploads", "deleteWorkloadUpload")
+def name_upload(search, party):
+    yield Request({"workload": WORKLOAD, "upload": "image.0"})
+
+
+@route("offerRelease", "signOfferedRelease")
+def offer_release(search, party):
+    yield Request({"workload": WORKLOAD}, "{}", JSON)
+
+
+@route("readWorkloadUpload", "writeWorkloadUpload")
+def transfer_upload(search, party):
+    body = "x" if search.operation == "writeWorkloadUpload" else None
+    yield Request({"workload": WORKLOAD, "upload": "image.0"}, body, {"Content-Type": "application/octet-stream"} if body else {}, "?tag=0")
 
 
 @route("workloadActivity")

@@ -391,6 +391,16 @@ def exercise_workloads(call, one, nobody):
 
     for _ in range(2):
         post(operator, "/v1/workloads", release.submission())
+    unsigned, upload = Release(one, 9, objects=[SERVICE, DESK_SERVICE]), "/v1/workloads/site/uploads"
+    offer = json.dumps({"envelope": json.loads(unsigned.file.read_text()), "manifests": unsigned.manifests})
+    for client in (subject, operator):
+        for method, path, body in (("PUT", "/v1/releases/site", offer), ("POST", "/v1/releases/site/signatures", "{}"), ("GET", "/v1/releases", None),
+                                   ("GET", "/v1/releases/site", None), ("GET", "/v1/keys", None), ("GET", upload, None),
+                                   ("DELETE", upload + "/image.1", None)):
+            call(client, method, path, body, JSON)
+        call(client, "PUT", upload + "/image.1?tag=1&last=true", "x", {"Content-Type": "application/octet-stream"})
+        call(client, "GET", upload + "/image.1?tag=1")
+    assert call(gateway.client, "GET", upload + "/image.1?tag=1", None, gateway.proof).body == b"x"
     assert release.show().status == 200 and release.release().status == 201
     post(oracle, "/v1/workloads/site/log-reads", json.dumps({"digest": "ab" * 32, "size_bytes": 10}))
     start = {"version": 1, "hash": release.hash, "images": [release.containers[0]["image"][7:]], "machine": "m", "mirror": None}

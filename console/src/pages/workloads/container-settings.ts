@@ -37,6 +37,7 @@ export interface Container {
   stop_grace_s?: number;
   millicpus?: number;
   shm_bytes?: number;
+  secret_commitments?: Record<string, string>;
 }
 
 const optional = (value: string | number | true | undefined, unit = ""): string[] => (value ? [`${value === true ? "✓" : value}${unit}`] : []);
@@ -66,6 +67,7 @@ export const optionsOf = (container: Container) => ({
   shm: optional((container.shm_bytes ?? 0) / 2 ** 20, " MiB"),
   stopSignal: optional(container.stop_signal),
   stopGrace: optional(container.stop_grace_s, " s"),
+  uploadedSecrets: Object.entries(container.secret_commitments ?? {}).map(([name, commitment]) => `${name}: ${commitment}`),
   network: optional(container.network),
   hostname: optional(container.hostname),
   aliases: container.aliases ?? [],

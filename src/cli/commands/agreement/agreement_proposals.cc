@@ -10,15 +10,19 @@
 #include "agreement/errors.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/agreement_sign.h"
 #include "cli/commands/agreement/first_agreement.h"
+#include "cli/commands/agreement/offers.h"
 #include "cli/commands/agreement/signing_preview.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/workloads/workload.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/setup.h"
 #include "cli/frame/signing_key.h"
 #include "workdir/config/rules_folder.h"
 
@@ -48,6 +52,7 @@ struct Proposal {
   std::vector<ProposalDecline> declines;
   bool blocked = false;
   std::string adopted_by;  ///< "takeover" or "offline"; empty if the running server can adopt it
+  bool adopts = false;     ///< The proposer asks the last signer to adopt it.
 };
 
 /// Throws if the member has another shape.
@@ -83,7 +88,8 @@ Result<Proposal> read_proposal(const json::value& told) {
                     members.at("complete").as_bool(),
                     read_declines(members),
                     members.contains("blocked") && members.at("blocked").as_bool(),
-                    text("adopted-by")};
+                    text("adopted-by"),
+                    members.contains("adopt-when-signed")};
   } catch (const std::exception&) {
     return fail(Code::corrupt, "cli.answer", "", "the server's response is not a proposal; is this a Holdfast server?");
   }
@@ -166,15 +172,22 @@ Result<int> tell_answer(const std::string& body, bool as_json) {
   return exit_ok;
 }
 
+Result<std::string> key_path(const ProposalOptions& options) {
+  return options.key.empty() ? own_signing_key(options.client.dir) : Result<std::string>(options.key);
+}
+
+Result<SigningKey> load_own_key(const ProposalOptions& options) {
+  HF_TRY(const std::string path, key_path(options));
+  return load_key(path);
+}
+
 /// Shows what is about to be signed, and returns it with the signature.
-Result<Note> review_and_sign(Client& client, std::string text, const ProposalOptions& options) {
+Result<Note> review_and_sign(Client& client, std::string text, const ProposalOptions& options, const SigningKey& key) {
   auto read = Note::parse(text);
   if (!read) read = Note::create(std::move(text));
   HF_TRY(Note note, std::move(read));
   HF_TRY(const agreement::PlanPtr plan, agreement::compile(note.text, server::packs_in(options.rules)));
-  HF_TRY(const std::string path,
-         options.key.empty() ? own_signing_key(options.client.dir) : Result<std::string>(options.key));
-  HF_TRY(const SigningKey key, load_key(path));
+  const std::string path = key_path(options).value_or("");
   const auto was = read_in_force(client, options.rules);
   if (!was || !signer_with(**was, key, path)) HF_CHECK(signer_with(*plan, key, path));
   if (!was && !agreement::is_without_agreement(was.error())) return std::unexpected(was.error());
@@ -199,27 +212,94 @@ Result<int> propose(const ProposalOptions& options, bool as_json) {
     HF_TRY(const auto answer, client.call("POST", "/v1/proposals", std::move(text), {kTextType}));
     return tell_answer(answer.body, as_json);
   }
-  HF_TRY(const Note note, of_file(review_and_sign(client, std::move(text), options), options.file));
+  HF_TRY(const SigningKey key, load_own_key(options));
+  HF_TRY(const Note note, of_file(review_and_sign(client, std::move(text), options, key), options.file));
   HF_CHECK(client.call("POST", "/v1/proposals", note.encode(), {kTextType}));
   // If the same text was proposed before, that call did not add the signature.
   HF_TRY(const auto answer, send_signatures(client, to_hex(sha256(note.text).view()), note));
   return tell_answer(answer.body, as_json);
 }
 
-Result<int> adopt_proposal(Client& client, const std::string& id, const ProposalOptions& options, bool as_json) {
-  HF_TRY(auto text, client.call("GET", "/v1/proposals/" + id));
-  return adopt_agreement(id.substr(0, kShortId), std::move(text.body), {options.rules, options.yes, options.client},
-                         as_json);
+/// The server also submits and releases the offer, if it can. Without an envelope, that is all.
+Result<json::value> sign_offer(Client& client, const json::value& offer, std::optional<sealed::Envelope> envelope = {},
+                               const SigningKey* key = nullptr) {
+  json::object body;
+  if (envelope && key) {
+    envelope->sign(*key);
+    body["envelope"] = json::parse(envelope->encode());
+  }
+  const std::string path = fmt::format("/v1/releases/{}/signatures", percent_encode(json_string(offer, "workload")));
+  return workload::parse_response(client.call("POST", path, json::serialize(body), workload::json_body_headers()));
 }
 
+Result<json::array> offers_with(Client& client, const std::string& agreement) {
+  HF_TRY(const json::array all, list_offers(client));
+  json::array out;
+  for (const json::value& each : all) {
+    if (json_text(each, "agreement") == agreement) out.push_back(each);
+  }
+  return out;
+}
+
+Result<int> adopt_proposal(Client& client, const std::string& id, const ProposalOptions& options, bool as_json) {
+  HF_TRY(auto text, client.call("GET", "/v1/proposals/" + id));
+  HF_TRY(const json::array offers, offers_with(client, id));
+  HF_CHECK(adopt_agreement(id.substr(0, kShortId), std::move(text.body), {options.rules, options.yes, options.client},
+                           as_json));
+  for (const json::value& each : offers) {
+    HF_TRY(const json::value now, sign_offer(client, each));
+    if (!as_json) print_offer(now);
+  }
+  return exit_ok;
+}
+
+Result<int> sign_release_alone(Client& client, const json::value& offer, const ProposalOptions& options, bool as_json) {
+  HF_TRY(auto envelope, review_offer(client, offer, options.yes, as_json));
+  std::optional<SigningKey> key;
+  if (envelope) {
+    HF_TRY(key, load_own_key(options));
+  }
+  HF_TRY(const json::value now, sign_offer(client, offer, std::move(envelope), key ? &*key : nullptr));
+  as_json ? print_json(now) : print_offer(now);
+  return exit_ok;
+}
+
+/// Nothing is signed until the party has seen and confirmed the agreement and each release that goes with it.
 Result<int> sign(Client& client, const Proposal& proposal, std::string text, const ProposalOptions& options,
                  bool as_json) {
-  HF_TRY(const Note note, review_and_sign(client, std::move(text), options));
+  HF_TRY(const SigningKey key, load_own_key(options));
+  HF_TRY(json::array offers, offers_with(client, proposal.id));
+  std::vector<std::optional<sealed::Envelope>> envelopes;
+  for (const json::value& each : offers) {
+    HF_TRY(envelopes.emplace_back(), review_offer(client, each, options.yes, as_json));
+  }
+  HF_TRY(const Note note, review_and_sign(client, std::move(text), options, key));
+  for (std::size_t i = 0; i < offers.size(); ++i) {
+    HF_TRY(offers[i], sign_offer(client, offers[i], envelopes[i], &key));
+  }
   HF_TRY(const auto answer, send_signatures(client, proposal.id, note));
   HF_TRY(const json::value parsed, parse_answer(answer.body));
   HF_TRY(const Proposal now, read_proposal(parsed));
-  if (options.adopt && now.complete) return adopt_proposal(client, proposal.id, options, as_json);
-  return tell_answer(answer.body, as_json);
+  if (now.complete && (options.adopt || (now.adopts && now.adopted_by.empty())))
+    return adopt_proposal(client, proposal.id, options, as_json);
+  HF_CHECK(tell_answer(answer.body, as_json));
+  if (!as_json) std::ranges::for_each(offers, print_offer);
+  return exit_ok;
+}
+
+/// The release without an agreement that --sign means, or null.
+Result<json::value> choose_release(Client& client, const std::vector<Proposal>& all, const std::string& id) {
+  HF_TRY(const json::array offers, offers_with(client, ""));
+  json::array found;
+  for (const json::value& each : offers) {
+    if (json_text(each, "hash").starts_with(id)) found.push_back(each);
+  }
+  if (found.empty()) return json::value();
+  if (found.size() == 1 && std::ranges::none_of(all, [&](const Proposal& each) { return each.id.starts_with(id); }))
+    return found.front();
+  return fail(
+      Code::invalid, "cli.agreement.proposal", id,
+      "several proposals are waiting for signatures; give the id of one, as listed by 'holdfast agreement proposals'");
 }
 
 Result<int> send_decline(Client& client, const Proposal& proposal, const std::string& reason, bool as_json) {
@@ -247,10 +327,14 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
     }
     HF_TRY(const std::vector<Proposal> all, list(client));
     for (const Proposal& each : all) tell(each);
+    HF_TRY(const json::array offers, list_offers(client));
+    std::ranges::for_each(offers, print_offer);
     if (all.empty()) print_line("no agreement is waiting for signatures");
     return exit_ok;
   }
   HF_TRY(const std::vector<Proposal> all, list(client));
+  HF_TRY(const json::value release, options.sign ? choose_release(client, all, options.id) : json::value());
+  if (!release.is_null()) return sign_release_alone(client, release, options, as_json);
   HF_TRY(const Proposal chosen, choose(all, options.id));
   if (options.withdraw) {
     HF_CHECK(client.call("DELETE", "/v1/proposals/" + chosen.id));
@@ -272,6 +356,44 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
 }
 
 }  // namespace
+
+Result<std::optional<Note>> sign_next_agreement(Client& client, const NextAgreement& next, const SigningKey& key,
+                                                const ClientOptions& connection, const std::string& rules,
+                                                bool is_confirmed) {
+  if (next.document.empty()) return std::nullopt;
+  const auto proposed = client.call("GET", "/v1/proposals/" + to_hex(sha256(next.document).view()));
+  if (const auto known = Note::parse(proposed ? proposed->body : ""); known && known->text == next.document) {
+    HF_TRY(const auto own, known->verify(std::span(&key.verifier(), 1)));
+    if (!own.empty()) return std::nullopt;
+  }
+  ProposalOptions options;
+  options.rules = rules;
+  options.yes = is_confirmed;
+  options.client = connection;
+  HF_TRY(Note note, review_and_sign(client, next.document, options, key));
+  if (next.is_first || is_confirmed || ask("Propose and sign this version of the agreement? Type yes") == "yes")
+    return note;
+  return fail(Code::invalid, "cli.agreement.unconfirmed", "",
+              "nothing was signed: this file differs from the agreement in force. Confirm that on a terminal or with "
+              "--yes. If the file is out of date, replace it by 'holdfast agreement fetch'");
+}
+
+Result<void> propose_next_agreement(Client& client, const NextAgreement& next, const std::optional<Note>& note,
+                                    const SigningKey& key, bool as_json) {
+  const std::string id = to_hex(sha256(next.document).view());
+  HF_TRY(const std::vector<Proposal> all, list(client));
+  for (const Proposal& each : all) {
+    if (each.id == id && !note && !as_json) tell(each);
+    if (each.id == id || !each.adopts || each.by != key.verifier().name()) continue;
+    HF_CHECK(client.call("DELETE", "/v1/proposals/" + each.id));
+    fmt::print(stderr, "withdrew your earlier proposal {}\n", each.id.substr(0, kShortId));
+  }
+  if (!note) return {};
+  HF_CHECK(client.call("POST", "/v1/proposals?adopt=when-signed", note->encode(), {kTextType}));
+  HF_TRY(const auto answer, send_signatures(client, id, *note));
+  if (!as_json) HF_CHECK(tell_answer(answer.body, false));
+  return {};
+}
 
 void add_agreement_proposals(CLI::App& group, Session& session) {
   const auto options = std::make_shared<ProposalOptions>();
@@ -298,7 +420,7 @@ void add_agreement_proposals(CLI::App& group, Session& session) {
   const CLI::Option* const key =
       listing
           ->add_option("--sign", options->key,
-                       "Show what the proposal changes, then sign it with this private signing key, or the profile's")
+                       "Show the proposal and its release, then sign them with this private signing key, or the profile's")
           ->expected(0, 1);
   listing->parse_complete_callback([options, key] { options->sign = key->count() > 0; });
   CLI::Option* const declining =

@@ -77,18 +77,6 @@ Result<FoundKeys> find_keys(const KeySources& sources) {
   return out;
 }
 
-/// The document with a member "log", which trial_copy can then set.
-std::string with_log_member(std::string document) {
-  agreement::Findings findings;
-  const auto root = agreement::read_yaml(document, findings);
-  if (!root || root->find("log")) return document;
-  const agreement::Node::Member* version = root->find("version");
-  if (!version) return document;
-  std::size_t at = 0;
-  for (std::uint32_t line = 0; line < version->at.line; ++line) at = document.find('\n', at) + 1;
-  return document.insert(at, std::string(version->at.column - 1, ' ') + "log: \"\"\n");
-}
-
 /// Takes the key that was found, unless the document has one.
 Result<std::optional<VerifierKey>> choose_key(const std::string& whose, const std::optional<VerifierKey>& own,
                                               const FoundKey* found, KeyedDraft& draft) {
@@ -135,6 +123,17 @@ Result<int> add_keys(const AddKeysOptions& options, bool as_json) {
 }
 
 }  // namespace
+
+std::string with_log_member(std::string document) {
+  agreement::Findings findings;
+  const auto root = agreement::read_yaml(document, findings);
+  if (!root || root->find("log")) return document;
+  const agreement::Node::Member* version = root->find("version");
+  if (!version) return document;
+  std::size_t at = 0;
+  for (std::uint32_t line = 0; line < version->at.line; ++line) at = document.find('\n', at) + 1;
+  return document.insert(at, std::string(version->at.column - 1, ' ') + "log: \"\"\n");
+}
 
 void add_key_source_options(CLI::App& command, KeySources& sources) {
   command.add_option("--dir", sources.dir,

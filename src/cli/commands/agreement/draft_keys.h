@@ -32,6 +32,8 @@ struct KeyedDraft {
 /// Errors: its first finding; of read_verifier_key; invalid "cli.draft.key", "cli.key.private".
 Result<KeyedDraft> with_keys(const std::string& document, const std::string& path, const KeySources& sources,
                              const std::string& rules);
+/// The document with a member "log", which trial_copy can then set.
+std::string with_log_member(std::string document);
 /// What was added, and the next step.
 void print_keys(const KeyedDraft& draft, const std::string& path);
 

@@ -17,6 +17,7 @@ void add_workload(CLI::App& program, Session& session) {
   add_workload_try(*group, session);
   add_workload_approval(*group, session);
   add_workload_withdrawal(*group, session);
+  add_workload_pack(*group, session);
   add_workload_run(*group, session);
   add_workload_status(*group, session);
   add_workload_logs(*group, session);

@@ -7,6 +7,7 @@
 
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "sealed/provenance/statement.h"
 #include "workload/client/release_checks.h"
 #include "workload/client/responses.h"
 #include "workload/client/workload_file.h"
@@ -21,8 +22,14 @@ void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
 void add_workload_logs(CLI::App& group, Session& session);
 void add_workload_exec(CLI::App& group, Session& session);
 void add_workload_snapshot(CLI::App& group, Session& session);
+void add_workload_pack(CLI::App& group, Session& session);
 void add_workload_run(CLI::App& group, Session& session);
 void add_workload_try(CLI::App& group, Session& session);
+
+/// Shows a release of GET /v1/releases, and asks if the caller's signature counts. Returns the envelope to sign then.
+/// Errors: invalid "workload.release.unconfirmed".
+Result<std::optional<sealed::Envelope>> review_offer(Client& client, const boost::json::value& offer, bool is_confirmed,
+                                                     bool as_json);
 
 /// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed. An error of
 /// `between`, which runs after each question, ends the wait.

@@ -7,13 +7,18 @@
 #include <memory>
 #include <sstream>
 
+#include "agreement/errors.h"
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/offers.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/cluster_release.h"
 #include "cli/commands/workloads/image_review.h"
 #include "cli/commands/workloads/rollback.h"
+#include "cli/commands/workloads/uploads.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
@@ -33,7 +38,7 @@ namespace holdfast::cli {
 namespace {
 
 struct ApprovalOptions {
-  std::string file, name, key, out, image_limit, secrets_folder;
+  std::string file, name, key, out, image_limit, secrets_folder, agreement, rules;
   std::vector<std::string> public_values;
   std::uint32_t version = 0;
   bool prints_manifests = false, pulls = false, is_dry_run = false, is_confirmed = false, signs = false;
@@ -118,6 +123,8 @@ void print_container_options(const sealed::ContainerSpec& container) {
                         health.start_interval_s));
   }
   row("secrets in", fmt::format("{}", fmt::join(container.templates, ", ")));
+  for (const auto& [name, commitment] : container.secret_commitments)
+    row("secret", fmt::format("{} has the uploaded value {}", name, commitment.substr(0, 12)));
   if (container.has_writable_root) row("root", "writable, and discarded at each start");
   if (container.has_init) row("init", "tini is the first process");
   row("hostname", container.hostname);
@@ -197,7 +204,9 @@ Result<void> print_release(const sealed::ModuleStatement& statement, const std::
 
 /// Null if the agreement lacks the workload. The request that follows then gets the server's own error.
 Result<boost::json::value> fetch_listed_workload(Client& client, const std::string& name) {
-  HF_TRY(const auto listed, workload::parse_response(client.call("GET", "/v1/workloads")));
+  const auto response = client.call("GET", "/v1/workloads");
+  if (!response && agreement::is_without_agreement(response.error())) return boost::json::value();
+  HF_TRY(const auto listed, workload::parse_response(response));
   return workload::find_listed_workload(listed, name).value_or(boost::json::value());
 }
 
@@ -239,7 +248,7 @@ Result<WorkloadSubmission> make_submission(Client& client, const ApprovalOptions
   } else {
     settings = sealed::hide_settings(file.spec, file.name, key);
   }
-  return WorkloadSubmission{sealed::workload_statement(file.name, file.version, std::move(file.spec)),
+  return WorkloadSubmission{sealed::workload_statement(file.name, std::max(file.version, 1U), std::move(file.spec)),
                             std::move(manifests), std::move(settings)};
 }
 
@@ -328,35 +337,133 @@ int finish_dry_run(const sealed::ModuleStatement& statement, const std::string& 
   return exit_ok;
 }
 
+/// Checks the size, shows the release and asks. Returns its signed envelope.
+Result<sealed::Envelope> sign_submission(const ApprovalOptions& options, const workload::WorkloadFile& file,
+                                         const WorkloadSubmission& submission, const SigningKey& key, bool is_shown) {
+  sealed::Envelope envelope;
+  HF_TRY(envelope.payload, sealed::to_json(submission.statement));
+  envelope.settings = submission.settings;
+  envelope.sign(key);
+  constexpr std::size_t kSignaturesBytes = 32U << 10;
+  if (envelope.encode().size() + kSignaturesBytes > sealed::kEnvelopeBytesMax) {
+    return fail(Code::invalid, "workload.file", options.file,
+                "the statement would exceed 1 MiB; put large files into an image");
+  }
+  if (is_shown) HF_CHECK(preview_submission(submission, options));
+  HF_CHECK(export_secrets(file, options.secrets_folder));
+  return envelope;
+}
+
+boost::json::object submission_json(const sealed::Envelope& envelope, const std::string& manifests) {
+  return {{"envelope", boost::json::parse(envelope.encode())}, {"manifests", manifests}};
+}
+
+Result<boost::json::value> post_submission(Client& client, const sealed::Envelope& envelope,
+                                           const std::string& manifests) {
+  const std::string body =
+      manifests.empty() ? envelope.encode() : boost::json::serialize(submission_json(envelope, manifests));
+  auto response = client.call("POST", "/v1/workloads", body, workload::json_body_headers());
+  if (!response && agreement::is_without_agreement(response.error()))
+    response.error().what += ". With --sign, this command also proposes the agreement";
+  return workload::parse_response(response);
+}
+
+/// Gives the statement the next number, unless it repeats the newest submission or the release in force. Returns that
+/// one's state then. `least` is the file's own number.
+std::string_view settle_version(sealed::ModuleStatement& statement, const boost::json::value& listed,
+                                std::uint32_t least) {
+  const boost::json::array& proposals = json_items(listed, "proposals");
+  const auto repeats = [&](const boost::json::value& known) {
+    statement.version = static_cast<std::uint32_t>(json_number(known, "version"));
+    return json_text(known, "hash") == to_hex(statement.module.view()) && statement.version >= least;
+  };
+  if (!proposals.empty() && repeats(proposals.front())) return "submitted";
+  if (repeats(json_member(listed, "release"))) return "in force";
+  statement.version = std::max({least, static_cast<std::uint32_t>(json_number(listed, "next_version")), 1U});
+  return "";
+}
+
+/// Has the server collect the other signatures. Without an agreement to wait for, the release is submitted at once.
+Result<boost::json::value> offer_release(Client& client, const WorkloadSubmission& submission,
+                                         const sealed::Envelope& envelope, const NextAgreement& next, bool is_new) {
+  if (is_new && next.document.empty()) {
+    HF_TRY(const auto response, post_submission(client, envelope, submission.manifests));
+    boost::json::array warnings = json_items(response, "warnings");
+    static_cast<void>(fetch_release_jobs(client, submission, warnings));
+    for (const boost::json::value& each : warnings) print_warning(to_plain(json_string(each)));
+  }
+  boost::json::object body = submission_json(envelope, submission.manifests);
+  if (!next.document.empty()) body["agreement"] = to_hex(sha256(next.document).view());
+  return workload::parse_response(client.call("PUT", "/v1/releases/" + submission.statement.name,
+                                              boost::json::serialize(body), workload::json_body_headers()));
+}
+
+void print_offered(const sealed::ModuleStatement& statement, const boost::json::value& offer, const NextAgreement& next,
+                   bool as_json) {
+  const std::string state = offer.is_null() ? "in force" : json_text(offer, "state");
+  if (as_json) {
+    const std::string agreement = next.document.empty() ? "" : to_hex(sha256(next.document).view());
+    return print_release_json(statement, {{"state", state}, {"agreement", agreement}});
+  }
+  offer.is_null() ? print_line(fmt::format("unchanged: {} version {} is in force", statement.name, statement.version))
+                  : print_offer(offer);
+  if (state == "waiting" || state == "submitted" || !next.document.empty())
+    print_line("Next, each other signer runs: holdfast agreement proposals --sign");
+}
+
+/// The server numbers the release, carries its images and secrets, and collects its signatures.
+Result<int> submit_through_server(Client& client, const ApprovalOptions& options, workload::WorkloadFile file,
+                                  const SigningKey& key, const NextAgreement& next, bool as_json) {
+  const auto secrets = commit_to_secrets(file, key);
+  HF_TRY(WorkloadSubmission submission, make_submission(client, options, file, key));
+  HF_TRY(const auto listed, fetch_listed_workload(client, file.name));
+  const std::string_view known = settle_version(submission.statement, listed, file.version);
+  HF_TRY(const sealed::Envelope envelope,
+         sign_submission(options, file, submission, key, !as_json && (known.empty() || options.is_dry_run)));
+  if (options.is_dry_run) return finish_dry_run(submission.statement, envelope.payload, as_json);
+  HF_TRY(const auto note, sign_next_agreement(client, next, key, options.client, options.rules, options.is_confirmed));
+  const auto send_files = [&]() -> Result<void> {
+    const sealed::WorkloadSpec spec = submission.statement.workload.value_or(sealed::WorkloadSpec{});
+    if (!spec.cluster) return send_release_files(client, file, spec, secrets, listed);
+    print_warning("give the trustee the images and secrets, because those for Kubernetes are not uploaded");
+    return {};
+  };
+  // The server says why no agreement has this workload, before anything is uploaded.
+  if (listed.is_null() && next.document.empty()) HF_CHECK(post_submission(client, envelope, submission.manifests));
+  // The files arrive before anybody can sign. But until the first proposal, the server knows no operator.
+  if (!next.is_first) HF_CHECK(send_files());
+  if (options.signs) HF_CHECK(propose_next_agreement(client, next, note, key, as_json));
+  HF_TRY(const auto offer,
+         known == "in force" ? boost::json::value() : offer_release(client, submission, envelope, next, known.empty()));
+  if (next.is_first) HF_CHECK(send_files());
+  if (!options.out.empty()) HF_CHECK(write_output(options.out, envelope.encode() + "\n"));
+  if (known == "in force" && !json_items(listed, "proposals").empty())
+    print_warning("another release still waits for signatures; 'holdfast workload reject' withdraws it");
+  print_offered(submission.statement, offer, next, as_json);
+  return exit_ok;
+}
+
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  const std::string beside = std::filesystem::path(options.file).replace_filename("agreement.yaml");
+  const std::string agreement = options.agreement.empty() ? beside : options.agreement;
+  HF_TRY(const NextAgreement next,
+         options.signs ? read_next_agreement(client, agreement, options.rules) : NextAgreement());
   HF_TRY(const workload::WorkloadFile file, read_workload_file(options.file, {options.pulls, bytes_max}));
+  const bool is_by_hand = !options.signs && file.version != 0;
+  const std::string out =
+      options.out.empty() && is_by_hand ? fmt::format("{}-{}.statement", file.name, file.version) : options.out;
+  HF_CHECK(require_output(out, {options.file, agreement}));
+  HF_CHECK(require_output(out, file.inputs));
+  if (!is_by_hand) return submit_through_server(client, options, file, key, next, as_json);
   HF_TRY(const WorkloadSubmission submission, make_submission(client, options, file, key));
   const auto& [statement, manifests, settings] = submission;
-  const std::string out =
-      options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
-  HF_CHECK(require_output(out, {options.file}));
-  HF_CHECK(require_output(out, file.inputs));
-  sealed::Envelope envelope;
-  HF_TRY(envelope.payload, sealed::to_json(statement));
-  envelope.settings = settings;
-  envelope.sign(key);
-  std::string body = envelope.encode();
-  constexpr std::size_t kSignaturesBytes = 32U << 10;
-  if (body.size() + kSignaturesBytes > sealed::kEnvelopeBytesMax) {
-    return fail(Code::invalid, "workload.file", options.file,
-                "the statement would exceed 1 MiB; put large files into an image");
-  }
-  if (!as_json && (needs_preview(file) || options.is_dry_run)) HF_CHECK(preview_submission(submission, options));
-  HF_CHECK(export_secrets(file, options.secrets_folder));
+  HF_TRY(const sealed::Envelope envelope,
+         sign_submission(options, file, submission, key, !as_json && (needs_preview(file) || options.is_dry_run)));
   if (options.is_dry_run) return finish_dry_run(statement, envelope.payload, as_json);
-  if (!manifests.empty())
-    body =
-        boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
-  HF_TRY(const auto response,
-         workload::parse_response(client.call("POST", "/v1/workloads", body, workload::json_body_headers())));
+  HF_TRY(const auto response, post_submission(client, envelope, manifests));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
   boost::json::array warnings = json_items(response, "warnings");
   const auto forecast = fetch_release_jobs(client, submission, warnings);
@@ -670,6 +777,34 @@ void add_difference_options(CLI::App& show, const std::shared_ptr<ApprovalOption
 
 }  // namespace
 
+Result<std::optional<sealed::Envelope>> review_offer(Client& client, const boost::json::value& offer, bool is_confirmed,
+                                                     bool as_json) {
+  const std::string name = json_text(offer, "workload"), hash = json_text(offer, "hash");
+  const bool is_submitted = json_text(offer, "state") == "submitted";
+  HF_TRY(const auto shown,
+         workload::parse_response(client.call("GET", is_submitted ? "/v1/modules/" + hash : "/v1/releases/" + name)));
+  HF_TRY(auto envelope, sealed::Envelope::parse(json_display(shown, "envelope")));
+  HF_TRY(const auto statement, envelope.statement());
+  HF_CHECK(require_settings(envelope, statement));
+  HF_TRY(const auto listed, fetch_listed_workload(client, statement.name));
+  if (!as_json && is_submitted) {
+    HF_TRY(boost::json::value reviewed, for_review(client, statement, shown, listed));
+    reviewed.as_object()["signed_by"] = json_member(offer, "signed_by");
+    HF_CHECK(print_for_review(statement, reviewed, machines_prepared(listed, hash)));
+  } else if (!as_json) {
+    print_line(fmt::format("{} version {}: goes with the agreement", statement.name, statement.version));
+    if (json_member(listed, "release").is_object())
+      print_warning("this is the whole release, because nothing is compared before its agreement is in force");
+    HF_CHECK(print_release(statement, json_string(shown, "manifests"), {}));
+  }
+  std::fflush(stdout);
+  if (json_member(offer, "may_sign") != true) return std::nullopt;
+  const bool may_ask = !as_json && isatty(STDIN_FILENO) == 1;
+  if (is_confirmed || (may_ask && signer_agrees("Sign this release?"))) return envelope;
+  return fail(Code::invalid, "workload.release.unconfirmed", name,
+              "nothing was signed; confirm on a terminal, or give --yes");
+}
+
 void add_workload_approval(CLI::App& group, Session& session) {
   const auto options = std::make_shared<ApprovalOptions>();
   const auto add = [&](const char* name, const char* what, const char* examples, auto action) {
@@ -678,17 +813,22 @@ void add_workload_approval(CLI::App& group, Session& session) {
   };
   CLI::App* submit =
       add("submit", "Check a workload's images, sign its settings and submit them for approval",
-          "  holdfast workload submit workload.yaml --sign-with bytedance.key --as bytedance\n"
+          "  holdfast workload submit --sign\n"
           "  holdfast workload submit workload.yaml --sign-with bytedance.key --as bytedance -o site.statement",
           submit_workload);
-  submit->add_option("FILE", options->file, "Workload file, in YAML")->required();
+  options->file = "workload.yaml";
+  submit->add_option("FILE", options->file, "Workload file, in YAML (default: workload.yaml)");
+  submit->add_option("--agreement", options->agreement, "Agreement file (default: agreement.yaml beside FILE)")
+      ->needs(submit->add_flag("--sign", options->signs,
+                               "Also propose and sign the agreement, unless it is the one in force"));
+  add_rules_option(*submit, options->rules);
   submit->add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)");
   submit
       ->add_option("--public", options->public_values,
                    "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
       ->allow_extra_args(false);
   submit->add_flag("--dry-run", options->is_dry_run, "Show what would be public, and submit nothing");
-  submit->add_flag("--yes", options->is_confirmed, "Publish a Compose project's settings or a mapping without asking");
+  submit->add_flag("--yes", options->is_confirmed, "Do not ask, even to confirm the fingerprints in a first agreement");
   submit->add_flag("--pull", options->pulls,
                    "Pull a Compose project's images and export the mirror's again, in place of the pinned ones");
   submit->add_option("--export-secrets", options->secrets_folder,

@@ -17,6 +17,7 @@
 #include "base/own_program.h"
 #include "base/plain.h"
 #include "base/service_status.h"
+#include "cli/commands/workloads/deliveries.h"
 #include "cli/commands/workloads/gateway_service.h"
 #include "cli/commands/workloads/workload.h"
 #include "dev/dev_gateway.h"
@@ -275,7 +276,15 @@ Result<workload::RestoreRequest> restore_request(const std::string& option, cons
                                   launch.output_folder + kRestoredImages};
 }
 
+/// The id of `--load packed:ID`, or an empty text.
+std::string pack_to_load(const WorkloadRunOptions& options) {
+  const bool is_pack = options.loads.size() == 1 && options.loads.front().starts_with(kPackedPrefix);
+  const std::string id = is_pack ? options.loads.front().substr(kPackedPrefix.size()) : "";
+  return from_hex(id) ? id : "";
+}
+
 Result<std::vector<workload::LoadOption>> load_options(const WorkloadRunOptions& options) {
+  if (!pack_to_load(options).empty() && options.kubeconfig.empty()) return {};
   if (!options.loads.empty() && (options.is_gateway_only || (!options.restore.empty() && options.restore != "none")))
     return fail(Code::invalid, "cli.usage", "--load", "this excludes --gateway-only, and any --restore but 'none'");
   return workload::parse_load_options(options.loads);
@@ -334,6 +343,19 @@ Result<sealed::ModuleStatement> await_release(const WorkloadRunOptions& options,
       launch, [&control] { return control.fetch_release(); }, may_pass);
 }
 
+/// The operator may believe that it has changed these.
+void note_own_secrets(const workload::Launch& launch, const sealed::WorkloadSpec& spec) {
+  std::set<std::string> names;
+  for (const sealed::ContainerSpec& container : spec.containers) {
+    for (const auto& [name, commitment] : container.secret_commitments) {
+      if (container.secret_file(launch.pod.secrets_folder, name) == name) names.insert(name);
+    }
+  }
+  if (names.empty()) return;
+  launch.gateway.notify(fmt::format("the files in {} are used in place of the uploaded secrets {}",
+                                    launch.pod.secrets_folder, fmt::join(names, ", ")));
+}
+
 /// Runs `first` and each later release.
 Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch& launch,
                              const workload::SandboxNetwork& network, workload::ServerControl& control,
@@ -345,11 +367,14 @@ Result<void> follow_releases(const WorkloadRunOptions& options, workload::Launch
     sealed::WorkloadSpec spec = statement.workload.value_or(sealed::WorkloadSpec{});
     if (!launch.cluster) {
       HF_CHECK(images.require(spec, named));
+      HF_CHECK(launch.fetch_secrets(spec, launch.pod.secrets_folder));
       std::error_code ignored;
       std::filesystem::remove_all(launch.output_folder + kRestoredImages, ignored);
     }
-    if (std::exchange(announced, statement.version) != statement.version)
+    if (std::exchange(announced, statement.version) != statement.version) {
       launch.gateway.notify(fmt::format("starting {} version {} on {}", options.name, announced, launch.machine));
+      note_own_secrets(launch, spec);
+    }
     return spec;
   };
   bool has_waited = false;
@@ -383,13 +408,40 @@ std::uint32_t version_during_hold(const boost::json::value& listed) {
 void attach_snapshots(workload::Launch& launch, workload::SnapshotSetup& snapshots, workload::ServerControl& control,
                       workload::WorkloadImages& images) {
   snapshots.schema_check = workload::schema_check_of;
-  snapshots.fetch_held = [&control, &images](std::uint32_t version) -> Result<sealed::WorkloadSpec> {
+  snapshots.fetch_held = [&launch, &control, &images](std::uint32_t version) -> Result<sealed::WorkloadSpec> {
     HF_TRY(const sealed::ModuleStatement held, control.fetch_held(version));
     sealed::WorkloadSpec next = held.workload.value_or(sealed::WorkloadSpec{});
     HF_CHECK(images.require_beside(next));
+    HF_CHECK(launch.fetch_secrets(next, launch.pod.secrets_folder));
     return next;
   };
   launch.snapshots = &snapshots;
+}
+
+/// Decides what the volumes begin with: their present data, a snapshot, the files of --load, or a pack.
+Result<workload::VolumeState> prepare_data(const WorkloadRunOptions& options, const workload::Launch& launch,
+                                           workload::SnapshotSetup& snapshots, const sealed::WorkloadSpec& spec,
+                                           const workload::RestoreRequest& restore, const Deliveries& deliveries) {
+  HF_TRY(const auto loads, load_options(options));
+  const auto prepare = [&] {
+    const std::string pack = pack_to_load(options);
+    // A snapshot that the trustee names comes before a pack that has stayed among the unit's options.
+    if (pack.empty() || restore.snapshot != 0) return workload::prepare_load(snapshots, spec, restore, loads);
+    return deliveries.prepare_pack(snapshots, spec, restore, pack);
+  };
+  return launch.cluster ? prepare() : workload::follow_move(snapshots, restore, prepare);
+}
+
+workload::WorkloadImages::Settings image_settings(const WorkloadRunOptions& options, const workload::Launch& launch,
+                                                  const std::string& state, std::uint64_t bytes_max,
+                                                  const Deliveries& deliveries) {
+  return {state,
+          options.name,
+          bytes_max,
+          [&] { return image_candidates(options, launch.output_folder); },
+          launch.gateway.notify,
+          workload::own_image(),
+          std::bind_front(&Deliveries::download_image, &deliveries)};
 }
 
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
@@ -399,7 +451,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
       std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
   HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
   HF_TRY(workload::RestoreRequest restore, restore_request(options.restore, launch));
-  HF_TRY(const auto loads, load_options(options));
+  HF_CHECK(load_options(options));
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const auto keeper, CertificateKeeper::start(options.client, state, launch.gateway.notify));
@@ -442,16 +494,15 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   workload::SnapshotSetup snapshots{control.snapshots(), *data, options.name, settings.machine, launch.gateway.notify};
   if (has_moved) return await_volume_deletion(snapshots, control, release.error());
   HF_TRY(const std::uint64_t image_bytes_max, parse_image_limit(options.image_limit));
-  workload::WorkloadImages images({state, options.name, image_bytes_max,
-                                   [&] { return image_candidates(options, folder); }, launch.gateway.notify,
-                                   workload::own_image()});
+  const Deliveries deliveries(keeper->client(), options.name, folder, launch.gateway.notify);
+  launch.fetch_secrets = std::bind_front(&Deliveries::fetch_secrets, &deliveries);
+  workload::WorkloadImages images(image_settings(options, launch, state, image_bytes_max, deliveries));
   launch.mirror_image = [&images] { return images.require_own(); };
   if (release) HF_CHECK(images.pin_release(release->workload.value_or(sealed::WorkloadSpec{})));
   if (release && !options.is_gateway_only) {
     const sealed::WorkloadSpec spec = release->workload.value_or(sealed::WorkloadSpec{});
     restore.held_after = version_during_hold(control.listed());
-    const auto prepare = [&] { return workload::prepare_load(snapshots, spec, restore, loads); };
-    HF_TRY(snapshots.state, settings.is_cluster ? prepare() : workload::follow_move(snapshots, restore, prepare));
+    HF_TRY(snapshots.state, prepare_data(options, launch, snapshots, spec, restore, deliveries));
     if (ahead) HF_CHECK(ahead->adopt(snapshots, spec));
     attach_snapshots(launch, snapshots, control, images);
   }
@@ -483,7 +534,8 @@ void add_workload_run(CLI::App& group, Session& session) {
     run->add_option(name, values, what)->allow_extra_args(false);
   };
   add_list("--image", options->images, "Image file, OCI layout, or folder of these, to import as needed; repeatable");
-  add_list("--load", options->loads, "Fill a new volume from a folder, tar file or dump: VOLUME=PATH; repeatable");
+  add_list("--load", options->loads,
+           "Fill a new volume from a folder, tar file or dump: VOLUME=PATH; repeatable. Or load a pack: packed:ID");
   add_list("--publish", options->gateway.publish,
            "Where a published port listens: NAME=ADDRESS:PORT (default: on 127.0.0.1)");
   add_list("--https-cert", options->gateway.https_certificates,
