@@ -248,7 +248,7 @@ holdfast_room(cli_evidence DIR cli/evidence
   LIBS CLI11::CLI11 fmt::fmt)
 holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody
   USES protocol dev importer_upload findings watch succession doctor log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload
-    workload_client workload_review workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
+    workload_client workload_load workload_review workload_cluster workload_databases workload_manifests workload_sandbox workload_image workload_host workload_filter
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_sql importer_mysql importer_observe
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee

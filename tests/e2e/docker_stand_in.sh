@@ -2,7 +2,8 @@
 # Stands in for `docker` with an engine. Install it on PATH under that name.
 #
 # Each folder .containers/SERVICE in the current folder is a container of the project. Its `root` has the container's files, its `env` the
-# variables of `exec`, whose commands run on this machine, and a file `stopped` says that it does not run. The real Compose does the rest.
+# variables of `exec`, whose commands run on this machine, and a file `stopped` says that it does not run. With a file `orphan`,
+# the project no longer has its service. The real Compose does the rest.
 set -eu
 shopt -s nullglob
 [ "$1" = compose ] || exit 1
@@ -10,6 +11,7 @@ shift
 given=("$@")
 while [ "$1" = -f ]; do shift 2; done
 case $1 in
+"--profile=*") for each in .containers/*; do [ -e "$each/orphan" ] || basename "$each"; done ;;
 ps)
     for each in .containers/*; do
         if [ "$*" = "ps --services --all" ] || [ ! -e "$each/stopped" ]; then basename "$each"; fi

@@ -235,7 +235,8 @@ APP = {"containers": {"web": service("httpd -p 8000 -h /www", volumes={"/www": "
 
 
 def former_app(parties):
-    put(parties.project / ".containers", {"web/root/www/2024/ana.html": "Ana's page", "db/env": "ROWS=rows.sql\n", "worker/env": ""})
+    put(parties.project / ".containers", {"web/root/www/2024/ana.html": "Ana's page", "db/env": "ROWS=rows.sql\n", "worker/env": "",
+                                          "removed/orphan": ""})
     (parties.project / ".containers/web/root/cache").mkdir()
     parties.describe(**APP)
 

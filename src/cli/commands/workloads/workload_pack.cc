@@ -87,9 +87,9 @@ class RunningProject {
     for (const std::string& file : files) words_.insert(words_.end(), {"-f", file});
   }
 
-  Result<std::set<std::string>> services(const char* option) const {
+  Result<std::set<std::string>> services(const Words& arguments) const {
     std::string text;
-    HF_CHECK(run({"ps", "--services", option}, [&text](ByteView bytes) {
+    HF_CHECK(run(arguments, [&text](ByteView bytes) {
       text += bytes;
       return Result<void>();
     }));
@@ -142,9 +142,11 @@ Result<sealed::ModuleStatement> fetch_release_to_fill(Client& client, const std:
 /// The services that must stop: all that run, but those in which a dump runs.
 Result<Words> services_to_stop(const RunningProject& project, const sealed::WorkloadSpec& spec,
                                const std::vector<PackedVolume>& volumes) {
-  HF_TRY(const std::set<std::string> created, project.services("--all"));
-  HF_TRY(const std::set<std::string> running, project.services("--status=running"));
-  std::set<std::string> out = created;
+  HF_TRY(const std::set<std::string> created, project.services({"ps", "--services", "--all"}));
+  HF_TRY(const std::set<std::string> running, project.services({"ps", "--services", "--status=running"}));
+  // `ps` also lists the containers of removed services, which `stop` refuses.
+  HF_TRY(std::set<std::string> out, project.services({"--profile=*", "config", "--services"}));
+  std::erase_if(out, [&created](const std::string& name) { return !created.contains(name); });
   for (const PackedVolume& each : volumes) {
     if (!(each.folder.empty() ? running : created).contains(each.service)) {
       return fail(Code::not_found, "workload.pack.service", each.service,
