@@ -752,6 +752,27 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   return await_rollout(client, file.statement.name, file.statement.version, std::chrono::seconds(options.wait_s));
 }
 
+void add_submit_options(CLI::App& submit, const std::shared_ptr<ApprovalOptions>& options) {
+  options->file = "workload.yaml";
+  submit.add_option("FILE", options->file, "Workload file, in YAML (default: workload.yaml)");
+  submit.add_option("--agreement", options->agreement, "Agreement file (default: agreement.yaml beside FILE)")
+      ->needs(submit.add_flag("--sign", options->signs,
+                              "Also propose and sign the agreement, unless it is the one in force"));
+  add_rules_option(submit, options->rules);
+  submit.add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)");
+  submit
+      .add_option("--public", options->public_values,
+                  "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
+      ->allow_extra_args(false);
+  submit.add_flag("--dry-run", options->is_dry_run, "Show what would be public, and submit nothing");
+  submit.add_flag("--yes", options->is_confirmed, "Do not ask, even to confirm the fingerprints in a first agreement");
+  submit.add_flag("--pull", options->pulls,
+                  "Pull a Compose project's images and export the mirror's again, in place of the pinned ones");
+  submit.add_option("--export-secrets", options->secrets_folder,
+                    "Write the project's secrets to this folder, for the trustee");
+  add_image_limit(submit, options->image_limit);
+}
+
 void add_release_signing(CLI::App& release, const std::shared_ptr<ApprovalOptions>& options) {
   CLI::Option* const key = release
                                .add_option("--sign", options->key,
@@ -816,24 +837,7 @@ void add_workload_approval(CLI::App& group, Session& session) {
           "  holdfast workload submit --sign\n"
           "  holdfast workload submit workload.yaml --sign-with bytedance.key --as bytedance -o site.statement",
           submit_workload);
-  options->file = "workload.yaml";
-  submit->add_option("FILE", options->file, "Workload file, in YAML (default: workload.yaml)");
-  submit->add_option("--agreement", options->agreement, "Agreement file (default: agreement.yaml beside FILE)")
-      ->needs(submit->add_flag("--sign", options->signs,
-                               "Also propose and sign the agreement, unless it is the one in force"));
-  add_rules_option(*submit, options->rules);
-  submit->add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)");
-  submit
-      ->add_option("--public", options->public_values,
-                   "Publish this value although it looks like a password: VARIABLE or CONTAINER:PLACE; repeatable")
-      ->allow_extra_args(false);
-  submit->add_flag("--dry-run", options->is_dry_run, "Show what would be public, and submit nothing");
-  submit->add_flag("--yes", options->is_confirmed, "Do not ask, even to confirm the fingerprints in a first agreement");
-  submit->add_flag("--pull", options->pulls,
-                   "Pull a Compose project's images and export the mirror's again, in place of the pinned ones");
-  submit->add_option("--export-secrets", options->secrets_folder,
-                     "Write the project's secrets to this folder, for the trustee");
-  add_image_limit(*submit, options->image_limit);
+  add_submit_options(*submit, options);
 
   CLI::App* show = add("show", "Show a submitted release and its signatures (recorded in the evidence log)",
                        "  holdfast workload show site --as treasury\n"
