@@ -3772,6 +3772,7 @@ paths:
         Both directories must be new or empty. Neither may be inside the other or inside the server's data directory. If the store lacks
         uploaded files, the backup is written without them, and the response is 500 `vault.files.missing`.
         With `rotate` in place of the directories, the server uses its configured folders, checks the backup, and deletes expired ones.
+        The value `place` replaces the backup at its backup place instead.
       requestBody:
         required: true
         content:
@@ -3781,7 +3782,7 @@ paths:
               additionalProperties: false
               oneOf: [{required: [directory, keys_directory]}, {required: [rotate], maxProperties: 1}]
               properties:
-                rotate: {type: string, enum: [always, if-due]}
+                rotate: {type: string, enum: [always, if-due, place]}
                 directory: {type: string, description: An absolute path on the server for the records}
                 keys_directory: {type: string, description: An absolute path on the server for the wrapped keys. Store them separately from the records}
             example: {directory: /backup/records, keys_directory: /vault/keys}
@@ -3792,8 +3793,12 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [taken, directory, keys_directory, keep, pruned]
+                oneOf: [{required: [taken, directory, keys_directory, keep, pruned]}, {required: [place, entries, bytes, key_bytes]}]
                 properties:
+                  place: {type: string}
+                  entries: {type: integer, description: The size of the log in the backup}
+                  bytes: {type: integer, description: What was sent to the place}
+                  key_bytes: {type: integer, description: The part of that which is data keys}
                   taken: {type: boolean}
                   directory: {type: string}
                   keys_directory: {type: string}

@@ -154,8 +154,10 @@ holdfast_room(trustee_loops DIR trustee/loops
   USES sealed sealed_ring evidence evidence_formats vault storage base
   LIBS Boost::headers Threads::Threads)
 holdfast_room(trustee_backup DIR trustee/backup USES storage base LIBS Boost::json fmt::fmt)
+# The backup that leaves the machine.
+holdfast_room(trustee_place DIR trustee/place USES escrow evidence evidence_formats storage base LIBS Boost::url fmt::fmt)
 holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody
-  USES protocol findings escrow ingest workload_manifests trustee_backup trustee_loops trustee_modules sealed sealed_ring sealed_formats
+  USES protocol findings escrow ingest workload_manifests trustee_backup trustee_place trustee_loops trustee_modules sealed sealed_ring sealed_formats
     provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base
   LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
@@ -234,7 +236,7 @@ holdfast_room(watch DIR audit/watch
 holdfast_room(log_copy DIR audit/log_copy USES verify ledger agreement evidence_formats base LIBS fmt::fmt)
 # What keyholders and a successor do: fetching a copy, rehearsing a recovery, and taking over.
 holdfast_room(succession
-  USES provenance workload_host log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault
+  USES provenance workload_host log_copy workdir_store workdir trustee trustee_place escrow verify keys pkcs11 pki config fetch ledger vault
     server openid workload_https evidence evidence_formats agreement storage_rocksdb storage base
   LIBS Boost::headers Boost::json Boost::url OpenSSL::SSL OpenSSL::Crypto fmt::fmt)
 holdfast_room(importer_upload DIR importer/upload USES importer_table workdir fetch ledger base LIBS fmt::fmt Threads::Threads)
@@ -252,7 +254,7 @@ holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules worklo
     config witness witness_rounds cli_frame cli_evidence importer_deferred importer_draft importer_postgres
     importer_sql importer_mysql importer_observe
     importer_table workdir page report sealed_formats provenance sealed sealed_ring server server_lifecycle trustee
-    trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement
+    trustee_backup trustee_modules trustee_place verify fetch ledger vault evidence evidence_formats analysis disclosure agreement
     storage_rados_library storage_rocksdb storage_local storage base
   LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog
     fmt::fmt Threads::Threads)

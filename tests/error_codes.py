@@ -26,7 +26,7 @@ OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|hol
                             r"|(docker|podman)\.sock|loadbalancer\.server\.port|(fullchain|privkey)\.pem|state\.db|toc\.dat|workload\.yaml"
                             r"|cgroup\.procs|trusted\.delegate|kernel\.\w+|io\.containerd\.image\.name|compose\.holdfast\.yaml|providers\.file|tls\.options"
                             r"|traefik\.enable|staff\.(admitted|unconfirmed|unticketed|unwatched)"
-                            r"|border\.failed|cgroup\.(events|freeze)|freezer\.state|changes\.trustee|escrow\.lock|next\.signed)$")
+                            r"|border\.failed|cgroup\.(events|freeze)|freezer\.state|changes\.trustee|escrow\.lock|rclone\.conf|ready\.json|next\.signed)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.

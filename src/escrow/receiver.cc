@@ -103,11 +103,15 @@ Result<void> Receiver::take(const Frame& frame) {
   }
   HF_TRY(const Bytes encoded, frame.kind == Frame::Kind::keys ? decrypt_keys(secret_, frame.id.view(), frame.payload)
                                                               : decrypt(transfer_key_, frame.id.view(), frame.payload));
+  return take_rows(frame.id, encoded);
+}
+
+Result<void> Receiver::take_rows(const Digest& id, ByteView encoded) {
   HF_TRY(const std::vector<Row> rows, decode_rows(encoded));
   // A local unit that the sender also has begins after these rows.
   HF_CHECK(drop_while([&](const Unit& unit) { return unit.first <= rows.back().name; }));
-  if (part_of(rows.front().name) == Part::files) return take_file_piece(frame.id, rows.front());
-  kept_ids_.add(frame.id.view());
+  if (part_of(rows.front().name) == Part::files) return take_file_piece(id, rows.front());
+  kept_ids_.add(id.view());
   for (const Row& row : rows) HF_CHECK(put(row));
   return pending_bytes_ < kPendingBytesMax ? Result<void>() : flush();
 }

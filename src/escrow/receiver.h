@@ -21,6 +21,8 @@ class Receiver {
   Result<Bytes> begin();
   /// Takes the frames of the units in order.
   Result<void> take(const Frame& frame);
+  /// The same for a unit that is decrypted already.
+  Result<void> take_rows(const Digest& id, ByteView encoded);
   bool has_reached_files() const { return has_reached_files_; }
   /// Takes the place of a damaged piece, in a transfer without references. The piece's whole file is left out, and
   /// finish() then compares the store with the other units. The caller checks the ids against the manifest.

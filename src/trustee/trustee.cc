@@ -102,6 +102,7 @@ Trustee::~Trustee() {
   impl_->stopping = true;
   facades_->workloads.snapshots().join();
   if (leader) {
+    leader->backups.join();
     leader->files.join();
     leader->sweeper.join();
     leader->key_upkeep.join();
@@ -178,6 +179,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   leader.key_upkeep.start();
   leader.sweeper.start();
   leader.files.start();
+  leader.backups.start();
   leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
@@ -227,6 +229,7 @@ Result<void> Trustee::Impl::start() {
   if (restored) HF_CHECK(restore_holds(*this));
   HF_CHECK(refresh_lookups());
   if (restored) HF_CHECK(match_recovered_rights(*this));
+  if (restored) HF_CHECK(log_accepted_loss(*this));
   HF_CHECK(log_condition(*this, own_name(), ledger::conditions::kUnsettledRecovery, is_recovery_unsettled(*this)));
   HF_CHECK(record_begun_erasures());
   // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.

@@ -55,6 +55,9 @@ struct BackupSettings {
   std::chrono::seconds keep{};  ///< 0: by the agreement
   /// As storage::open_backup.
   std::function<Result<std::unique_ptr<storage::Store>>(const std::string& records, const std::string& keys)> open;
+  std::string place{}, workdir{};        ///< `place` is empty if there is none.
+  std::vector<std::string> key_files{};  ///< A backup at the place must contain them.
+  std::string uncopied_mark{};           ///< It is deleted once the place has the root key.
 };
 
 struct TrusteeOptions {

@@ -47,7 +47,7 @@ class Installation(Machine):
             {AS_SERVICE} init {WORK} --trustee oracle --invite bytedance --invite treasury
             systemctl enable --now holdfast
             for party in bytedance treasury; do holdfast enrol {WORK}/invitations/$party.invitation --dir $party; done""")
-        self.shell(manual("operate/backup.md", "Back up"))
+        self.shell(manual("operate/backup.md", "The timer"))
         self("systemctl", "enable", "holdfast-backup.timer")
         self.adopt()
         self.start_oversight()

@@ -66,6 +66,15 @@ Result<std::string> read_hidden(const std::string& prompt, const std::string& fl
   return line;
 }
 
+std::string ask_secret(const std::string& prompt) {
+  if (::isatty(STDIN_FILENO) != 1) return "";
+  const SilentTerminal terminal;
+  if (!terminal.usable() || !terminal.say(prompt)) return "";
+  std::string line = terminal.read_line();
+  terminal.say("\n");
+  return line;
+}
+
 Result<std::string> read_new_passphrase() {
   HF_TRY(std::string first, read_passphrase("New passphrase: "));
   if (first.empty()) return fail(Code::invalid, "cli.passphrase.empty", "", "the passphrase must not be empty");

@@ -15,6 +15,9 @@ Result<std::string> read_hidden(const std::string& prompt, const std::string& fl
 /// A passphrase, asked twice on a terminal; not empty.
 Result<std::string> read_new_passphrase();
 
+/// A line that is typed on the terminal without echo. It is empty if nobody can answer.
+std::string ask_secret(const std::string& prompt);
+
 /// Loads a private key, asking for the passphrase only if its file needs one.
 Result<SigningKey> load_key(const std::string& path);
 

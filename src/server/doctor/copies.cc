@@ -43,15 +43,27 @@ backups::Health backup_health_in(const std::string& metrics) {
           .is_unpruned = statistic_in(metrics, "backup_unpruned") > 0,
           .has_failed = statistic_in(metrics, "backup_failed") > 0,
           .shares_disk = statistic_in(metrics, "backup_shares_disk") > 0,
-          .is_expected = statistic_in(metrics, "backup_expected") > 0};
+          .is_expected = statistic_in(metrics, "backup_expected") > 0,
+          .has_place = metrics.contains("backup_place_overdue"),
+          .is_place_overdue = statistic_in(metrics, "backup_place_overdue") > 0,
+          .place_age_ms = age_of("backup_place_age_seconds")};
 }
 
 Check check_backups(const backups::Health& health) {
   std::string found;
-  if (health.checked_age_ms) found = "the last checked one is " + backup_age_text(*health.checked_age_ms);
-  if (health.age_ms && health.age_ms != health.checked_age_ms)
-    found += std::string(found.empty() ? "" : "; ") + "the last manual one is " + backup_age_text(*health.age_ms);
+  const auto add = [&](const char* which, UnixMillis age_ms) {
+    found += std::string(found.empty() ? "the " : "; the ") + which + " is " + backup_age_text(age_ms);
+  };
+  if (health.place_age_ms) add("one at the place", *health.place_age_ms);
+  if (health.checked_age_ms) add("last checked one", *health.checked_age_ms);
+  if (health.age_ms && health.age_ms != health.checked_age_ms && health.age_ms != health.place_age_ms)
+    add("last manual one", *health.age_ms);
   found = found.empty() ? "none is on record" : found + (health.shares_disk ? ", on the store's own disk" : "");
+  if (health.is_place_overdue || (health.has_place && !health.place_age_ms)) {
+    return {"backup", health.is_place_overdue ? Grade::bad : Grade::warning,
+            (health.is_place_overdue ? "the place is not current: " : "the place has none yet: ") + found,
+            "'holdfast backup' takes one or gives the cause"};
+  }
   if (health.is_overdue || health.has_failed) {
     return {
         "backup", health.is_overdue || !health.age_ms || health.shares_disk ? Grade::bad : Grade::warning,
@@ -65,12 +77,13 @@ Check check_backups(const backups::Health& health) {
   if (health.age_ms && *health.age_ms <= backups::kDefaultKeepMs && !health.shares_disk)
     return {"backup", Grade::good, found, ""};
   return {"backup", health.is_expected ? Grade::bad : Grade::warning, found,
-          "name two folders on other disks under 'backups' in holdfast.yaml, restart the server, and run 'holdfast "
-          "backup --rotate'. If you back up by other means, write 'timer: off' there"};
+          "name a place off this machine with 'holdfast backup --place PLACE'. If you back up by other means, write "
+          "'timer: off' under 'backups' in holdfast.yaml"};
 }
 
 std::string backup_note(const backups::Health& health, UnixMillis snapshot_age_ms) {
-  if (health.age_ms && *health.age_ms <= snapshot_age_ms) return "";
+  const std::optional<UnixMillis> age_ms = health.has_place ? health.place_age_ms : health.age_ms;
+  if (age_ms && *age_ms <= snapshot_age_ms) return "";
   return "; no backup has the newest snapshot yet";
 }
 

@@ -18,6 +18,9 @@ TEST(DoctorCopies, GradesTheBackups) {
   EXPECT_EQ(check_backups({kAge}).found, "the last manual one is 5 hours old");
   EXPECT_EQ(check_backups({.is_expected = true}).grade, Grade::bad);
   EXPECT_EQ(check_backups({.age_ms = kAge, .shares_disk = true, .is_expected = true}).grade, Grade::bad);
+  EXPECT_EQ(check_backups({.age_ms = kAge, .has_place = true, .place_age_ms = kAge}).grade, Grade::good);
+  EXPECT_EQ(check_backups({.age_ms = kAge, .has_place = true}).grade, Grade::warning);
+  EXPECT_EQ(check_backups({.age_ms = kAge, .has_place = true, .is_place_overdue = true}).grade, Grade::bad);
   EXPECT_EQ(check_backups({100 * kAge}).grade, Grade::warning);
   EXPECT_EQ(check_backups({.age_ms = kAge, .has_failed = true}).grade, Grade::warning);
   EXPECT_EQ(check_backups({.age_ms = kAge, .is_overdue = true}).grade, Grade::bad);

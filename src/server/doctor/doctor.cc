@@ -226,7 +226,9 @@ void Doctor::examine_root_keys() {
   if (std::error_code unknown; std::filesystem::exists(keys::uncopied_mark(config_.root_keys), unknown)) {
     return bad(
         "root keys", "no copy of the rotated key is confirmed, and new backups cannot be opened without it",
-        "copy " + config_.root_keys + " off this machine, and run: holdfast key rotate-root --confirm-copy COPY");
+        !config_.backups.place.empty()
+            ? "'holdfast backup' sends it to the place"
+            : "copy " + config_.root_keys + " off this machine, and run: holdfast key rotate-root --confirm-copy COPY");
   }
   const keys::ServerReport report = root_keys_->report();
   if (report.root_uri.empty()) return good("root keys", config_.root_keys);

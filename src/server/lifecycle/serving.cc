@@ -120,13 +120,18 @@ std::optional<sealed::Options> sealed_options(const server::Config& config, cons
 
 trustee::BackupSettings backup_settings_of(const server::Config& config) {
   const auto full = [](const std::string& path) { return path.empty() ? path : std::filesystem::absolute(path).string(); };
+  const auto normal = [&](const std::string& path) { return std::filesystem::path(full(path)).lexically_normal(); };
   return {.has_timer = config.backups.has_timer,
           .records = full(config.backups.records),
           .keys = full(config.backups.keys),
           .fallback = full(config.backups.fallback),
           .data = full(config.data),
           .keep = config.backups.keep,
-          .open = storage::open_backup};
+          .open = storage::open_backup,
+          .place = config.backups.place,
+          .workdir = normal(config.backups.fallback).parent_path(),
+          .key_files = {normal(config.root_keys), normal(config.log_key)},
+          .uncopied_mark = keys::uncopied_mark(config.root_keys)};
 }
 
 /// Borrows all but `terminal`.

@@ -100,7 +100,7 @@ Result<BackupPlaces> parse_places(std::string_view body) {
   const auto wrong = [] {
     return fail(Code::invalid, "request.json", "",
                 "expected {\"directory\": \"…\", \"keys_directory\": \"…\"}, absolute paths on the server; or only "
-                "\"rotate\", with \"always\" or \"if-due\"");
+                "\"rotate\", with \"always\", \"if-due\" or \"place\"");
   };
   boost::json::error_code error;
   const boost::json::value value = boost::json::parse(body, error);
@@ -125,10 +125,11 @@ std::string rotation_in(std::string_view body) {
 Task<void> backup(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(const std::string body, co_await exchange.body());
-  if (const std::string when = rotation_in(body); when == "always" || when == "if-due") {
-    const bool only_if_due = when == "if-due";
-    HF_CO_TRY(std::string report,
-              co_await service.trustee.upkeep().rotate_backups(exchange.caller(), only_if_due, service.stopping));
+  if (const std::string when = rotation_in(body); when == "always" || when == "if-due" || when == "place") {
+    trustee::Upkeep& upkeep = service.trustee.upkeep();
+    auto taking = when == "place" ? upkeep.back_up_to_place(exchange.caller(), service.stopping)
+                                  : upkeep.rotate_backups(exchange.caller(), when == "if-due", service.stopping);
+    HF_CO_TRY(std::string report, co_await std::move(taking));
     exchange.answer(200, kJson, std::move(report));
     co_return Result<void>{};
   }

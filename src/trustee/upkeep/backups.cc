@@ -8,6 +8,7 @@
 #include "trustee/backup/folder.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/backup_check.h"
+#include "trustee/upkeep/place_backups.h"
 #include "vault/files/completeness.h"
 #include "vault/index/lookup_index.h"
 #include "vault/keys/key_maintenance.h"
@@ -27,6 +28,28 @@ UnixMillis default_backup_keep_ms(const agreement::Plan& plan) {
 
 }  // namespace
 
+Backups::Backups(Trustee::Impl& self) : self_(self) {}
+Backups::~Backups() = default;
+
+void Backups::start() {
+  if (!self_.options.backups.place.empty()) place_ = std::make_unique<Place>(*this);
+}
+
+void Backups::join() {
+  if (place_) place_->join();
+}
+
+Result<std::string> Backups::take_to_place(const std::atomic<bool>& stop) {
+  if (place_) return place_->take([&stop] { return stop.load(); });
+  return fail(Code::invalid, "backup.place.none", "",
+              "this server has no backup place; name one with 'holdfast backup --place PLACE', or give --rotate, or "
+              "DIR and --keys");
+}
+
+void Backups::note_snapshot() {
+  if (place_) place_->request();
+}
+
 std::string Backups::series() const {
   return "holdfast-" +
          to_hex(self_.vault->derive_secret("name of the backups of " + self_.own_name()).view().substr(0, 8));
@@ -37,6 +60,11 @@ Result<void> Backups::load() {
   HF_TRY(saved_, backups::load_state(self_.store));
   if (saved_.series != series()) return {};
   state_ = saved_;
+  state_.place_log_failure.clear();
+  if (state_.place != self_.options.backups.place) {
+    state_.place = state_.place_failure = "";
+    state_.place_at = state_.place_since = 0;
+  }
   if (self_.options.backups.has_timer) return {};
   state_.first_run_at = state_.oldest_at = state_.expected_since = 0;
   state_.failure.clear();
@@ -44,10 +72,14 @@ Result<void> Backups::load() {
 }
 
 void Backups::expect() {
-  if (!self_.options.backups.has_timer || self_.options.is_trial || !self_.clock.known()) return;
+  const BackupSettings& settings = self_.options.backups;
+  if ((!settings.has_timer && settings.place.empty()) || self_.options.is_trial || !self_.clock.known()) return;
   const UnixMillis now = self_.clock.now();
-  change(
-      [now](backups::State& state) { state.expected_since = state.expected_since != 0 ? state.expected_since : now; });
+  change([&](backups::State& state) {
+    if (settings.has_timer && state.expected_since == 0) state.expected_since = now;
+    if (state.place != settings.place) state.place_since = now;
+    state.place = settings.place;
+  });
 }
 
 backups::State Backups::state() const {
@@ -110,11 +142,18 @@ Result<void> Backups::take_manual(const std::string& directory, const std::strin
 
 void Backups::add_status(boost::json::object& out, bool is_trustee) const {
   const backups::State current = state();
-  if (current.manual_at == 0 && current.first_run_at == 0) return;
+  if (current.manual_at == 0 && current.first_run_at == 0 && current.place.empty()) return;
   const backups::Health health = current.health(self_.clock.now());
   boost::json::object& shown = out["backup"].emplace_object();
   if (current.manual_at != 0) shown["manual"] = to_rfc3339(current.manual_at);
   if (current.checked_at != 0) shown["checked"] = to_rfc3339(current.checked_at);
+  if (!current.place.empty()) {
+    boost::json::object& place = shown["place"].emplace_object();
+    place["overdue"] = health.is_place_overdue;
+    if (current.place_at != 0) place["taken"] = to_rfc3339(current.place_at);
+    const std::string& failure = current.place_failure.empty() ? current.place_log_failure : current.place_failure;
+    if (is_trustee && !failure.empty()) place["failed"] = failure;
+  }
   if (current.first_run_at == 0) return;
   shown["keep"] = agreement::span_text(std::chrono::seconds(current.keep_ms / 1000));
   shown["overdue"] = health.is_overdue;
@@ -131,6 +170,8 @@ void Backups::add_statistics(std::vector<std::pair<std::string, std::uint64_t>>&
   const backups::Health health = state().health(self_.clock.now());
   if (health.age_ms) out.emplace_back("backup_age_seconds", *health.age_ms / 1000);
   if (health.checked_age_ms) out.emplace_back("backup_checked_age_seconds", *health.checked_age_ms / 1000);
+  if (health.place_age_ms) out.emplace_back("backup_place_age_seconds", *health.place_age_ms / 1000);
+  if (health.has_place) out.emplace_back("backup_place_overdue", health.is_place_overdue ? 1 : 0);
   out.emplace_back("backup_overdue", health.is_overdue ? 1 : 0);
   out.emplace_back("backup_expected", health.is_expected ? 1 : 0);
   out.emplace_back("backup_unpruned", health.is_unpruned ? 1 : 0);

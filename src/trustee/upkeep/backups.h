@@ -11,7 +11,16 @@ namespace holdfast::trustee {
 /// Takes backups, and reports on them. Thread-safe.
 class Backups {
  public:
-  explicit Backups(Trustee::Impl& self) : self_(self) {}
+  explicit Backups(Trustee::Impl& self);
+  ~Backups();
+
+  /// Starts the threads that keep the backup place current, if there is one. join() ends them.
+  void start();
+  void join();
+  /// Takes a backup to the place now. Returns JSON (`backup` in docs/openapi.yaml).
+  Result<std::string> take_to_place(const std::atomic<bool>& stop);
+  /// The place gets a backup soon.
+  void note_snapshot();
 
   /// Requires an agreement.
   Result<void> load();
@@ -29,6 +38,7 @@ class Backups {
 
  private:
   class Rotation;  ///< backup_rotation.cc
+  class Place;     ///< place_backups.h
 
   Result<void> copy(const std::string& directory, const std::string& keys_directory);
   /// The same after a restore and on all servers of a cluster, but not for a successor.
@@ -42,6 +52,7 @@ class Backups {
   backups::State state_;
   std::mutex recording_;  ///< guards saved_, and is taken before mutex_
   backups::State saved_;
+  std::unique_ptr<Place> place_;  ///< null without a place
 };
 
 }  // namespace holdfast::trustee

@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* kRestoreMark = "restore/pending";
 constexpr const char* kLogUnconfirmed = "restore/log-unconfirmed";
+constexpr const char* kLossAccepted = "restore/loss-accepted";
 constexpr const char* kKeysAreCurrent = "restore/keys-are-current";
 constexpr const char* kFirstReusedIndex = "restore/first-reused-index";
 constexpr std::size_t kRecoveredTogether = 8192;
@@ -114,6 +115,21 @@ Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed) {
 Result<bool> is_log_unconfirmed(const storage::Store& store) {
   HF_TRY(const auto mark, store.get_blob(kLogUnconfirmed));
   return mark.has_value();
+}
+
+Result<void> accept_log_loss(storage::Store& store) {
+  const storage::Blob mark{kLossAccepted, "1"};
+  HF_CHECK(store.put_blobs({&mark, 1}));
+  return set_log_unconfirmed(store, false);
+}
+
+Result<void> log_accepted_loss(Trustee::Impl& self) {
+  const std::string name = kLossAccepted;
+  HF_TRY(const auto mark, self.store.get_blob(name));
+  if (!mark) return {};
+  // The trustee has not seen the rights that match nobody. `store settle` accepts those, and logs the entry.
+  if (!is_recovery_unsettled(self)) HF_CHECK(self.append_now(self.own_name(), evidence::RecoverySettled{}));
+  return self.store.delete_blobs({&name, 1});
 }
 
 Result<void> load_log_confirmation(Trustee::Impl& self) {

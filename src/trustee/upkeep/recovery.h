@@ -15,6 +15,9 @@ Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> f
 /// server releases nothing. Appending a newer copy, a declared gap, the witnesses and `store settle` end that.
 Result<void> set_log_unconfirmed(storage::Store& store, bool is_unconfirmed);
 Result<bool> is_log_unconfirmed(const storage::Store& store);
+/// Ends that state before the first start, which logs the trustee's decision with log_accepted_loss.
+Result<void> accept_log_loss(storage::Store& store);
+Result<void> log_accepted_loss(Trustee::Impl& self);
 /// Reads that state at a start. Witnesses have already confirmed the log, if the agreement has them check it.
 Result<void> load_log_confirmation(Trustee::Impl& self);
 /// refused "recovery.unsettled".

@@ -32,6 +32,13 @@ Task<std::string> Upkeep::rotate_backups(Caller caller, bool only_if_due, const 
   });
 }
 
+Task<std::string> Upkeep::back_up_to_place(Caller caller, const std::atomic<bool>& stop) {
+  co_return co_await await_long_job(impl_->long_jobs, [&]() -> Result<std::string> {
+    HF_CHECK(impl_->require_trustee(caller, "backup"));
+    return impl_->role.leader().backups.take_to_place(stop);
+  });
+}
+
 std::string Upkeep::trustee_name() const { return impl_->state->active() ? impl_->own_name() : ""; }
 
 }  // namespace holdfast::trustee

@@ -23,6 +23,8 @@ class Upkeep {
   Task<void> backup(Caller caller, std::string directory, std::string keys_directory);
   /// Trustee only: Backups::rotate.
   Task<std::string> rotate_backups(Caller caller, bool only_if_due, const std::atomic<bool>& stop);
+  /// Trustee only: Backups::take_to_place.
+  Task<std::string> back_up_to_place(Caller caller, const std::atomic<bool>& stop);
   /// Empty without an agreement.
   std::string trustee_name() const;
   /// Trustee only: the machine's clock is right, and whatever was refused or kept for its sake goes on by it. `said`:

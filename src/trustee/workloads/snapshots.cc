@@ -386,6 +386,7 @@ Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& run
     header.version = version;
     header.is_final = saved.result == Saved::kFinal;
     HF_CHECK(shelf_.save(header));
+    impl_->role.leader().backups.note_snapshot();
     HF_CHECK(reload());
   }
   const std::lock_guard lock(mutex_);

@@ -375,7 +375,8 @@ void read_backups(Reader& reader, const Node& node, BackupsConfig& backups) {
     if (n.text != "on" && n.text != "off") reader.note("config.value", n.at, "expected on or off");
   };
   reader.map(node, "backups",
-             {{"records", false, [&](const Node& n) { reader.path(n, backups.records); }},
+             {{"place", false, [&](const Node& n) { reader.text(n, backups.place); }},
+              {"records", false, [&](const Node& n) { reader.path(n, backups.records); }},
               {"keys", false, [&](const Node& n) { reader.path(n, backups.keys); }},
               {"keep", false, keep},
               {"timer", false, timer}});
@@ -403,6 +404,8 @@ void check_store(Reader& reader, const Node& root, const Config& config) {
     reader.note("config.value", store->value.at, "expected rocksdb or rados");
   } else if (wants_rados && !config.rados) {
     reader.note("config.key.missing", store->value.at, "store: rados needs the section 'rados' with the pool");
+  } else if (wants_rados && !config.backups.place.empty()) {
+    reader.note("config.value", store->value.at, "a cluster has no backup place; give 'records' and 'keys' under 'backups'");
   } else if (config.rados && !wants_rados) {
     reader.note("config.value", root.find("rados")->value.at,
                 "this section requires 'store: rados', which is not set");

@@ -96,8 +96,9 @@ struct EnrolmentConfig {
   std::string trustee_key;             ///< file with the public key that must sign the first agreement; may be empty
 };
 
-/// For `holdfast backup --rotate`.
+/// For `holdfast backup`.
 struct BackupsConfig {
+  std::string place;  ///< as place::Address reads it; may be empty
   bool has_timer = true;
   std::string records, keys;  ///< directories; if they are empty, both go into `fallback`
   std::string fallback;

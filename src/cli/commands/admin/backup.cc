@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "base/plain.h"
+#include "cli/commands/admin/backup_place.h"
 #include "cli/commands/admin/backup_rotate.h"
 #include "cli/commands/admin/key_token.h"
+#include "cli/commands/admin/services.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
@@ -32,17 +34,34 @@ struct BackupOptions {
   std::string directory, keys, to;
   bool yes = false, rotate = false, only_if_due = false;
   ClientOptions client;
+  PlaceOptions place;
+  PlaceRestore restore;
 };
 
 std::string absolute(const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); }
 
+Result<int> set_backup_place(const BackupOptions& options, bool as_json) {
+  const WorkDir dir(options.client.dir);
+  HF_CHECK(server::load_config(dir.config()));
+  Setup setup;
+  HF_CHECK(add_backup_place(setup, dir, options.place));
+  add_server_services(setup, dir, true);
+  HF_CHECK(setup.apply(options.yes));
+  as_json ? print_json(json::object{{"configured", dir.config()}})
+          : print_line("The server backs up to the place from its next start on. 'holdfast backup' waits for a backup.");
+  return exit_ok;
+}
+
 Result<int> backup(const BackupOptions& options, bool as_json) {
+  if (!options.place.place.empty()) return set_backup_place(options, as_json);
+  if (!options.rotate && options.directory.empty() && options.keys.empty())
+    return back_up_to_place(options.client, as_json);
   if (options.rotate && options.directory.empty() && options.keys.empty())
     return rotate_backups(options.client, options.only_if_due, as_json);
   if (options.rotate)
     return fail(Code::invalid, "cli.usage", "--rotate", "set its folders under 'backups' in holdfast.yaml, and omit DIR and --keys");
   if (options.directory.empty() || options.keys.empty())
-    return fail(Code::invalid, "cli.usage", "", "DIR and --keys are required, unless you give --rotate");
+    return fail(Code::invalid, "cli.usage", "", "DIR and --keys are required together");
   const json::object places{{"directory", absolute(options.directory)}, {"keys_directory", absolute(options.keys)}};
   HF_CHECK(request_backup(options.client, places));
   if (as_json) {
@@ -71,6 +90,11 @@ Result<void> check_restored(const std::string& data) {
 }
 
 Result<int> restore(const BackupOptions& options, bool as_json) {
+  if (options.keys.empty() && options.to.empty()) {
+    PlaceRestore given = options.restore;
+    given.from.place = options.directory;
+    return restore_from_place(given, as_json);
+  }
   std::error_code unknown;
   std::filesystem::path there = absolute(options.to);
   while (!std::filesystem::exists(there, unknown) && there.has_relative_path()) there = there.parent_path();
@@ -87,6 +111,9 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
         "again with them");
   }
   HF_CHECK(check_restored(absolute(options.to)));
+  const auto config = server::load_config(WorkDir(std::filesystem::path(absolute(options.to)).parent_path()).config());
+  if (config && !config->backups.place.empty())
+    print_warning("this store will replace the backup at the place, which may be newer. 'holdfast restore PLACE' uses that one");
   if (as_json) {
     print_json(json::object{{"restored", absolute(options.to)}, {"log", log_state}});
   } else {
@@ -205,25 +232,37 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
 
 void add_backup(CLI::App& program, Session& session) {
   const auto options = std::make_shared<BackupOptions>();
-  CLI::App* backing = add_command(program, session, "backup", "Back up a running server, storing the keys separately",
-                                  "  holdfast backup /backup/2026-11-23 --keys /vault/2026-11-23 --as oracle\n"
-                                  "  holdfast backup --rotate --dir /srv/holdfast --json",
+  CLI::App* backing = add_command(program, session, "backup", "Back up a running server to its place or to two folders",
+                                  "  holdfast backup --place sftp://holdfast@backup.example/~/shop\n"
+                                  "  holdfast backup /backup/2026-11-23 --keys /vault/2026-11-23 --as oracle --json",
                                   [&session, options] { return backup(*options, session.json); });
   backing->add_option("DIR", options->directory, "New directory for the records, on the server's machine");
   backing->add_option("--keys", options->keys, "Directory for the keys, preferably on another disk");
   CLI::Option* const rotate = backing->add_flag(
       "--rotate", options->rotate, "Back up to the timer's folders, check the backup, then delete the expired ones there");
   backing->add_flag("--if-due", options->only_if_due, "Take no backup while the last one is recent")->needs(rotate);
+  CLI::Option* const place = add_place_options(*backing, options->place, "--place");
+  place->excludes(rotate, backing->get_option("DIR"), backing->get_option("--keys"));
+  add_setup_flag(*backing, options->yes)->needs(place);
   add_client_options(*backing, options->client);
 
   CLI::App* restoring =
-      add_command(program, session, "restore", "Restore a backup into a data directory that no server is using",
-                  "  holdfast restore /backup/2026-11-23 --keys /vault/2026-11-23 --to /srv/holdfast/data\n"
+      add_command(program, session, "restore", "Restore a machine from its backup place, or a store from two folders",
+                  "  holdfast restore sftp://holdfast@backup.example/~/shop\n"
                   "  holdfast restore ./b --keys ./k --to ./data-restored --json",
                   [&session, options] { return restore(*options, session.json); });
-  restoring->add_option("BACKUP", options->directory, "Directory containing the backed-up records")->required();
-  restoring->add_option("--keys", options->keys, "Directory containing the backed-up keys")->required();
-  restoring->add_option("--to", options->to, "Data directory to create; must be absent or empty")->required();
+  restoring->add_option("BACKUP", options->directory, "The place, or with --keys the directory of the records")->required();
+  CLI::Option* const keys = restoring->add_option("--keys", options->keys, "Directory containing the backed-up keys");
+  keys->needs(restoring->add_option("--to", options->to, "Data directory to create; must be absent or empty")->needs(keys));
+  PlaceRestore& machine = options->restore;
+  add_place_access_options(*restoring, machine.from);
+  restoring->add_option("--dir", machine.dir, "Working directory to restore (default: $HOLDFAST_DIR, or /var/lib/holdfast)");
+  restoring->add_option("--log", machine.log, "Auditor's or keyholder's copy of the log, which confirms its end");
+  restoring->add_flag("--accept-loss", machine.accepts_loss, "Release data although the log may lack its last minute");
+  restoring->add_flag("--check", machine.only_checks, "Restore nothing: download the backup, and decrypt all of it");
+  add_setup_flag(*restoring, machine.is_confirmed);
+  for (const char* const each : {"--recovery-key", "--credentials", "--host-key", "--dir", "--log", "--accept-loss", "--check"})
+    keys->excludes(each);
 
   CLI::App* repairing =
       add_command(program, session, "repair",

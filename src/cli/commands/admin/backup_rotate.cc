@@ -37,6 +37,18 @@ Result<std::string> ask_trustee_name(const ClientOptions& options) {
               "the server names no trustee; adopt an agreement, or give --as");
 }
 
+Result<json::value> request_as_trustee(ClientOptions options, const char* rotation) {
+  HF_TRY(const auto profile, read_profile(WorkDir(options.dir)));
+  if (options.as.empty() && options.cert.empty() && !profile) {
+    HF_TRY(options.as, ask_trustee_name(options));
+  }
+  HF_TRY(const auto keeper,
+         CertificateKeeper::start(options, "", [](const std::string& line) { print_warning(line); }));
+  HF_TRY(const std::string body, request_backup(keeper->client(), json::object{{"rotate", rotation}}));
+  boost::system::error_code ignored;
+  return json::parse(body, ignored);
+}
+
 void print_rotation(const json::value& report) {
   const json::object& checked = json_object(report, "checked");
   print_line(json_member(report, "taken") != true
@@ -72,8 +84,24 @@ Result<void> require_checked_backup(const ClientOptions& options) {
   HF_TRY(const fetch::Response metrics, read_own_metrics(options));
   if (doctor::backup_health_in(metrics.body).age_ms) return {};
   return fail(Code::conflict, "handover.backup", "",
-              "your server has no backup yet, so the old trustee's keys were not destroyed; first run: holdfast backup "
-              "--rotate");
+              "your server has no backup yet, so the old trustee's keys were not destroyed; first run 'holdfast "
+              "backup', or without a backup place 'holdfast backup --rotate'");
+}
+
+Result<bool> is_recovery_unsettled(const WorkDir& dir) {
+  ClientOptions options;
+  options.dir = dir.path();
+  HF_TRY(const fetch::Response metrics, read_own_metrics(options));
+  return metrics.body.contains("recovery_unsettled\"} 1");
+}
+
+Result<int> back_up_to_place(const ClientOptions& options, bool as_json) {
+  HF_TRY(const json::value report, request_as_trustee(options, "place"));
+  as_json ? print_json(report)
+          : print_line(fmt::format("backed up to {}: sent {}, with the log's {}", json_text(report, "place"),
+                                   size_text(json_number(report, "bytes")),
+                                   counted(json_number(report, "entries"), "entry", "entries")));
+  return exit_ok;
 }
 
 Result<int> rotate_backups(ClientOptions options, bool only_if_due, bool as_json) {
@@ -86,22 +114,14 @@ Result<int> rotate_backups(ClientOptions options, bool only_if_due, bool as_json
       return exit_ok;
     }
   }
-  HF_TRY(const auto profile, read_profile(WorkDir(options.dir)));
-  if (options.as.empty() && options.cert.empty() && !profile) {
-    HF_TRY(options.as, ask_trustee_name(options));
-  }
-  HF_TRY(const auto keeper,
-         CertificateKeeper::start(options, "", [](const std::string& line) { print_warning(line); }));
-  const auto body = request_backup(keeper->client(), json::object{{"rotate", only_if_due ? "if-due" : "always"}});
+  const auto body = request_as_trustee(std::move(options), only_if_due ? "if-due" : "always");
   // Each server of a cluster has a timer, and one run is enough.
   if (!body && only_if_due && body.error().slug == "backup.running") {
     as_json ? print_json(json::object{{"taken", false}}) : print_line(body.error().what);
     return exit_ok;
   }
   HF_CHECK(body);
-  boost::system::error_code ignored;
-  const json::value report = json::parse(*body, ignored);
-  as_json ? print_json(report) : print_rotation(report);
+  as_json ? print_json(*body) : print_rotation(*body);
   return exit_ok;
 }
 

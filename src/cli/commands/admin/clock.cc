@@ -19,7 +19,7 @@ struct ClockOptions {
   bool yes = false;
 };
 
-Result<void> ask(const std::string& time, bool yes) {
+Result<void> confirm_time(const std::string& time, bool yes) {
   if (yes) return {};
   if (::isatty(STDIN_FILENO) == 1) {
     fmt::print(stderr,
@@ -45,7 +45,7 @@ Result<int> confirm(const ClockOptions& options, bool as_json) {
                 "the response has no clock information; is this a Holdfast server of this version?");
   }
   const std::string time(machine->get_string());
-  HF_CHECK(ask(time, options.yes));
+  HF_CHECK(confirm_time(time, options.yes));
   HF_TRY(const auto answer, client.call("POST", "/v1/clock", json::serialize(json::object{{"time", time}}),
                                         {{"Content-Type", "application/json"}}));
   if (as_json) {

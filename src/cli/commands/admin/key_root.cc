@@ -36,8 +36,8 @@ Result<int> rotate_root_key(const RootKeyOptions& options, bool as_json) {
   print_line(options.discards_old ? "The earlier root keys are destroyed, so take a backup now."
                                   : "The old key stays beside the key file for as long as backups need it.");
   print_line(
-      "New backups need the new key. Copy the folder 'keys' off this machine, and then run: holdfast key "
-      "rotate-root --confirm-copy COPY");
+      "New backups need the new key. A backup place gets it at once. Without one, copy the folder 'keys' off this "
+      "machine, and then run: holdfast key rotate-root --confirm-copy COPY");
   return exit_ok;
 }
 

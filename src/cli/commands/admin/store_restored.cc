@@ -172,6 +172,26 @@ Result<std::string> mark_restored_backup(const std::string& data, bool has_curre
       counted(former->appended, "entry", "entries"), former->folder);
 }
 
+Result<boost::json::object> confirm_restored_log(const std::string& folder, const std::string& copy,
+                                                 const std::function<bool()>& accepts_loss) {
+  HF_TRY(const StoppedStore own, open_stopped_store(folder, "holdfast restore …"));
+  boost::json::object out{{"end", "confirmed"}};
+  HF_TRY(const auto former, succession::append_former_log(*own.store, own.config.data, own.config.origin));
+  if (former) HF_CHECK(trustee::set_log_unconfirmed(*own.store, false));
+  if (former) print_warning("delete " + to_plain(former->folder) + " once the server runs, because erasures do not reach it");
+  if (!copy.empty()) HF_CHECK(complete_log({folder, copy, ""}, own, out));
+  HF_TRY(const auto log, trustee::OfflineLog::open(*own.store, own.config.origin));
+  HF_TRY(const bool is_unconfirmed, trustee::is_log_unconfirmed(*own.store));
+  if (log->ledger().custody().checks_rollback) {
+    HF_CHECK(require_no_witness_ahead(own, *log, log->ledger().plan()->witnesses));
+    out["end"] = "witnessed";
+  } else if (is_unconfirmed) {
+    out["end"] = accepts_loss() ? "accepted" : "unconfirmed";
+    if (out["end"] == "accepted") HF_CHECK(trustee::accept_log_loss(*own.store));
+  }
+  return out;
+}
+
 Result<int> adopt_offline(const std::string& path, const std::string& folder, bool as_json) {
   HF_TRY(const Note version, read_signed_note(path));
   HF_TRY(const StoppedStore own, open_stopped_store(folder, "holdfast agreement adopt …"));
