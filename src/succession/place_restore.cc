@@ -72,7 +72,7 @@ Result<void> append_log_objects(const place::Reader& reader, LogImport& import, 
       return {};
     }
     import.is_other_history = false;
-    const auto read = reader.read_log(*next, [&](const escrow::Digest&, place::Content content, ByteView bytes) {
+    auto read = reader.read_log(*next, [&](const escrow::Digest&, place::Content content, ByteView bytes) {
       return import.take(content, bytes);
     });
     if (!read && read.error().slug != "backup.place.damaged") return read;

@@ -32,9 +32,9 @@ struct State {
   std::string failure;            ///< of the timer's last run
   std::set<std::string> parents;  ///< the folders that are or were configured, and have backups
   bool shares_disk = false;       ///< with the store; of the timer's backups, or without any, of the last manual one
-  std::string place;
-  UnixMillis place_since = 0, place_at = 0;      ///< when it was configured, and of its backup
-  std::string place_failure, place_log_failure;  ///< of the last attempt to send a backup, and the log
+  std::string place{};
+  UnixMillis place_since = 0, place_at = 0;          ///< when it was configured, and of its backup
+  std::string place_failure{}, place_log_failure{};  ///< of the last attempt to send a backup, and the log
   bool place_shares_disk = false;
 
   Health health(UnixMillis now) const;

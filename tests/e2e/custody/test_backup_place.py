@@ -1,8 +1,10 @@
 """The backup that leaves the machine, and the restore of a lost machine from it."""
+import concurrent.futures
 import contextlib
 import copy
 import hashlib
 import http.server
+import itertools
 import json
 import os
 import pty
@@ -18,8 +20,11 @@ import pytest
 from custody.people import LIMIT, MARKER, add_people, audit, export_log, observe, outcome, use_rights_and_limits, with_everything
 from custody.rig import Incumbent, error_code
 from custody.snapshot_routes import with_snapshots
-from holdfast import BINARY, HANG_SECONDS, bring_in, free_port, run
+from holdfast import BINARY, HANG_SECONDS, Holdfast, bring_in, free_port, run
+from imports import test_mirror_restore as mirrored
 from media import Media
+from mirroring import SETTINGS, Shop
+from postgres import MISSING, Postgres
 from workload_api import Gateway, approve
 
 
@@ -201,6 +206,56 @@ def test_a_damaged_store_is_replaced_on_the_same_machine(old):
     assert outcome(restore(old, name="hf").start(), "restricted") == "subject.restricted"
 
 
+@pytest.mark.full
+def test_backups_under_load_restore_every_person_and_erasure(old):
+    written, done = [], threading.Event()
+
+    def load():
+        app = Media(old)
+        for number in itertools.takewhile(lambda _: not done.is_set(), itertools.count()):
+            assert old.deposit(app.client, f"u{number}").status == 201
+            if number % 3 == 0:
+                app.erase(f"u{number}")
+            written.append(number)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        loading = pool.submit(load)
+        old.wait_for(lambda: len(written) > 20 or loading.done())
+        for _ in range(3):
+            saved = list(written)
+            back_up(old)
+        Media(old).erase("u1")
+        await_log(old)
+        done.set()
+        loading.result()
+    old.kill()
+    new = restore(old, "--accept-loss").start().settle()
+    assert [each for each in saved if outcome(new, f"u{each}") == 200] == [each for each in saved if each % 3 and each != 1]
+    assert audit(new, source=new.url + "/log").returncode == 0
+
+
+@pytest.mark.full
+@pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
+def test_an_app_from_an_earlier_dump_erases_its_members_again(tmp_path):
+    server = Holdfast(tmp_path)
+    set_place(server)
+    with Postgres(SETTINGS) as postgres, Shop(postgres, server) as shop:
+        shop.start().wait()
+        script, state = mirrored.dump(shop), mirrored.save(shop)
+        back_up(server)
+        shop.erase(1)
+        shop.sql("DELETE FROM users WHERE id = 2")
+        shop.settle()
+        await_log(server)
+        mirrored.restore(shop, script, state)
+        server.kill()
+        shutil.rmtree(server.dir)
+        run("restore", server.place, "--dir", server.dir, "--recovery-key", tmp_path / "recovery", "--yes", "--accept-loss")
+        server.start()
+        mirrored.await_ready(shop.start())
+        assert shop.users() == list(range(3, 11)) and (shop.read(1), shop.read(2)) == (404, 404)
+
+
 def test_a_backup_follows_each_snapshot(tmp_path):
     with Incumbent(tmp_path, edit=with_snapshots) as old:
         set_place(old)
@@ -286,8 +341,8 @@ def converse(words, *steps):
 @contextlib.contextmanager
 def sftp_server(folder, port, host_key):
     settings = {"RCLONE_USER": "holdfast", "RCLONE_PASS": "open sesame", "HOME": str(folder.parent)}
-    process = subprocess.Popen([shutil.which("rclone"), "serve", "sftp", folder, f"--addr=127.0.0.1:{port}", f"--key={host_key}", "--dir-cache-time=0"],
-                               env=settings, stderr=subprocess.PIPE)
+    words = ["serve", "sftp", folder, f"--addr=127.0.0.1:{port}", f"--key={host_key}", "--dir-cache-time=0"]
+    process = subprocess.Popen([shutil.which("rclone"), *words], env=settings, stderr=subprocess.PIPE)
     try:
         while b"listening" not in (line := process.stderr.readline()):
             assert line

@@ -109,8 +109,8 @@ struct PlaceRestoration {
 
   void print_losses() const {
     if (report.contains("entries")) {
-      print_line(fmt::format("Restored the backup of {}, and the log until {} ({}).", json_text(report, "taken"),
-                             json_text(report, "log_until"),
+      print_line(fmt::format("Restored the backup of {}, and the log until {} ({}). Anything later is lost.",
+                             json_text(report, "taken"), json_text(report, "log_until"),
                              counted(json_number(report, "entries"), "entry", "entries")));
     }
     if (!json_items(report, "missing_writes").empty()) print_missing_writes(json_items(report, "missing_writes"));
