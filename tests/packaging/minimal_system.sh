@@ -14,6 +14,8 @@ fi
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 inside apt-get update -qq
 inside apt-get install -qq --no-install-recommends runc umoci nftables iproute2 curl postgresql
+# Holdfast offers to install these, and the machines have no network.
+inside apt-get install -qq --no-install-recommends --download-only nginx skopeo tini certbot rclone
 inside systemctl --quiet disable postgresql apt-daily.timer apt-daily-upgrade.timer
 for package in "$@"; do
   inside apt-get satisfy -qq --no-install-recommends --download-only "$(dpkg-deb --field "$package" Depends)"
