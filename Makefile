@@ -231,9 +231,10 @@ build/systemd/holdfast-%.deb:
 	rm -r build/systemd/$*
 
 test-systemd: deps-test $(EARLIER_DEB) $(or $(DEB),deb)
-	@$(call INSTALL,debootstrap systemd-container)
+	@$(call INSTALL,debootstrap systemd-container docker-registry skopeo pebble)
 	tests/packaging/minimal_system.sh build/systemd/debian $(EARLIER_DEB) $(TESTED_DEB)
 	EARLIER_DEB=$(EARLIER_DEB) DEB=$(TESTED_DEB) $(PYTEST) -x -vv tests/packaging/check_unattended.py
+	DEB=$(TESTED_DEB) $(PYTEST) -s tests/packaging/check_guide.py
 
 test-stock-host: bundle
 	@$(call INSTALL,qemu-system-x86 mmdebstrap e2fsprogs)

@@ -27,13 +27,13 @@ def children(pid):
 class Machine:
     """Calling it runs a command in /root. Its journal is left in `folder`."""
 
-    def __init__(self, folder, system="/", target="basic.target"):
-        self.folder, self.system, self.target, self.first = folder, system, target, None
+    def __init__(self, folder, system="/", target="basic.target", options=("--private-network",)):
+        self.folder, self.system, self.target, self.options, self.first = folder, system, target, options, None
 
     def __enter__(self):
         (self.folder / "disk").mkdir()
         with open(self.folder / "boot.log", "wb") as log:
-            self.boot = subprocess.Popen(["unshare", "--mount", HERE / "boot.sh", self.folder / "disk", self.system, self.target],
+            self.boot = subprocess.Popen(["unshare", "--mount", HERE / "boot.sh", self.folder / "disk", self.system, self.target, *self.options],
                                          stdout=log, stderr=log)
         try:
             self.await_boot()
@@ -44,9 +44,13 @@ class Machine:
 
     def __exit__(self, *_):
         try:
-            (self.folder / "journal.log").write_text(self("journalctl", check=False).stdout)
+            self.save_journal()
         finally:
             self.power_off()
+
+    def save_journal(self):
+        if self.boot.poll() is None:
+            (self.folder / "journal.log").write_text(self("journalctl", check=False).stdout)
 
     def first_processes(self):
         return [pid for nspawn in children(self.boot.pid) for pid in children(nspawn)]

@@ -27,7 +27,7 @@ class Trustee:
         return run(*words, env=self.environment, stdin=subprocess.DEVNULL, **options)
 
     def init(self, *words, host="hf.example", **options):
-        return self("init", "--trustee", "custodian", "--invite", "company", "--host", host, *self.addresses, *words, **options)
+        return self("init", "--trustee", "custodian", "--invite", "company", "--host", host, "--backups", "none", *self.addresses, *words, **options)
 
 
 def wait_until(condition):

@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "base/file.h"
+#include "cli/commands/admin/place_access.h"
 #include "cli/commands/admin/public_certificates.h"
 #include "cli/commands/admin/services.h"
 #include "workdir/profile.h"
@@ -18,6 +19,7 @@ void add_service_options(CLI::App& command, ServiceOptions& options, CLI::Option
       .add_option("--acme", options.acme,
                   "ACME directory for the certificates of My data and the sites, or 'off' (default: Let's Encrypt)")
       ->excludes(dir);
+  add_place_options(command, options.backups)->excludes(dir);
   add_setup_flag(command, options.is_confirmed)->excludes(dir);
 }
 
@@ -62,12 +64,24 @@ Result<bool> is_installed(const InitOptions& options) {
 Result<void> add_installation(Setup& setup, const InitOptions& options, const ServiceOptions& service,
                               bool is_successor) {
   const WorkDir dir(options.dir);
+  const Result<server::Config> before = server::load_config(dir.config());
+  PlaceOptions backups = service.backups;
+  if (backups.place.empty() && !before)
+    backups.place = ask("Place for backups: a mounted folder, sftp://USER@HOST/PATH, s3://BUCKET/PATH, or none");
+  if (backups.place.empty() && !before) {
+    return fail(Code::invalid, "cli.usage", "--backups",
+                "name a place off this machine, or give 'none' to lose all data with the machine");
+  }
+  // A repeated run finds the place set.
+  if (backups.place == "none" || (before && before->backups.place == normalise_place(backups.place)))
+    backups.place.clear();
+  HF_CHECK(add_backup_place(setup, dir, backups));
   if (service.acme != "off") {
     HF_CHECK(add_acme_settings(setup, dir, service.acme));
     add_certificates_service(setup, dir);
     add_first_certificates(setup, dir);
   }
-  if (!is_successor) add_server_services(setup, dir);
+  if (!is_successor) add_server_services(setup, dir, !backups.place.empty());
   return {};
 }
 

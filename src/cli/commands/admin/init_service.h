@@ -1,6 +1,7 @@
 // The part of `holdfast init` without DIR: a public server in the package's folder, with its units.
 #pragma once
 
+#include "cli/commands/admin/backup_place.h"
 #include "cli/commands/admin/init.h"
 #include "cli/frame/setup.h"
 
@@ -8,6 +9,7 @@ namespace holdfast::cli {
 
 struct ServiceOptions {
   std::string acme;
+  PlaceOptions backups;
   bool is_confirmed = false;
 };
 void add_service_options(CLI::App& command, ServiceOptions& options, CLI::Option* dir);

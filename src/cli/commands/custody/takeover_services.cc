@@ -1,7 +1,9 @@
 #include "cli/commands/custody/takeover_services.h"
 
+#include <boost/json.hpp>
 #include <filesystem>
 
+#include "cli/commands/admin/backup_rotate.h"
 #include "cli/commands/admin/public_certificates.h"
 #include "cli/commands/admin/services.h"
 #include "cli/commands/agreement/agreement_adopt.h"
@@ -43,7 +45,10 @@ Result<void> take_over_with_services(const succession::Site& site, const Gateway
     HF_CHECK(server.call("POST", "/v1/root-key/rotation"));
     return {};
   });
-  // FIRST BACKUP
+  setup.add("take the first backup", [&]() -> Result<void> {
+    HF_CHECK(request_backup(own, {{"rotate", site.config.backups.place.empty() ? "always" : "place"}}));
+    return {};
+  });
   return setup.apply(options.is_confirmed);
 }
 

@@ -7,13 +7,16 @@
 #include <boost/json.hpp>
 #include <boost/url/parse.hpp>
 #include <filesystem>
+#include <thread>
 
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "base/size_text.h"
 #include "cli/commands/admin/public_certificates.h"
 #include "cli/commands/admin/services.h"
 #include "cli/commands/agreement/agreement_adopt.h"
+#include "cli/commands/workloads/deliveries.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
 #include "fetch/mail.h"
@@ -68,18 +71,69 @@ Result<const agreement::Workload*> choose_workload(const agreement::Plan& plan, 
                             : fmt::format("give one of these, with --service: {}", fmt::join(names, ", ")));
 }
 
-Result<int> await_gateway(Client& server, const std::string& name, std::uint32_t version, UnitOutput& output) {
+/// Returns the option that loads the operator's pack, if one is waiting.
+Result<std::string> choose_first_data(Setup& setup, Client& server, const succession::Site& site,
+                                      const agreement::Workload& workload) {
+  HF_TRY(const WaitingPack pack, find_waiting_pack(server, workload.name));
+  if (pack.state == WaitingPack::State::incomplete) {
+    return fail(Code::unavailable, "workload.upload.unknown", workload.name,
+                "the operator's data has not arrived whole; repeat this once 'holdfast workload pack' has finished");
+  }
+  const auto listed_only = [] { return Result<void>(); };
+  if (pack.state == WaitingPack::State::none) {
+    if (!is_there(site.folder_of(workload) + "/volumes") && saved_gateways(WorkDir(site.dir)).empty())
+      setup.add("start from a snapshot, or else with EMPTY volumes, because the operator has sent no data",
+                listed_only);
+    return std::string();
+  }
+  std::vector<std::string> volumes;
+  for (const auto& [name, bytes] : pack.volumes) volumes.push_back(fmt::format("{} ({})", name, size_text(bytes)));
+  setup.add(fmt::format("load the operator's pack {} of {}: {}", pack.id, pack.at, fmt::join(volumes, ", ")),
+            listed_only);
+  return fmt::format("--load {}{}", kPackedPrefix, shell_word(pack.id));
+}
+
+/// Empty once the newest instance runs, and its ports are open.
+Result<std::string> what_keeps_closed(Client& server, const std::string& name) {
+  HF_TRY(const auto all, workload::parse_response(server.call("GET", "/v1/workloads")));
+  HF_TRY(boost::json::value listed, workload::find_listed_workload(all, name));
+  HF_TRY(listed.as_object()["activity"],
+         workload::parse_response(server.call("GET", "/v1/workloads/" + name + "/activity")));
+  add_container_states(listed.as_object());
+  const boost::json::array& instances = json_items(listed, "instances");
+  const bool is_cluster = json_text(listed, "runs_on") != "runc";
+  if (instances.empty() || (!is_cluster && json_items(instances.back(), "containers").empty()))
+    return std::string("the gateway");
+  if (const std::string state = json_text(instances.back(), "state"); state != "running" && state != "finished")
+    return "the containers, which are " + state;
+  for (const boost::json::value& port : json_items(listed, "ports")) {
+    if (const std::string closed = json_text(port, "closed"); !closed.empty()) return "a closed port: " + closed;
+  }
+  return std::string();
+}
+
+Result<int> await_gateway(Client& server, const std::string& name, UnitOutput& output) {
   const std::string unit = gateway_unit(name);
-  fmt::print(stderr, "Waiting for {}. It continues if you press Ctrl-C.\n", name);
+  fmt::print(stderr,
+             "The unit goes on by itself if you press Ctrl-C. 'holdfast workload logs {}' has the app's output.\n",
+             name);
   HF_TRY(const unsigned before, count_restarts(unit));
-  return await_rollout(server, name, version, std::chrono::hours(24), [&]() -> Result<void> {
+  for (std::string last;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    const Result<std::string> awaited = what_keeps_closed(server, name);
     HF_CHECK(output.print_new());
+    if (!awaited && awaited.error().code != Code::unavailable) return std::unexpected(awaited.error());
+    if (awaited && awaited->empty()) break;
+    if (const std::string text = awaited.value_or("the server"); std::exchange(last, text) != text)
+      fmt::print(stderr, "waiting for {}\n", text);
     HF_TRY(const unsigned restarts, count_restarts(unit));
     // One restart is usual, after the images have arrived.
-    if (restarts < before + 2) return {};
-    return fail(Code::unavailable, "workload.interrupted", unit,
-                "this unit keeps failing; correct the cause above, and repeat the command");
-  });
+    if (restarts >= before + 2) {
+      return fail(Code::unavailable, "workload.interrupted", unit,
+                  "this unit keeps failing; correct the cause above, and repeat the command");
+    }
+  }
+  print_line(name + " is running");
+  return exit_ok;
 }
 
 }  // namespace
@@ -150,13 +204,15 @@ Result<bool> add_sign_in_mail(Setup& setup, const succession::Site& site, server
 }
 
 Result<void> add_site_gateway(Setup& setup, succession::Site site, const agreement::Workload& workload,
-                              bool keeps_options, bool has_changed) {
+                              bool keeps_options, const std::string& load) {
   const WorkDir dir(site.dir);
   const std::string party = site.plan->parties[workload.party].name;
   if (!is_there(dir.client_certificate("gateway-" + party))) {
     setup.add("issue the certificate of the gateway of " + party,
               [site, party] { return issue_gateway_certificate(site, party); });
   }
+  const std::string pack_file = fmt::format("{}/{}.pack", kGatewaySettings, workload.name);
+  const bool has_changed = !load.empty() && has_units(dir) && setup.write(pack_file, "PACK=\"" + load + "\"\n", 0600);
   if (keeps_options && has_units(dir) && is_there(fmt::format("{}/{}.conf", kGatewaySettings, workload.name))) {
     setup.start_unit(gateway_unit(workload.name), "", has_changed);
     return {};
@@ -171,7 +227,8 @@ Result<void> add_site_gateway(Setup& setup, succession::Site site, const agreeme
                     workload.name));
     return {};
   }
-  add_gateway_service(setup, dir, workload.name, options, has_changed);
+  add_gateway_service(setup, dir, workload.name, load.empty() || has_units(dir) ? options : options + " " + load,
+                      has_changed);
   return {};
 }
 
@@ -194,18 +251,17 @@ Result<int> run_as_service(const CLI::App& command, const std::string& name, con
     return fail(Code::invalid, "cli.usage", "--as", "the unit runs as " + own);
   HF_CHECK(read_site_flags(flags, site));
   HF_CHECK(pass_options_on(command, site.other_options));
-  HF_TRY(const auto rollout,
-         workload::parse_response(server.call("GET", "/v1/workloads/" + workload->name + "/rollout")));
   Setup setup;
   HF_TRY(const bool restarts_server, add_sign_in_mail(setup, site, options.mail));
   if (restarts_server) add_server_services(setup, dir, true);
   const bool has_options = !site.other_options.empty() || !site.published.empty() || !site.certificates.empty();
-  HF_CHECK(add_site_gateway(setup, site, *workload, !has_options));
+  HF_TRY(const std::string load, choose_first_data(setup, server, site, *workload));
+  HF_CHECK(add_site_gateway(setup, site, *workload, !has_options, load));
   if (is_there(dir.acme_settings()) && !succession::https_hosts(*workload).empty()) add_first_certificates(setup, dir);
   UnitOutput output(gateway_unit(workload->name));
   HF_CHECK(setup.apply(options.is_confirmed));
   if (!has_units(dir)) return exit_ok;
-  return await_gateway(server, workload->name, static_cast<std::uint32_t>(json_number(rollout, "version")), output);
+  return await_gateway(server, workload->name, output);
 }
 
 }  // namespace holdfast::cli

@@ -19,8 +19,9 @@ Result<bool> add_sign_in_mail(Setup& setup, const succession::Site& site, server
 Result<std::string> with_console_mail(std::string config, const server::MailConfig& mail);
 
 /// The gateway's certificate, programs and unit. With `keeps_options`, those that it has already stay.
+/// `load` is the option that loads a pack.
 Result<void> add_site_gateway(Setup& setup, succession::Site site, const agreement::Workload& workload,
-                              bool keeps_options, bool has_changed = false);
+                              bool keeps_options, const std::string& load = {});
 
 /// holdfast workload run --service. The unit gets the other options that `command` was given.
 Result<int> run_as_service(const CLI::App& command, const std::string& name, const ClientOptions& client,

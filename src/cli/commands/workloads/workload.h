@@ -31,10 +31,11 @@ void add_workload_try(CLI::App& group, Session& session);
 Result<std::optional<sealed::Envelope>> review_offer(Client& client, const boost::json::value& offer, bool is_confirmed,
                                                      bool as_json);
 
-/// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed. An error of
-/// `between`, which runs after each question, ends the wait.
-Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time,
-                          const std::function<Result<void>()>& between = {});
+/// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed.
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time);
+/// Gives each instance the containers that its gateway reports, and the state that follows from them. `workload` is
+/// from GET /v1/workloads, with its `activity`.
+void add_container_states(boost::json::object& workload);
 /// What each running machine has of a release: {machine, images, secrets}. `workload` is from GET /v1/workloads.
 boost::json::array machines_prepared(const boost::json::value& workload, const std::string& hash);
 std::string preparation_text(const boost::json::value& machine);

@@ -94,28 +94,6 @@ std::ptrdiff_t count_failing(const boost::json::array& containers) {
          count_containers(containers, "failed");
 }
 
-/// Gives each instance the containers that its gateway reports, and the state that follows from them.
-void add_container_states(boost::json::object& workload) {
-  boost::json::value* instances = workload.if_contains("instances");
-  if (!instances || !instances->is_array()) return;
-  for (boost::json::value& instance : instances->get_array()) {
-    for (const boost::json::value& reported : json_items(workload.at("activity"), "instances")) {
-      if (!instance.is_object() || json_member(reported, "instance") != json_member(instance, "instance")) continue;
-      const boost::json::array& containers = json_items(reported, "containers");
-      instance.get_object()["containers"] = containers;
-      if (const boost::json::array& ports = json_items(reported, "failing_ports"); !ports.empty())
-        instance.get_object()["failing_ports"] = ports;
-      if (count_failing(containers) > 0 || !json_items(reported, "failing_ports").empty()) {
-        instance.get_object()["state"] = "degraded";
-      } else if (count_containers(containers, "waiting") + count_containers(containers, "starting") > 0) {
-        instance.get_object()["state"] = "starting";
-      } else if (!containers.empty() && count_containers(containers, "running") == 0) {
-        instance.get_object()["state"] = "finished";
-      }
-    }
-  }
-}
-
 void print_instance(const boost::json::value& instance) {
   const boost::json::array& containers = json_items(instance, "containers");
   std::string state = json_text(instance, "state");
@@ -281,14 +259,33 @@ std::string preparation_text(const boost::json::value& machine) {
                      json_text(machine, "secrets"));
 }
 
-Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time,
-                          const std::function<Result<void>()>& between) {
+void add_container_states(boost::json::object& workload) {
+  boost::json::value* instances = workload.if_contains("instances");
+  if (!instances || !instances->is_array()) return;
+  for (boost::json::value& instance : instances->get_array()) {
+    for (const boost::json::value& reported : json_items(workload.at("activity"), "instances")) {
+      if (!instance.is_object() || json_member(reported, "instance") != json_member(instance, "instance")) continue;
+      const boost::json::array& containers = json_items(reported, "containers");
+      instance.get_object()["containers"] = containers;
+      if (const boost::json::array& ports = json_items(reported, "failing_ports"); !ports.empty())
+        instance.get_object()["failing_ports"] = ports;
+      if (count_failing(containers) > 0 || !json_items(reported, "failing_ports").empty()) {
+        instance.get_object()["state"] = "degraded";
+      } else if (count_containers(containers, "waiting") + count_containers(containers, "starting") > 0) {
+        instance.get_object()["state"] = "starting";
+      } else if (!containers.empty() && count_containers(containers, "running") == 0) {
+        instance.get_object()["state"] = "finished";
+      }
+    }
+  }
+}
+
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time) {
   std::fflush(stdout);
   const auto until = std::chrono::steady_clock::now() + time;
   for (std::string last; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
     const auto rollout = workload::parse_response(client.call("GET", "/v1/workloads/" + name + "/rollout"));
-    if (between) HF_CHECK(between());
     if (!rollout && rollout.error().code == Code::unavailable) continue;
     HF_CHECK(rollout);
     const bool is_in_force = json_number(*rollout, "version") == version;

@@ -22,6 +22,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"version": os.environ["VERSION"], "users": sql("SELECT email FROM users ORDER BY id"),
+                                     "admins": sql("SELECT email FROM users WHERE is_admin"),
                                      "orders": sql("SELECT city FROM orders ORDER BY id"), "uploads": sorted(os.listdir(UPLOADS))}).encode())
 
     def do_POST(self):
