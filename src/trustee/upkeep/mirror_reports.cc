@@ -87,6 +87,8 @@ Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& 
     reports.asked_entry = 0;
   }
   reports.pauses = std::move(pauses);
+  reports.party = party;
+  reports.is_copying = report.copying;
   reports.is_failing = report.failing;
   reports.can_erase = report.can_erase;
   reports.failing_statement = report.can_erase ? 0 : std::min(report.failing_statement, kStatementsMax);
@@ -136,6 +138,8 @@ void add_mirror_json(json::object& status, const Trustee::Impl& self) {
   json::object out = mapping_json(reports);
   out.insert({{"reported", to_rfc3339(*reports.reported_at)},
               {"age_seconds", std::max<UnixMillis>(self.clock.now() - *reports.reported_at, 0) / 1000},
+              {"party", reports.party},
+              {"copying", reports.is_copying},
               {"pauses", json::value_from(reports.pauses)},
               {"health", json::value_from(reports.health)},
               {"withheld", is_anybody_doubted(self) ? reports.doubted.all()->size() : 0}});

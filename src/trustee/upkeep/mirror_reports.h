@@ -27,7 +27,8 @@ struct MirrorReports {
   std::optional<UnixMillis> reported_at;
   std::map<std::string, std::uint64_t> pauses;
   protocol::MirrorHealth health;
-  bool is_failing = false, can_erase = true;
+  std::string party;
+  bool is_copying = false, is_failing = false, can_erase = true;
   std::uint64_t failing_statement = 0;
   std::map<std::string, Confirmation> confirmations;  ///< by pause; the mirror has not fetched them
   std::optional<protocol::ErasureQuestion> question;  ///< likewise

@@ -13,7 +13,7 @@ from workload_rig import Image, needs_root, wait_until
 pytestmark = needs_root
 SITE = "name: site\nservices:\n  web: {build: ., ports: [8000], environment: {URL: 'https://site.example/'}}\n"
 USERS = """create table users (id serial primary key, email text unique not null, email_verified boolean not null, avatar text);
-           insert into users values (7, 'ana@example.org', true, '7.png')"""
+           insert into users values (7, 'ana@example.org', true, null)"""
 
 
 class Person(DevApp):
@@ -53,7 +53,8 @@ def test_answers_fill_the_agreement_and_the_real_host_is_served_locally(tmp_path
     assert (tmp_path / "agreement.yaml").read_text() == drafted
 
 
-@pytest.mark.parametrize("flag", ["--host=a.example/shop", "--mail-relay=a.example:0", "--escrow=perhaps", "--party-country=app=US", "--trustee=company"])
+@pytest.mark.parametrize("flag", ["--host=a.example/shop", "--mail-relay=a.example:0", "--escrow=perhaps",
+                                  "--party-country=app=US", "--trustee=company"])
 def test_a_wrong_flag_is_named_and_nothing_is_drafted(tmp_path, flag):
     make_site(tmp_path, SITE)
     done = run("dev", "compose.yaml", "--no-input", flag, cwd=tmp_path, env=os.environ | compose_tools.compose_environment(), check=False)
@@ -75,8 +76,9 @@ networks: {default: {ipam: {config: [{subnet: 10.5.0.0/16}]}}}
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("is_asked", [True, False])
-def test_the_mirror_is_drafted_and_turned_on_without_an_edit(tmp_path, is_asked):
+@pytest.mark.parametrize("way", ["observed", "asked", "flags"])
+def test_the_mirror_is_drafted_and_turned_on_without_an_edit(tmp_path, way):
+    is_asked = way != "flags"
     (tmp_path / ".env").write_text("DB_PASSWORD=made-up-password\n")
     images.build_database_image(tmp_path / "database", "django", images.HERE / "database/mirror.sql")
     words = ["--keep=hf", "--country=US", "--host=site.example", "--mail-relay=smtp.example:465", "--escrow=no",
@@ -87,7 +89,8 @@ def test_the_mirror_is_drafted_and_turned_on_without_an_edit(tmp_path, is_asked)
         registry = stack.enter_context(compose_tools.Registry(tmp_path))
         registry.push(Image().save(tmp_path / "web.tar"), "web:1")
         registry.push(tmp_path / "database", "postgres:15")
-        (tmp_path / "compose.yaml").write_text(COMPOSE.format(registry=registry.address).replace("    ports:", "    volumes: [./up:/www/data]\n    ports:"))
+        compose = COMPOSE.format(registry=registry.address)
+        (tmp_path / "compose.yaml").write_text(compose.replace("    ports:", "    volumes: [./up:/www/data]\n    ports:"))
         dev = stack.enter_context(Person(tmp_path, *words))
         database = dev.line("database db").split()[2]
         if is_asked:
@@ -96,13 +99,29 @@ def test_the_mirror_is_drafted_and_turned_on_without_an_edit(tmp_path, is_asked)
         else:
             dev.line("waits for the app's first account")
         subprocess.run(["psql", "-w", database, "-c", USERS], check=True)
-        if is_asked:
-            for question, text in ("press Enter here", "quick db/postgres"), ("that users.avatar names", "/www/data"), ("[users.email_verified]", ""):
+        if way == "asked":
+            for question, text in ("press Enter here", "quick"), ("that users.avatar names", "/www/data"), ("[users.email_verified]", ""):
                 dev.answer(question, text)
+        elif is_asked:
+            dev.answer("press Enter here", "db/postgres")
+            for step in range(1, 5):
+                dev.line(f"Step {step} of 4")
+                for address in re.findall(r"\w+@example.org", dev.line("Sign up as") if step < 3 else ""):
+                    row = f"insert into users (email, email_verified) values ('{address}', true)"
+                    subprocess.run(["psql", "-w", database, "-c", row], check=True)
+                dev.answer("Press Enter when", "")
+            dev.answer("No file was found by users.avatar", "unrelated")
+            dev.answer("[users.email_verified]", "")
+            dev.line("It passed")
         dev.line("ready: site version 2")
         trustee = "--dir", tmp_path / "hf", "--as", "custodian"
-        wait_until(lambda: "ana@example.org" in run("export", "7", *trustee, check=False).stdout, dev.log.read_text)
+        assert "had copied the app's tables" in run("mirror", "status", "--wait", *trustee).stdout
+        assert "ana@example.org" in run("export", "7", *trustee).stdout
+        if is_asked:
+            run("erase", "7", "--yes", *trustee)
+            assert "Ended erasures: 1 " in run("mirror", "status", "--wait", *trustee).stdout
     agreement, mapping = (tmp_path / "agreement.yaml").read_text(), (tmp_path / "mirror.yaml").read_text()
     mark = "email_verified" if is_asked else "address_verified"
     assert f'{{address: users.email, verified: users.{mark}, relay: {{party: mailer, host: "smtp.example", port: 465}}}}' in agreement
-    assert "/www/data" in mapping and "\n    files:\n" in mapping and (tmp_path / "workload.yaml").read_text().endswith("\nmirror: mirror.yaml\n")
+    assert ("/www/data" in mapping and "\n    files:\n" in mapping) == (way != "observed")
+    assert (tmp_path / "workload.yaml").read_text().endswith("\nmirror: mirror.yaml\n")

@@ -24,6 +24,7 @@
 #include "mirror/postgres/slot.h"
 #include "mirror/status.h"
 #include "workdir/certificate_keeper.h"
+#include "workdir/workdir.h"
 #include "workload/gateway/options.h"
 
 namespace holdfast::cli {
@@ -49,7 +50,13 @@ struct MirrorOptions {
     const bool is_parent = !exists(named / "lock", absent) && is_directory(symlink_status(inner, absent));
     return (is_parent ? inner : named).string();
   }
-  bool names_only_server() const { return state.empty() && !client_arguments(client).empty(); }
+  /// A server's own directory needs no option, unless a mapping or a state is here.
+  bool names_only_server() const {
+    std::error_code absent;
+    const bool is_at_server = mapping == "mirror.yaml" && !std::filesystem::exists(folder(), absent) &&
+                              std::filesystem::exists(WorkDir().config(), absent);
+    return state.empty() && (is_at_server || !client_arguments(client).empty());
+  }
 };
 
 /// In a workload, the gateway's credentials are in the environment.
@@ -127,8 +134,8 @@ Result<int> run_mirror(const MirrorOptions& options) {
 
 Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
   if (options.lists_erasures) return ask_about_erasures(options.client, "list", "", as_json);
-  if (options.names_only_server() && !options.waits && !options.lists_paths && !mirror::read_status(options.folder()))
-    return show_reported_pauses(options.client, as_json);
+  if (options.names_only_server() && !options.lists_paths && !mirror::read_status(options.folder()))
+    return show_mirror_report(options.client, options.waits, as_json);
   HF_TRY(auto status, options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
   if (options.lists_paths) {
     HF_TRY(Client client, mirror_client(options.client));
@@ -304,7 +311,9 @@ void add_mirror(CLI::App& program, Session& session) {
                          *options);
   CLI::App* status = add("status", "Show the lag, rejected rows, pending erasures and pauses", "mirror.yaml --wait",
                          "--state /var/lib/holdfast-mirror --json", show_mirror);
-  status->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");
+  status->add_flag("--wait", options->waits,
+                   "First wait until the vault has everything that is committed now; through the server, for the copy "
+                   "and the erasures");
   status->add_flag("--paths", options->lists_paths,
                    "List erased people's remaining files; needs the mirror's certificate");
   status->add_flag("--erasures", options->lists_erasures,

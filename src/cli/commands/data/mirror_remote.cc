@@ -14,11 +14,20 @@
 namespace holdfast::cli {
 namespace {
 
+/// The mirror's last report. For the trustee, it also has the log's counts of `unconfirmed` erasures and `outcomes`.
 Result<boost::json::object> fetch_mirror_report(Client& client) {
   HF_TRY(const auto response, client.call("GET", "/v1/status"));
   boost::system::error_code wrong;
   const boost::json::value status = boost::json::parse(response.body, wrong);
-  return json_object(status, "mirror");
+  boost::json::object out = json_object(status, "mirror");
+  const std::string party = json_string(out, "party");
+  for (const boost::json::value& each : json_items(status, "notices")) {
+    if (json_string(each, "party") == party) out["unconfirmed"] = json_member(each, "waiting");
+  }
+  for (const boost::json::value& each : json_items(status, "erasure_outcomes")) {
+    if (json_string(each, "party") == party) out["outcomes"] = json_object(each, "counts");
+  }
+  return out;
 }
 
 /// A mirror reports seldom while no erasure waits, so it is not asked then.
@@ -70,6 +79,42 @@ std::vector<std::string> reported_faults(const boost::json::object& report) {
   return out;
 }
 
+/// The log also counts the erasures that the mirror has not fetched yet.
+std::uint64_t unfinished_erasures(const boost::json::object& report) {
+  return std::max(json_count(json_object(report, "health"), "pending_erasures"), json_count(report, "unconfirmed"));
+}
+
+Result<boost::json::object> await_mirror_report(Client& client) {
+  using namespace std::chrono_literals;
+  const auto first_report_by = std::chrono::steady_clock::now() + 2min;
+  for (std::string said;; std::this_thread::sleep_for(500ms)) {
+    HF_TRY(boost::json::object report, fetch_mirror_report(client));
+    std::string awaited;
+    if (report.empty() && std::chrono::steady_clock::now() < first_report_by) awaited = "the mirror's first report";
+    if (const std::uint64_t count = unfinished_erasures(report)) awaited = counted(count, "erasure", "erasures");
+    if (json_member(report, "copying") == true) awaited = "the copy of the app's tables";
+    if (awaited.empty() || !reported_faults(report).empty() || !json_object(report, "pauses").empty()) return report;
+    if (std::exchange(said, awaited) != awaited) fmt::print(stderr, "waiting for {}\n", awaited);
+  }
+}
+
+void print_copy_and_erasures(const boost::json::object& report) {
+  if (report.contains("copying"))
+    print_line(json_member(report, "copying") == true
+                   ? "It was still copying the app's tables, so My data may be incomplete."
+                   : "It had copied the app's tables.");
+  if (const std::uint64_t pending = unfinished_erasures(report))
+    print_line(counted(pending, "erasure has", "erasures have") +
+               " yet to finish in the app. --erasures lists them, with what remains.");
+  std::vector<std::string> ended;
+  const boost::json::object& outcomes = json_object(report, "outcomes");
+  for (const auto& each : outcomes) {
+    if (const std::uint64_t count = json_count(outcomes, each.key()))
+      ended.push_back(fmt::format("{} {}", with_commas(count), to_plain(each.key())));
+  }
+  if (!ended.empty()) print_line(fmt::format("Ended erasures: {}.", fmt::join(ended, ", ")));
+}
+
 }  // namespace
 
 std::string client_arguments(const ClientOptions& options) {
@@ -86,9 +131,9 @@ std::string client_arguments(const ClientOptions& options) {
   return out;
 }
 
-Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
+Result<int> show_mirror_report(const ClientOptions& options, bool waits, bool as_json) {
   HF_TRY(Client client, Client::create(options));
-  HF_TRY(const boost::json::object report, fetch_mirror_report(client));
+  HF_TRY(const boost::json::object report, waits ? await_mirror_report(client) : fetch_mirror_report(client));
   if (report.empty()) {
     return fail(
         Code::not_found, "mirror.status", "",
@@ -106,8 +151,7 @@ Result<int> show_reported_pauses(const ClientOptions& options, bool as_json) {
   } else if (faults.empty()) {
     print_line("At the mirror's last report, its mapping fitted the schema. The trustee sees more.");
   }
-  if (const std::uint64_t pending = json_count(json_object(report, "health"), "pending_erasures"))
-    print_line(counted(pending, "erasure has", "erasures have") + " yet to finish in the app. --erasures lists them.");
+  print_copy_and_erasures(report);
   print_administrators(json_object(report, "staff"));
   for (const std::string& fault : faults) print_line("ATTENTION: " + fault);
   for (const auto& pause : pauses) {

@@ -10,7 +10,8 @@ namespace holdfast::cli {
 /// The options that name the caller and the server, each after a space. It is empty if none was given.
 std::string client_arguments(const ClientOptions& options);
 
-Result<int> show_reported_pauses(const ClientOptions& options, bool as_json);
+/// With `waits`, it first waits until the mirror has copied the tables and ended all erasures, or reports a fault.
+Result<int> show_mirror_report(const ClientOptions& options, bool waits, bool as_json);
 /// Returns once the mirror has applied the confirmation. Errors: the server's; unavailable "mirror.stopped".
 Result<void> confirm_through_server(const ClientOptions& options, const std::string& pause, std::int64_t count);
 
