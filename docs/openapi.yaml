@@ -3505,6 +3505,51 @@ paths:
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/succession:
+    get:
+      tags: [custody]
+      operationId: announcement
+      security: []
+      summary: Get the successor's signed address and certificate authority
+      responses:
+        '200':
+          description: A signed note. Its text is the line `holdfast successor 1`, and a JSON object with `address`, `authority`, `log` and `admitted`.
+          content: {text/plain: {schema: {type: string}}}
+        '204': {description: This server has not taken over in a planned handover.}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/succession/certificates:
+    post:
+      tags: [custody]
+      operationId: followHandover
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      security: []
+      summary: Exchange a logged certificate of the previous trustee for one of this server
+      description: The new certificate has the same key, and every revocation of the old one covers it. See docs/operate/succession.md.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [certificate, signing-request, endorsement]
+              properties:
+                certificate: {type: string, description: In PEM}
+                signing-request: {type: string, description: A PKCS#10 request in PEM for the certificate's key}
+                endorsement:
+                  type: string
+                  description: |
+                    The party's Ed25519 signature in base64, or empty for an admitted party. It covers the line `holdfast tls key 1`, and a line
+                    with the SHA-256 of the certificate's SubjectPublicKeyInfo in lower-case hex.
+      responses:
+        '201':
+          description: The certificate and its authority, in PEM.
+          content:
+            application/json:
+              schema: {type: object, required: [certificate, authority], properties: {certificate: {type: string}, authority: {type: string}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '415': {$ref: '#/components/responses/Media'}
+        default: {$ref: '#/components/responses/Unauthenticated'}
   /v1/certificate/renewal:
     post:
       tags: [governing]
@@ -3674,7 +3719,7 @@ paths:
       summary: State whom to withhold, and what fails or waits (the party in `mirrored-by` only)
       description: |
         The start and the end of each condition are logged, without ids or counts, and become findings. The trustee's status has the
-        last report as `mirror`, with `reported`, `age_seconds`, `pauses`, `health` and the number of `withheld` people. It also has `failing`,
+        last report as `mirror`, with `reported`, `age_seconds`, `party`, `copying`, `pauses`, `health` and the number of `withheld` people. It also has `failing`,
         `can_erase` and `failing_statement`, which are all that the operator's status has.
       requestBody:
         required: true
@@ -3904,6 +3949,7 @@ paths:
               properties:
                 agreement: {type: string, description: The signed version that names the caller as the trustee}
                 url: {type: string, description: The HTTPS address of the successor's server}
+                console: {type: string, description: 'The HTTPS address of its console, to which people''s receipts then lead'}
       responses:
         '200':
           description: The handover is logged. This server continues to serve.

@@ -24,7 +24,7 @@ OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|hol
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|resources\.(limits|requests)|service\.(name|port\.name|port\.number)"
                             r"|(docker|podman)\.sock|loadbalancer\.server\.port|(fullchain|privkey)\.pem|state\.db|toc\.dat|workload\.yaml"
-                            r"|cgroup\.procs|trusted\.delegate|kernel\.\w+|io\.containerd\.image\.name|compose\.holdfast\.yaml|providers\.file|tls\.options"
+                            r"|cgroup\.procs|successor\.note|trusted\.delegate|kernel\.\w+|io\.containerd\.image\.name|compose\.holdfast\.yaml|providers\.file|tls\.options"
                             r"|traefik\.enable|staff\.(admitted|unconfirmed|unticketed|unwatched)"
                             r"|border\.failed|cgroup\.(events|freeze)|freezer\.state|changes\.trustee|escrow\.lock|rclone\.conf|ready\.json|next\.signed)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
@@ -91,6 +91,7 @@ SAYS = {
     "evidence.proof.wrong": "the proof does not lead to the root",
     "hsm.key.unsuitable": "this key on the token cannot be used; the message says why",
     "hsm.pin.file": "the PIN file cannot be used, so the PIN was not tried; the message says why",
+    "handover.unproven": "the profile has not followed a handover, because it could not check the successor; the message says why",
     "http.failed": "the HTTP request failed; the message says why",
     "http.tls.authority": "the file given with --ca contains no CA certificate",
     "http.tls.expired": "the server's certificate or its authority's has expired; the message says which, when, and how to renew it",

@@ -17,6 +17,7 @@
 #include "base/near.h"
 #include "base/protocol.h"
 #include "base/service_status.h"
+#include "cli/commands/custody/following.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
 #include "cli/frame/command.h"
@@ -230,6 +231,7 @@ bool is_proof(const std::string& path) { return path == " verify" || path == " r
 int run(int argc, char** argv) try {
   reserve_closed_streams();
   std::vector<std::string> arguments(argv + 1, argv + argc);
+  const std::vector<std::string> as_given = arguments;
   hide_passwords(argc - 1, argv + 1);
   Session session;
   const auto program = make_program(session);
@@ -264,12 +266,15 @@ int run(int argc, char** argv) try {
     return refuse(repeats_pin ? "a PKCS#11 URI goes after --token, with pin-source and not the PIN itself"
                               : wrong.what());
   }
+  const CLI::App* chosen = program.get();
+  while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
+  const std::string called = path_to(*program, arguments);
+  const ProfileFollower follower(*chosen, as_given, called == " watch" || called == " mirror run");
   const auto done = session.action();
   const bool told = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   if (done && told) {
-    const CLI::App* chosen = program.get();
-    while (!chosen->get_subcommands().empty()) chosen = chosen->get_subcommands().front();
     renew_used_profile(*chosen);
+    follower.prepare();
     return *done;
   }
   const Error error = done ? answer_lost().error() : done.error();

@@ -335,6 +335,10 @@ void HttpClient::Handle::refresh_credentials() {
 }
 
 void HttpClient::Handle::set_credentials() {
+  if (!options.verifies_server) {
+    set(CURLOPT_SSL_VERIFYPEER, 0L);
+    set(CURLOPT_SSL_VERIFYHOST, 0L);
+  }
   if (!options.ca_file.empty()) {
     set(CURLOPT_CAINFO, options.ca_file.c_str());
     set(CURLOPT_CAPATH, static_cast<char*>(nullptr));  // that one only, not the system's as well

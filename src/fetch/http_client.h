@@ -23,6 +23,7 @@ struct HttpOptions {
   unsigned attempts = 3;                      ///< of a get(), when the peer is away or answers 502, 503 or 504
   /// Asked before each request. Unless it returns null, it replaces the three files, and adds a gateway's proof.
   CredentialSource credentials = {};
+  bool verifies_server = true;  ///< False only for a request without secrets, whose response is signed.
 };
 
 /// Before anything connects: is `ca_file` (may be empty) there, with a certificate in it? Errors: of read_file; invalid

@@ -367,7 +367,7 @@ Result<void> Session::admit(const Match& match) {
       return fail(Code::invalid, "request.target", "",
                   "expected a correctly percent-encoded path in UTF-8; only pages and change feeds accept a query");
   }
-  HF_CHECK(check_handover(core_.shared().service, core_.shared().operations[match.route].route));
+  HF_CHECK(check_handover(core_.shared().service, core_.shared().operations[match.route].route, door_));
   const Audience audience = core_.shared().operations[match.route].audience;
   const bool is_open = audience == Audience::anyone_plain || audience == Audience::console ||
                        (audience == Audience::anyone && door_ != Door::console);

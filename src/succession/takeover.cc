@@ -12,6 +12,7 @@
 #include "succession/app_data.h"
 #include "succession/copied_snapshots.h"
 #include "succession/download.h"
+#include "succession/follower.h"
 #include "succession/keyholder.h"
 #include "succession/opened_copy.h"
 #include "succession/restore.h"
@@ -130,7 +131,9 @@ class PlannedTakeover {
 
 Result<json::object> take_from_server(const TakeoverOptions& options, const SuccessorDir& own, const SigningKey& key) {
   HF_TRY(Client client, Client::create(options.predecessor));
-  const json::object request{{"agreement", own.version.encode()}, {"url", options.address}};
+  const json::object request{{"agreement", own.version.encode()},
+                             {"url", options.address},
+                             {"console", own.config.console ? own.config.console->url : ""}};
   HF_TRY(const auto response,
          client.call("POST", "/v1/handover", json::serialize(request), {{"Content-Type", "application/json"}}));
   const Bytes sealed = from_base64(json_string(json_of_response(response), "key")).value_or("");
@@ -220,14 +223,18 @@ void warn_of_other_address(const TakeoverOptions& options, const std::string& an
                   to_plain(announced)));
 }
 
-Result<void> warn_after_adoption(const TakeoverOptions& options, const SuccessorDir& own) {
+/// Only a planned handover has an old server that refers its callers here.
+Result<void> announce_after_adoption(const TakeoverOptions& options, const SuccessorDir& own, const SigningKey& key) {
   const ledger::Custody& custody = own.log->ledger().custody();
   if (custody.changes.empty()) return {};
   const std::uint64_t adoption = custody.changes.back().entry;
   return own.log->log().entries(adoption - 1, adoption, [&](std::uint64_t, ByteView record) -> Result<bool> {
     HF_TRY(const evidence::Entry entry, evidence::Entry::decode(record));
-    if (const auto* stopped = std::get_if<evidence::HandoverStopped>(&entry.event))
+    if (const auto* stopped = std::get_if<evidence::HandoverStopped>(&entry.event)) {
       warn_of_other_address(options, stopped->successor.address);
+      const Result<void> announced = announce_successor(own, options.address, options.admitted, key);
+      if (!announced) options.reporter.warn("callers cannot follow by themselves: " + announced.error().text());
+    }
     return true;
   });
 }
@@ -235,6 +242,10 @@ Result<void> warn_after_adoption(const TakeoverOptions& options, const Successor
 }  // namespace
 
 Result<json::object> take_over(const TakeoverOptions& options, const SuccessorDir& own, const SigningKey& key) {
+  for (const std::string& party : options.admitted) {
+    if (!own.plan->find_party(party))
+      return fail(Code::invalid, "cli.usage", "--admit", "the version has no party " + to_plain(party));
+  }
   json::object result;
   if (!own.has_adopted()) {
     // Only the stop of a running server must wait for the witnesses, but their operators should hear of it early.
@@ -243,7 +254,7 @@ Result<json::object> take_over(const TakeoverOptions& options, const SuccessorDi
   }
   if (!options.is_copy_only || own.has_adopted()) {
     HF_CHECK(own.finish());
-    HF_CHECK(warn_after_adoption(options, own));
+    HF_CHECK(announce_after_adoption(options, own, key));
   }
   result["adopted"] = own.has_adopted();
   result["entries"] = own.log->log().size();

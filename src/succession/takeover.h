@@ -12,6 +12,7 @@ struct TakeoverOptions {
   std::string copy;     ///< a keyholder's; empty in a planned handover
   std::string log;      ///< another copy with newer entries
   std::vector<std::string> shares;
+  std::vector<std::string> admitted;  ///< as in pki::Announcement
   bool is_copy_only = false, skips_witness_check = false, skips_damaged_files = false;
   std::string restores_ahead;  ///< the workload whose volumes go to `write_ahead`
   std::function<Result<void>(ByteView)> write_ahead;

@@ -42,8 +42,8 @@ bool is_later_renewal(const std::string& certificate, const CertificateFacts& of
          facts->not_after > of.not_after;
 }
 
-/// A gateway is root, and its certificate may lie in the server's directory. That directory's owner could plant a link
-/// to any file, so root writes there with that owner's rights.
+}  // namespace
+
 Result<void> replace_as_folder_owner(const std::string& path, const std::string& content) {
   struct stat folder {};
   std::error_code unknown;
@@ -63,8 +63,6 @@ Result<void> replace_as_folder_owner(const std::string& path, const std::string&
   }).join();
   return written;
 }
-
-}  // namespace
 
 std::chrono::milliseconds renewal_retry_after(UnixMillis left, bool was_refused) {
   const UnixMillis refused_max = left > 0 ? 3'600'000 : 300'000, unreachable_max = left > 0 ? 60'000 : 2000;

@@ -72,6 +72,10 @@ class CertificateKeeper {
   std::jthread thread_;
 };
 
+/// A gateway is root, and its certificate may lie in the server's directory. That directory's owner could plant a link
+/// to any file, so root writes there with that owner's rights.
+Result<void> replace_as_folder_owner(const std::string& path, const std::string& content);
+
 /// The pause after a failed renewal. It is shortest near the expiry. The log records refusals, so they are spaced
 /// wider.
 std::chrono::milliseconds renewal_retry_after(UnixMillis left, bool was_refused);

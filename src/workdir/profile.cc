@@ -22,18 +22,24 @@ Result<std::optional<Profile>> read_profile(const WorkDir& dir) {
   HF_TRY(const std::string text, read_file(dir.profile(), 64u << 10));
   StrictMembers members(text);
   const auto optional = [&members](std::string_view name) { return members.has(name) ? members.text(name) : ""; };
-  Profile out{members.text("name"), optional("server"), optional("signing-key"), optional("invitation")};
+  Profile out{members.text("name"), optional("server"), optional("signing-key"), optional("invitation"),
+              optional("endorsement")};
   if (members.done() && !out.name.empty()) return out;
   return fail(Code::invalid, "cli.profile.malformed", dir.profile(),
               "expected a JSON object with the text 'name', and optionally 'server', 'signing-key' and 'invitation'");
 }
 
-Result<void> write_profile(const WorkDir& dir, const Profile& profile) {
+std::string profile_text(const Profile& profile) {
   boost::json::object out{{"name", profile.name}};
   if (!profile.server.empty()) out["server"] = profile.server;
   if (!profile.signing_key.empty()) out["signing-key"] = profile.signing_key;
   if (!profile.invitation.empty()) out["invitation"] = profile.invitation;
-  return write_file(dir.profile(), boost::json::serialize(out) + "\n");
+  if (!profile.endorsement.empty()) out["endorsement"] = profile.endorsement;
+  return boost::json::serialize(out) + "\n";
+}
+
+Result<void> write_profile(const WorkDir& dir, const Profile& profile) {
+  return write_file(dir.profile(), profile_text(profile));
 }
 
 std::string default_authority(const WorkDir& dir, std::string_view url) {

@@ -1,6 +1,7 @@
 """Servers that are gone, busy or odd; certificates that are renewed or wrong."""
 import contextlib
 import json
+import os
 import shutil
 import threading
 import time
@@ -414,3 +415,18 @@ def test_a_writer_repeats_a_batch_with_its_key_and_stops_after_a_failure(client,
         mock.answers, mock.seen[:] = [answer], []
         written = client.write_many([write] * 5000)
         assert (written["failure"], written["outcomes"], len(mock.seen)) == (code, [], 1) and written["unconfirmed"] > 0
+
+
+def test_a_client_has_its_profile_follow_a_handover(start, server, mock, tmp_path):
+    """A script stands in for the program, whose checks tests/e2e/custody/test_following.py covers."""
+    profile = tmp_path / "profile"
+    for name in "clients", "tls":
+        shutil.copytree(server.dir / name, profile / name)
+    (profile / "profile.json").write_text(json.dumps({"name": "app-us", "server": mock.url}))
+    (tmp_path / "moved.json").write_text(json.dumps({"name": "app-us", "server": server.url}))
+    (tmp_path / "holdfast").write_text(f'#!/bin/sh\n[ "$*" = "key renew --dir={profile}" ] && /bin/cp {tmp_path}/moved.json {profile}/profile.json\n')
+    (tmp_path / "holdfast").chmod(0o755)
+    client = start(PATH=f"{tmp_path}:{os.environ['PATH']}")
+    client.open(folder=str(profile))
+    mock.answers = [problem(503, "handover.moved")]
+    assert client.put("profile", f"follower-{client.language}", ADA)["outcome"] == "created" and len(mock.seen) == 1

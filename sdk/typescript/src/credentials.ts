@@ -1,3 +1,4 @@
+import { execFile } from "node:child_process";
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { existsSync, readFileSync, readdirSync, statSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
@@ -161,6 +162,9 @@ function serverIn(folder: string): string | undefined {
   return port === "0" ? "" : `https://${host === "0.0.0.0" || host === "[::]" ? "localhost" : host}:${port}`;
 }
 
+const FOLLOW_TIMEOUT_MS = 30_000;
+const FOLLOW_EVERY_MS = 1_000;
+
 /** A caller's identity, read anew when its files change: certificates are renewed while a backend runs. */
 export class Files {
   /** Undefined while the server of `folder` is not up and has no port yet. */
@@ -170,6 +174,8 @@ export class Files {
   readonly #places: Places;
   readonly #logKey: string | undefined;
   #state = "";
+  #following: Promise<void> | undefined;
+  #followedAt = 0;
 
   constructor(given: Credentials, environment: NodeJS.ProcessEnv = process.env) {
     this.#places = placesOf(given, environment);
@@ -199,6 +205,18 @@ export class Files {
     const found = this.#folder && serverIn(this.#folder);
     if (found) this.server = urlOf(found);
     return this.server?.href !== before;
+  }
+
+  /** Has the `holdfast` program check the successor, and move the profile. Without that program, nothing happens. */
+  async followHandover(): Promise<void> {
+    const folder = this.#folder;
+    if (!folder || !profileIn(folder) || Date.now() - this.#followedAt < FOLLOW_EVERY_MS) return;
+    this.#following ??= new Promise((resolve) => {
+      execFile("holdfast", ["key", "renew", `--dir=${folder}`], { timeout: FOLLOW_TIMEOUT_MS }, () => resolve()).stdin?.end();
+    });
+    await this.#following;
+    this.#following = undefined;
+    this.#followedAt = Date.now();
   }
 
   /** What the files hold, if that is not what the last call answered. */

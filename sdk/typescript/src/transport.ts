@@ -191,6 +191,7 @@ export class Transport {
     for (let tries = 0; ; ++tries) {
       options.signal?.throwIfAborted();
       if (Date.now() - this.#lookedAt > RENEWAL_MS) this.#renew();
+      const server = this.#files.server?.href;
       try {
         const answer = await this.#sendOnce(call, options);
         if (answer.stream) return answer;
@@ -200,6 +201,10 @@ export class Transport {
       } catch (error) {
         if (error instanceof SourceFailed) throw error.error;
         if (!(error instanceof HoldfastError)) throw error;
+        if (["handover.moved", "client.authority"].includes(error.code) && (await this.#hasLeft(server, error)) && !call.once) {
+          call.onRetry?.(error);
+          continue;
+        }
         if (call.once && error.code !== "client.refused") throw error; // Nothing was read of it before there was a connection.
         if (error instanceof Unauthenticated && !renewed && this.#renew()) {
           renewed = true;
@@ -242,6 +247,14 @@ export class Transport {
           (error: Error) => callback(error, null),
         ),
     });
+  }
+
+  /** True if the profile has followed a handover since a call went to `server`. */
+  async #hasLeft(server: string | undefined, error: HoldfastError): Promise<boolean> {
+    if (error.code === "handover.moved") await this.#files.followHandover();
+    if (this.#files.lookForServer()) this.close().catch(() => undefined);
+    this.#renew();
+    return this.#files.server?.href !== server;
   }
 
   /** Takes up a renewed certificate. */

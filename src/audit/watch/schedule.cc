@@ -325,8 +325,8 @@ void Schedule::observe_move(const Observation& seen) {
   }
   raise("moved", Severity::critical,
         news +
-            ". Move the watcher's profile with 'holdfast enrol FILE --successor', or give it that address and the "
-            "successor's certificates. Restart it with the same state.",
+            ". If the watcher does not follow once the successor serves, move its profile with 'holdfast enrol FILE "
+            "--successor', or restart it with that address, the successor's certificates and the same state.",
         Urgency::with_burst);
 }
 

@@ -1,7 +1,10 @@
 // Backups for keyholders, and the steps of a handover.
 #include <boost/json.hpp>
+#include <filesystem>
 
+#include "base/file.h"
 #include "base/json_access.h"
+#include "base/plain.h"
 #include "evidence/formats/private_bundle.h"
 #include "server/http/fields.h"
 #include "server/routes/guards.h"
@@ -16,6 +19,11 @@ using TransferTo = trustee::Succession::Recipient;
 constexpr std::string_view kTransferType = "application/octet-stream";
 /// The ids of 64 million units.
 constexpr std::size_t kKnownIdsBytesMax = std::size_t{1} << 30;
+
+/// It is a file, because the store is gone after the confirmation.
+std::string successor_console_file(const Config& config) {
+  return std::filesystem::path(config.tls.client_ca).replace_filename("successor-console.url");
+}
 
 Task<void> send_store(Service& service, Exchange& exchange, TransferTo recipient) {
   trustee::Succession& succession = service.trustee.succession();
@@ -90,6 +98,11 @@ Task<void> start_handover(Service& service, Exchange& exchange) {
   }
   HF_CO_TRY(const Bytes key, co_await service.trustee.succession().start_handover(exchange.caller(), std::move(version),
                                                                                   std::move(url)));
+  const std::string console = holdfast::json_string(members, "console");
+  const bool is_address = console.starts_with("https://") && is_plain_line(console);
+  if (const auto saved = write_file(successor_console_file(service.config), is_address ? console : ""); !saved)
+    service.log.event(LogLevel::warn, "handover.console",
+                      "people's receipts will not lead to the successor: " + saved.error().text());
   exchange.answer(200, kJson, R"({"key":")" + to_base64(key) + "\"}\n");
   co_return Result<void>{};
 }
@@ -125,7 +138,7 @@ Operation repeatable(std::string_view path, Discloses discloses) {
 
 }  // namespace
 
-Result<void> check_handover(Service& service, const Route& route) {
+Result<void> check_handover(Service& service, const Route& route, Door door) {
   const trustee::Succession& succession = service.trustee.succession();
   if (succession.may_serve()) return {};
   const std::string_view path = route.path;
@@ -133,7 +146,12 @@ Result<void> check_handover(Service& service, const Route& route) {
   if (path == "/" || path == "/log" || path.starts_with("/console/")) return {};
   if (path.ends_with("/snapshots/{snapshot}/deletion")) return {};
   const bool reads_log = route.method == "GET" && (path.starts_with("/log/") || path.starts_with("/v1/escrow/"));
-  return succession.may_serve(reads_log || path.starts_with("/v1/handover") || path == "/healthz");
+  Result<void> served = succession.may_serve(reads_log || path.starts_with("/v1/handover") || path == "/healthz");
+  if (served || door != Door::console || !path.starts_with("/v1/erasures/")) return served;
+  // A person's receipt continues at the successor's console. A browser could not use the address of its API.
+  const std::string console = read_file(successor_console_file(service.config)).value_or("");
+  served.error().where = console.substr(0, console.find_first_of("\r\n"));
+  return served;
 }
 
 std::vector<Operation> custody_routes() {

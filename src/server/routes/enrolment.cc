@@ -10,11 +10,15 @@
 #include "base/certificate_serial.h"
 #include "base/errors.h"
 #include "base/file.h"
+#include "base/json_strict.h"
 #include "server/http/tls.h"
 #include "server/routes/guards.h"
+#include "trustee/custody/succession.h"
 #include "trustee/trustee.h"
 #include "workdir/pki/certificates.h"
 #include "workdir/pki/enrolment.h"
+#include "workdir/pki/following.h"
+#include "workdir/pki/signing_request.h"
 
 namespace holdfast::server {
 namespace {
@@ -120,6 +124,71 @@ Task<void> renew_certificate(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> show_announcement(Service& service, Exchange& exchange) {
+  std::string note = read_file(pki::announcement_file(service.config)).value_or("");
+  const bool is_there = !note.empty();
+  exchange.answer(is_there ? 200 : 204, is_there ? "text/plain" : "", std::move(note));
+  co_return Result<void>{};
+}
+
+Result<pki::Announcement> read_own_announcement(const Service& service) {
+  const auto text = read_file(pki::announcement_file(service.config));
+  if (!text)
+    return fail(Code::refused, "handover.stranger", "", "this server has not taken over in a planned handover");
+  HF_TRY(const Note note, Note::parse(*text));
+  return pki::Announcement::parse(note.text);
+}
+
+/// The predecessor's authority is never trusted. The log vouches for the certificate, so that its revocations apply,
+/// and the party vouches for the key.
+Result<std::string> certify_follower(Service& service, const EnrolmentConfig& files, std::string_view body) {
+  StrictMembers members(body);
+  const std::string certificate = members.text("certificate"), request = members.text("signing-request"),
+                    endorsement = members.text("endorsement");
+  if (!members.done())
+    return fail(Code::invalid, "request.json", "",
+                "expected an object with 'certificate', 'signing-request' and 'endorsement'");
+  HF_TRY(const pki::Announcement announced, read_own_announcement(service));
+  HF_TRY(const pki::CertificateFacts facts, pki::read_certificate(certificate));
+  HF_TRY(const Bytes tls_key, pki::read_signing_request(request));
+  const std::string uri = facts.names.empty() ? "" : facts.names.front();
+  const Caller caller{Caller::Kind::party, uri.substr(uri.rfind('/') + 1)};
+  if (tls_key != facts.public_key || !uri.ends_with("/party/" + caller.name) || SystemClock().now() > facts.not_after)
+    return fail(Code::refused, "handover.stranger", "",
+                "only a party with an unexpired certificate and its key can follow; ask for an invitation");
+  HF_TRY(const auto key, service.trustee.succession().key_of_logged_caller(caller.name, facts.hash));
+  HF_CHECK(service.trustee.may_connect(caller, facts.serial, facts.not_before));
+  HF_CHECK(service.trustee.may_reach(caller.name, ""));
+  if (!std::ranges::contains(announced.admitted, caller.name) &&
+      !(key && pki::is_endorsement(endorsement, *key, tls_key))) {
+    return fail(Code::refused, "handover.unendorsed", caller.name,
+                "no key that the agreement names for this party has signed its TLS key; ask the new trustee for an "
+                "invitation, or for 'takeover --admit'");
+  }
+  if (const auto wait =
+          service.subject_rates.take("renewal " + caller.name, kRenewalsPerHour, RateLimiter::Clock::now());
+      wait.count() > 0)
+    return fail(Code::exhausted, "certificate.renewal.rate", "", "this party has asked for too many renewals",
+                static_cast<int>(wait.count()));
+  HF_TRY(const auto authority,
+         without_local_details(service, files, pki::Authority::load(files.ca_certificate, files.ca_key)));
+  HF_TRY(const std::string issued, authority.take_over(certificate, caller, service.config.trust_domain));
+  service.log.event(LogLevel::warn, "enrolment.done",
+                    fmt::format("{} followed the handover with the certificate {}", caller.name, facts.serial));
+  return boost::json::serialize(boost::json::object{{"certificate", issued}, {"authority", authority.certificates()}});
+}
+
+Task<void> admit_follower(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(idempotency_key(exchange));  // nothing is stored, so a repeat does no harm
+  HF_CO_TRY(const EnrolmentConfig files, require_enrolment(service));
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kEnrolmentBytesMax));
+  HF_CO_TRY(std::string response, certify_follower(service, files, body));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(201, kJson, std::move(response));
+  co_return Result<void>{};
+}
+
 Result<VerifierKey> read_trustee_key(const std::string& path) {
   HF_TRY(const std::string text, read_file(path, 4096));
   auto key = VerifierKey::parse(text);
@@ -149,6 +218,9 @@ std::vector<Operation> enrolment_routes() {
   const Route renewal{.method = "POST", .path = "/v1/certificate/renewal", .query = true};
   return {
       with_guards(Guards::own_idempotency, enrolment),
+      {{"GET", pki::kAnnouncementPath}, Discloses::nothing(), Audience::anyone, show_announcement},
+      with_guards(Guards::own_idempotency,
+                  {{"POST", pki::kFollowingPath}, Discloses::nothing(), Audience::anyone, admit_follower}),
       with_guards(Guards::own_idempotency, {renewal, Discloses::nothing(), Audience::certificate, renew_certificate})};
 }
 

@@ -81,7 +81,7 @@ Result<std::optional<std::uint64_t>> ticket_of(const Exchange& exchange);
 std::optional<Grant> session_of(Service& service, const Exchange::Fields& fields);
 
 /// After the stop of a handover, only what the successor needs is served. unavailable "handover.moved".
-Result<void> check_handover(Service& service, const Route& route);
+Result<void> check_handover(Service& service, const Route& route, Door door);
 
 /// One file a group.
 std::vector<Operation> flow_routes();

@@ -251,6 +251,16 @@ Result<void> Succession::may_serve(bool is_for_handover) const {
   return ledger::service_moved(successor_of(*impl_).address);
 }
 
+Result<std::optional<VerifierKey>> Succession::key_of_logged_caller(const std::string& party,
+                                                                    const Hash& certificate) const {
+  return impl_->state->ledger([&](const ledger::Ledger& ledger) -> Result<std::optional<VerifierKey>> {
+    const auto index = ledger.plan() ? ledger.plan()->find_party(party) : std::nullopt;
+    if (index && ledger.knows_certificate(party, certificate)) return ledger.plan()->parties[*index].key;
+    return fail(Code::refused, "handover.stranger", "",
+                "the log does not show that a party used this certificate before the handover; ask for an invitation");
+  });
+}
+
 Result<std::string> Succession::lineage() const {
   return impl_->state->ledger([](const ledger::Ledger& ledger) -> Result<std::string> {
     // `doctor` finds the agreement in force here, so a log with one key and no gap has this file too.

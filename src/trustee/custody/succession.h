@@ -45,6 +45,10 @@ class Succession {
   /// unavailable "handover.moved" after the stop. `is_for_handover`: only after the confirmation.
   Result<void> may_serve(bool is_for_handover = false) const;
 
+  /// Returns the party's signing key, if the agreement names one. Errors: refused "handover.stranger" unless it is a
+  /// party, and the log shows its use of this certificate.
+  Result<std::optional<VerifierKey>> key_of_logged_caller(const std::string& party, const Hash& certificate) const;
+
   /// The file `lineage`. not_found "evidence.lineage.none" before the first agreement.
   Result<std::string> lineage() const;
 

@@ -165,6 +165,9 @@ CertificateFacts facts_of(X509* certificate) {
   facts.serial = hex ? hex : "";
   OPENSSL_free(hex);
   facts.public_key = public_der(X509_get0_pubkey(certificate));
+  Bytes digest(32, '\0');
+  X509_digest(certificate, EVP_sha256(), reinterpret_cast<unsigned char*>(digest.data()), nullptr);
+  facts.hash = Hash::from(digest).value_or(Hash());
   facts.lifetime = certificate_lifetime(facts.serial, facts.not_before, facts.not_after);
   facts.days = std::max(1, static_cast<int>(facts.lifetime / kDayMillis));
   std::array<char, 256> name{};
@@ -211,6 +214,7 @@ struct Authority::Impl {
   Result<CertPtr> certify(EVP_PKEY* holder, const CertificateWish& wish, std::string_view renews = {}) const;
   /// `wish` gives the names, and `present` all else.
   Result<std::string> renew(X509* present, CertificateWish wish) const;
+  Result<std::string> continue_family(X509* present, CertificateWish wish) const;
 };
 
 Authority::Authority(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -308,6 +312,10 @@ Result<std::string> Authority::Impl::renew(X509* present, CertificateWish wish) 
     return fail(Code::refused, "certificate.foreign", "",
                 "another authority issued this certificate; renew it where it was issued");
   }
+  return continue_family(present, std::move(wish));
+}
+
+Result<std::string> Authority::Impl::continue_family(X509* present, CertificateWish wish) const {
   const CertificateFacts facts = facts_of(present);
   wish.days = facts.days;
   if (facts.lifetime < kDayMillis) wish.seconds = static_cast<int>(facts.lifetime / 1000);
@@ -319,6 +327,12 @@ Result<std::string> Authority::Impl::renew(X509* present, CertificateWish wish) 
 
 Result<std::string> Authority::renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const {
   return impl_->renew(from_der(certificate).get(), wish_of(caller, trust_domain, 0));
+}
+
+Result<std::string> Authority::take_over(std::string_view pem, const Caller& caller,
+                                         std::string_view trust_domain) const {
+  HF_CHECK(read_certificate(pem));
+  return impl_->continue_family(read_one(reading(pem).get()).get(), wish_of(caller, trust_domain, 0));
 }
 
 Result<std::string> Authority::extend(std::string_view pem) const {

@@ -62,7 +62,9 @@ class Authority {
   /// start of validity, and a serial number of the same family, so every revocation covers both.
   /// Errors: refused "certificate.foreign" unless this authority or a predecessor that it still lists issued it.
   Result<std::string> renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const;
-  /// The same for the first certificate in `pem`, which may also be a server's. The others follow unless they expired.
+  /// The same for a certificate in PEM of any issuer. The caller must know from the log that it is genuine.
+  Result<std::string> take_over(std::string_view pem, const Caller& caller, std::string_view trust_domain) const;
+  /// As renew, for the first certificate in `pem`, which may also be a server's. The others follow unless they expired.
   Result<std::string> extend(std::string_view pem) const;
   /// True in the last third of the lifetime of a certificate, given in DER, and if an earlier authority issued it.
   bool is_due(ByteView certificate, UnixMillis now) const;
@@ -101,6 +103,7 @@ struct CertificateFacts {
   int days = 0;             ///< the lifetime that it was issued or last renewed for, from 1 to 3650
   UnixMillis lifetime = 0;  ///< the same, and exact if it is less than half a day
   std::string issuer = {};  ///< the common name of its authority
+  Hash hash = {};           ///< SHA-256 of its DER encoding
 
   UnixMillis due_at() const;
   UnixMillis overdue_at() const;

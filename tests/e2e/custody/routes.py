@@ -2,6 +2,8 @@
 import hashlib
 import json
 
+from enrolling import openssl
+
 JSON, TEXT, BYTES = ({"Content-Type": media} for media in ("application/json", "text/plain", "application/octet-stream"))
 
 
@@ -14,7 +16,7 @@ def exercise_custody(call, old):
             call(old.client(party), "POST", path, body, {"Content-Type": "image/png"})
             call(old.client(party), "POST", path, None, {**headers, "Content-Length": str(2 << 30)})
 
-    agent, new = old.client("agent"), old.successor()
+    agent, new = old.client("agent"), old.successor(init=["--enrolment"])
     old.fetch(holder="agent")
     stored = f"/v1/escrow/backups/{old.fetched['backup']}/stored"
     for path in (stored, "/v1/escrow/backups", stored):
@@ -37,7 +39,14 @@ def exercise_custody(call, old):
         refusals("newco", "/v1/handover" + step, body, headers)
         call(successor, "POST", "/v1/handover" + step, body, headers)
     refusals("newco", "/v1/handover/stop")
-    new.take_over()
+    call(old.client(), "GET", "/v1/succession")
+    new.take_over("--admit", "agent")
     call(old.client("newco"), "POST", "/v1/handover/stop")
     call(new.start().client(), "GET", "/log/lineage")
+    call(new.client(), "GET", "/v1/succession")
+    for party, headers in (("agent", JSON), ("app-us", JSON), ("agent", TEXT), ("agent", {**JSON, "If-Match": "stale"})):
+        own = old.dir / "clients" / party
+        body = {"certificate": own.with_suffix(".crt").read_text(), "endorsement": "",
+                "signing-request": openssl("req", "-new", "-subj", "/CN=a", "-key", f"{own}.key").decode()}
+        call(new.client(), "POST", "/v1/succession/certificates", json.dumps(body), headers)
     call(old.client("newco"), "POST", "/v1/handover/confirmation", new.client().call("GET", "/log/checkpoint").body, TEXT)

@@ -17,8 +17,8 @@ JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", 
 READ = tuple(person for person in PEOPLE if person != "leaver")
 UNKNOWN = "never-deposited"
 #: Their success would change the rules or the credentials in the middle of the search. All others must succeed for somebody.
-ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate", "startHandover", "copyForHandover", "stopForHandover",
-                  "confirmHandover", "reportRehearsal"}
+ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate", "followHandover", "startHandover", "copyForHandover",
+                  "stopForHandover", "confirmHandover", "reportRehearsal"}
 #: These agreements allow no snapshots. test_snapshot_api.py checks who can read one.
 ALWAYS_REFUSED |= {"addSnapshotPieces", "reportSnapshot", "askForSnapshot", "readSnapshot", "relayVolumeDeletion"}
 #: They have no staff port either. test_staff_port.py checks who gets a link.
@@ -350,7 +350,7 @@ def acknowledge(search, party):
 
 # ---- governance
 @route("showAgreement", "status", "listProposals", "listModules", "listJobs", "tickets", "orders", "rotateRootKey", "linkCaller",
-       "checkpoint", "datedCheckpoint", "lineage", "verifierKey", "alive", "ready", "metrics", "openapi")
+       "checkpoint", "datedCheckpoint", "lineage", "verifierKey", "alive", "ready", "metrics", "openapi", "announcement")
 def without_input(search, party):
     yield Request()
 
@@ -393,7 +393,7 @@ def give_order(search, party):
     yield Request({}, "an order without a signature", TEXT)
 
 
-@route("enrol", "renewCertificate")
+@route("enrol", "renewCertificate", "followHandover")
 def ask_for_certificate(search, party):
     yield Request({}, json.dumps({"secret": "", "signing-request": ""}), JSON)
 

@@ -76,7 +76,8 @@ def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, t
     made = result("enrol", "-", input=quoted, **home)
     profile = tmp_path / ".config/holdfast"
     assert sorted(str(path.relative_to(profile)) for path in profile.rglob("*") if path.is_file()) == [
-        "clients/bytedance.crt", "clients/bytedance.tls.key", "keys/log.vkey", "profile.json", "signing/bytedance.signing.key", "tls/ca.crt"]
+        "clients/bytedance.crt", "clients/bytedance.tls.key", "keys/agreement.signed", "keys/log.vkey", "profile.json",
+        "signing/bytedance.signing.key", "tls/ca.crt"]
     stored = (common.dir / "parties/bytedance.vkey").read_text()
     assert stored == run("key", "show", made["signing_key"]).stdout
     assert hashlib.sha256(stored.encode()).hexdigest().startswith(made["fingerprint"].replace(" ", ""))

@@ -1,4 +1,5 @@
 import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
 
 import type { Outcome } from "../../log/outcomes";
 import { plain } from "../../parts/plain";
@@ -46,6 +47,11 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
   const t = all.erasures.receipt;
   const { value, refusal, again } = useCall(() => callJson<Progress>(`v1/erasures/${encodeURIComponent(token)}`), [token]);
   const link = new URL(linkTo("my-data", { receipt: token }), location.href).href;
+  const successor = isAlone && refusal?.code === "handover.moved" && refusal.where?.startsWith("https://") ? refusal.where : "";
+  useEffect(() => {
+    // A successor that has taken this address over answers here itself.
+    if (successor && !location.href.startsWith(successor)) location.replace(successor + linkTo("my-data", { receipt: token }));
+  }, [successor, token]);
   const final = refusal && (t.refusals as Record<string, string>)[refusal.code];
   if (final) return <p role="alert">{final}</p>;
   return (

@@ -1,12 +1,16 @@
 """Who calls, and whom: from arguments, a folder, or the environment."""
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import pathlib
 import re
 import ssl
+import subprocess
 import tempfile
+import threading
+import time
 import urllib.parse
 from typing import Mapping, NamedTuple, NoReturn, Optional, Tuple, Union
 
@@ -14,6 +18,7 @@ from .errors import Misconfigured
 
 #: A file's path, or its PEM text.
 Place = Union[str, bytes, "os.PathLike[str]"]
+FOLLOW_TIMEOUT_S, FOLLOW_EVERY_S = 30, 1
 
 
 def _misconfigured(code: str, detail: str, where: object = None, cause: Optional[Exception] = None) -> NoReturn:
@@ -161,6 +166,7 @@ class Files:
             self.look_for_server()
         else:
             _misconfigured("server", "no server address: set `server` or HOLDFAST_SERVER to a URL such as https://holdfast.example:8443")
+        self._following, self._followed_at = threading.Lock(), float("-inf")
         self._state: Optional[Tuple[object, ...]] = None
         self.context: ssl.SSLContext
         self.reload()
@@ -178,6 +184,19 @@ class Files:
         if found:
             self.server = _url(found)
         return self.server != before
+
+    def follow_handover(self) -> None:
+        """Has the `holdfast` program check the successor, and move the profile. Without that program, nothing happens."""
+        if not self._folder or not _profile_in(pathlib.Path(self._folder)) or not self._following.acquire(timeout=FOLLOW_TIMEOUT_S):
+            return
+        try:
+            if time.monotonic() - self._followed_at >= FOLLOW_EVERY_S:
+                with contextlib.suppress(OSError, subprocess.TimeoutExpired):
+                    subprocess.run(["holdfast", "key", "renew", f"--dir={self._folder}"], stdin=subprocess.DEVNULL, capture_output=True,
+                                   timeout=FOLLOW_TIMEOUT_S, start_new_session=True, check=False)
+                self._followed_at = time.monotonic()
+        finally:
+            self._following.release()
 
     def reload(self) -> bool:
         """Makes `context` of what the files hold, if they have changed. Returns whether they have."""

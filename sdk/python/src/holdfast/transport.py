@@ -187,6 +187,7 @@ class Transport:
         renewed = False
         tries = 0
         while True:
+            server = self._files.server
             try:
                 answer = self._send_once(call, timeout)
                 if answer.stream:
@@ -199,6 +200,9 @@ class Transport:
             except _SourceFailed as failed:
                 raise failed.error from failed.error.__cause__
             except HoldfastError as error:
+                if error.code in ("handover.moved", "client.authority") and self._has_left(server, error) and not call.once:
+                    call.on_retry(error)
+                    continue
                 if call.once and error.code != "client.refused":  # Nothing was read of it before there was a connection.
                     raise
                 if isinstance(error, Unauthenticated) and not renewed and self._renew():
@@ -212,6 +216,14 @@ class Transport:
             time.sleep(pause)
             if self._files.look_for_server():
                 self.close()
+
+    def _has_left(self, server: Optional[urllib.parse.SplitResult], error: HoldfastError) -> bool:
+        """True if the profile has followed a handover since a call went to `server`."""
+        if error.code == "handover.moved":
+            self._files.follow_handover()
+        if self._files.look_for_server():
+            self.close()
+        return self._files.server != server
 
     def _renew(self) -> bool:
         """Takes up a renewed certificate."""

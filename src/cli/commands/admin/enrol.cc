@@ -11,12 +11,14 @@
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/audit/watch_service.h"
+#include "cli/commands/custody/following.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
 #include "workdir/issued_certificate.h"
+#include "workdir/pki/following.h"
 #include "workdir/pki/invitation_folder.h"
 #include "workdir/pki/signing_request.h"
 #include "workdir/profile.h"
@@ -152,6 +154,7 @@ Result<pki::EnrolmentRequest> Enrolment::prepare() {
   fingerprint_ = pki::fingerprint(authority, tls_public_key_);
   if (!invitation_.invitee.signs) return request;
   HF_TRY(const SigningKey key, signing_key());
+  profile_.endorsement = pki::endorse_tls_key(key, tls_public_key_);
   request.signing_key = key.verifier();
   request.signature = key.sign(request.signed_bytes(authority));
   fingerprint_ = pki::fingerprint(key.verifier());
@@ -215,6 +218,7 @@ Result<void> Enrolment::run() {
   HF_TRY(const IssuedCertificate issued, read_issued(response->body, tls_public_key_, invitation_.authority));
   not_after_ = issued.not_after;
   HF_CHECK(save(issued.certificate));
+  prepare_to_follow(dir_, profile_, options_.is_successor);
   // Unfinished attempts with earlier invitations have left keys that nothing uses.
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(dir_.path(), ignored)) {

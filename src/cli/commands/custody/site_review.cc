@@ -124,7 +124,9 @@ void SiteReview::add_to(boost::json::object& result, bool has_adopted) const {
 }
 
 void SiteReview::print_callers() const {
-  print_line("\nWhatever calls the old server must enrol with yours. With the package's folders:");
+  print_line(
+      "\nAfter a planned handover, a profile follows by itself if the agreement has its party's key, or --admit names "
+      "the party.\nAny other must enrol with your server. With the package's folders:");
   for (const succession::OldCaller& each : succession::find_old_callers(*site_.plan))
     print_line(fmt::format("  {:8} {}: {}", each.kind, fmt::join(each.parties, ", "), each.remedy));
   print_line(

@@ -258,6 +258,11 @@ void add_takeover(CLI::App& program, Session& session) {
   command->add_option("--log", options->log, "Auditor's or keyholder's copy of the log with newer entries")
       ->needs(copy);
   command->add_option("--address", options->address, "URL of your server, to which the old one refers its callers");
+  command
+      ->add_option("--admit", options->admitted,
+                   "Let this party's logged certificates follow without its signature; may be repeated")
+      ->allow_extra_args(false)
+      ->excludes(copy);
   CLI::Option* const copy_only =
       command->add_flag("--copy-only", options->is_copy_only, "Copy the store, and leave the old server running");
   copy_only->excludes(copy);
