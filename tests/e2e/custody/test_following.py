@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
+import types
 import urllib.error
 import urllib.request
 
@@ -14,6 +15,8 @@ import yaml
 from custody.rig import Incumbent
 from enrolling import invite, turn_on_enrolment
 from holdfast import BINARY, HANG_SECONDS, ROOT, SIGNERS, free_port, run
+from mirroring import SETTINGS, Shop, with_shop
+from postgres import Postgres
 from workload_rig import wait_until
 
 FOLLOWED = "now calls its successor"
@@ -140,3 +143,18 @@ def test_a_receipts_address_leads_to_the_successors_console(tmp_path):
             urllib.request.build_opener(urllib.request.ProxyHandler({})).open(old.ready["console_url"] + path[1:])
         assert json.load(refused.value)["where"] == "https://my-data.example/"
         assert old.client().call("GET", path).json()["where"] == new.address and new.client().call("GET", path).status == 200
+
+
+@pytest.mark.full
+def test_a_running_mirror_follows_and_erases(tmp_path):
+    old = Incumbent(tmp_path, edit=with_shop)
+    old.adopt = lambda edit: Incumbent.adopt(old)  # Every version has the shop already.
+    turn_on_enrolment(old)
+    with Postgres(SETTINGS) as postgres, old, Shop(postgres, old) as shop:
+        shop.server = types.SimpleNamespace(dir=enrol(old, "app-us", signs=False), wait_for=old.wait_for, stop=old.stop)
+        shop.start().wait()
+        new, erased = hand_over(old, "--admit", "app-us"), shop.users()[0]
+        new.cli("erase", erased, "--yes", profile="newco")
+        wait_until(lambda: erased not in shop.users(), shop.log.read_text)
+        assert FOLLOWED in shop.log.read_text() and shop.process.poll() is None
+        shop.server = new
