@@ -18,15 +18,11 @@ import tools  # noqa: E402
 PAGE = (ROOT / "docs/operate/production.md").read_text().partition("\n## Enrolment\n")[0]
 USERS = {"Trustee": 61001, "Operator": 61002, "Overseer": 61003}
 FINGERPRINT = r"((?:[0-9a-f]{4} ){7}[0-9a-f]{4})"
-#: The trustee's shell already runs as the service's user, and the unit's command stands in for systemd. tests/packaging tests the unit itself.
-STAND_INS = """
-runuser() { test "$1 $2 $3" = "-u holdfast --"; shift 3; "$@"; }
-systemctl() {
-    test "$*" = "enable --now holdfast"
-    HOLDFAST_DIR="$HOME/holdfast" holdfast serve --json < /dev/null > server.log 2>&1 &
-    echo $! > server.pid
-    until [ -s holdfast/ready.json ]; do kill -0 $!; sleep 0.05; done
-}
+#: No unit runs a directory in the trustee's home, so `init` prints this for the user. tests/packaging tests the unit itself.
+SERVE = """
+holdfast serve --json < /dev/null > server.log 2>&1 &
+echo $! > server.pid
+until [ -s holdfast/ready.json ]; do kill -0 $!; sleep 0.05; done
 """
 
 
@@ -56,17 +52,18 @@ class Machines:
 
     def localised(self, command):
         """The server gets a directory in the trustee's home, and free ports on loopback."""
-        command = command.replace("/var/lib/holdfast", str(self.work)).replace("--host hf.example", "--host localhost")
-        return command.replace("0.0.0.0:8443", f"127.0.0.1:{self.port} --evidence-listen 127.0.0.1:0")
+        local = f"--host localhost --listen 127.0.0.1:{self.port} --evidence-listen 127.0.0.1:0 --console-listen off --acme off --backups none"
+        return command.replace("--host hf.example --backups /mnt/backup", local)
 
     def run(self, role, command):
-        """On a terminal, at which the user types "yes" when asked to sign."""
+        """On a terminal, at which the user types "yes" when asked."""
         keyboard, terminal = pty.openpty()
         try:
-            os.write(keyboard, b"yes\n" if "--sign" in command else b"")
+            os.write(keyboard, b"yes\n" if "--sign" in command or " init " in command else b"")
             home, user = self.folder / role, USERS[role]
-            return subprocess.run(["bash", "-ec", STAND_INS + self.localised(command)], cwd=home, user=user, group=user, extra_groups=[],
-                                  env={"HOME": str(home), "PATH": f"{self.folder}:/usr/bin:/bin"}, stdin=terminal, stdout=subprocess.PIPE,
+            own = {"HOLDFAST_DIR": str(self.work)} if role == "Trustee" else {}
+            return subprocess.run(["bash", "-ec", self.localised(command)], cwd=home, user=user, group=user, extra_groups=[],
+                                  env={"HOME": str(home), "PATH": f"{self.folder}:/usr/bin:/bin"} | own, stdin=terminal, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, text=True, timeout=HANG_SECONDS)
         finally:
             os.close(keyboard)
@@ -119,7 +116,8 @@ def test_three_users_get_to_a_verified_read(machines):
         assert done.returncode == 0, f"{role}: {command}\n{done.stdout}"
         printed[command] = done.stdout
         if " init " in command:
-            machines.deliver("Trustee", "holdfast/people.csv", people.splitlines()[0] + "\n")
+            assert "holdfast serve --dir" in done.stdout and machines.run(role, SERVE).returncode == 0
+            machines.deliver("Trustee", "people.csv", people.splitlines()[0] + "\n")
             for invited, name in (("Operator", "acme"), ("Overseer", "auditor")):
                 machines.deliver(invited, f"{name}.invitation", (machines.work / f"invitations/{name}.invitation").read_text())
         if " init " in command or " enrol " in command:
