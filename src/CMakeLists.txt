@@ -221,7 +221,7 @@ holdfast_room(workload_client DIR workload/client FOLDERS compose
   LIBS PkgConfig::archive Boost::headers Boost::json fmt::fmt)
 # A server's start, elections and retirement.
 holdfast_room(server_lifecycle DIR server/lifecycle
-  USES server trustee workdir_store storage_rocksdb workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
+  USES server trustee trustee_place workdir_store storage_rocksdb workdir config witness_rounds keys pkcs11 escrow sealed vault evidence
     evidence_formats storage base
   LIBS PkgConfig::systemd OpenSSL::SSL Boost::headers Boost::json fmt::fmt Threads::Threads)
 holdfast_room(doctor DIR server/doctor

@@ -66,6 +66,12 @@ bool drop_privileges(uid_t user) {
                  mount(nullptr, kExposedFolder, nullptr, kInert, nullptr) == 0;
     }
   }
+  // Root that acts as another user must not hand its real id on.
+  if (const uid_t own = geteuid(); own != 0 && getuid() == 0) {
+    const gid_t group = getegid();
+    is_ready =
+        is_ready && syscall(SYS_setresgid, group, group, group) == 0 && syscall(SYS_setresuid, own, own, own) == 0;
+  }
   if (setup.command.user != 0) is_ready = is_ready && drop_privileges(setup.command.user);
   // This comes last, because a change of user clears the signal.
   is_ready = is_ready && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && poll(&parent_ended, 1, 0) == 0;

@@ -182,8 +182,8 @@ class Life:
         trustee.holdfast("doctor")
 
     def use_a_ticket(self):
-        (_, ask), (approver, approve) = steps("Administrators")
-        number = re.search(r"[Tt]icket (\d+)", self.run("ticket", "operator", ask))[1]
+        (asker, ask), (approver, approve) = steps("Administrators")
+        number = re.search(r"[Tt]icket (\d+)", self.run("ticket", asker, ask))[1]
         self.run("ticket", approver, approve.replace("NUMBER", number))
         wait_for(lambda: self.site()["admins"] == [CY], "the rights")
 
@@ -200,23 +200,27 @@ class Life:
             if stop.wait(0.2):
                 return
 
+    def await_watcher(self, server):
+        size = int(server("curl", "-sf", "http://127.0.0.1:8480/log/checkpoint").stdout.splitlines()[1])
+        copy = self.machines["overseer"].path("/var/lib/holdfast-watch/log/checkpoint")
+        wait_for(lambda: int(copy.read_text().splitlines()[1]) >= size, "the watcher's copy")
+
     def lose_the_machine(self):
-        lost, overseer, stop = self.machines["trustee"], self.machines["overseer"], threading.Event()
+        lost, stop = self.machines["trustee"], threading.Event()
         lost.shell("holdfast workload snapshot shop; holdfast backup")
         load = threading.Thread(target=self.load, args=[stop], daemon=True)
         load.start()
         self.sign_in(BO)
         self.my_data("DELETE", "/v1/subjects/2")
         wait_for(lambda: BO not in self.site()["users"], "the erasure")
-        size = int(lost.holdfast("log", "checkpoint").stdout.splitlines()[1])
-        copy = overseer.path("/var/lib/holdfast-watch/log/checkpoint")
-        wait_for(lambda: int(copy.read_text().splitlines()[1]) >= size, "the watcher's copy")
+        self.await_watcher(lost)
         self.world.destroy(lost)
         stop.set()
         load.join()
 
+    def restore(self):
         new = self.machines["trustee"] = self.world.boot("second", self.world.disk("place"))
-        self.world.send(overseer, "/var/lib/holdfast-watch/log", new)
+        self.world.send(self.machines["overseer"], "/var/lib/holdfast-watch/log", new)
         for party, command in steps("A lost machine"):
             self.run("lost machine", party, command)
         for name in ("hf.example", "shop.example"):
@@ -247,10 +251,9 @@ class Life:
             self.run("handover", party, command)
             for transfer in itertools.chain(*(files for words, files in sent.items() if words in command)):
                 self.world.send(*transfer)
+        wait_for(lambda: sum(each.is_file() for each in (self.world.folder / "place").rglob("*")) == 1, "only the marker at the old place")
         self.sign_in(ANA, "new.example")
-        size = int(successor.holdfast("log", "checkpoint").stdout.splitlines()[1])
-        copy = overseer.path("/var/lib/holdfast-watch/log/checkpoint")
-        wait_for(lambda: int(copy.read_text().splitlines()[1]) >= size, "the watcher at the successor")
+        self.await_watcher(successor)
         overseer("systemctl", "start", "holdfast-escrow")
         assert "shop" in operator("holdfast", "workload", "list").stdout
         successor.holdfast("doctor")
@@ -272,5 +275,6 @@ def test_a_life_takes_only_the_printed_commands(tmp_path):
 if __name__ == "__main__":
     with contextlib.ExitStack() as stack:
         life = Life(pathlib.Path(sys.argv[1]), stack)
-        for part in (life.go_to_production, life.use_in_production, life.use_a_ticket, life.upgrade, life.lose_the_machine, life.hand_over, life.verify):
+        for part in (life.go_to_production, life.use_in_production, life.use_a_ticket, life.upgrade, life.lose_the_machine, life.restore,
+                     life.hand_over, life.verify):
             part()

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <grp.h>
 #include <linux/capability.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -173,7 +174,8 @@ Result<ActingAsOwner> ActingAsOwner::of(const std::string& path) {
   // A change of the effective user clears the effective capabilities, and keeps the permitted ones: capabilities(7).
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
-  if (::setegid(owner.st_gid) != 0 || ::seteuid(owner.st_uid) != 0 || ::syscall(SYS_capget, &header, sets.data()) != 0)
+  if (::setgroups(0, nullptr) != 0 || ::setegid(owner.st_gid) != 0 || ::seteuid(owner.st_uid) != 0 ||
+      ::syscall(SYS_capget, &header, sets.data()) != 0)
     return workload::system_failure("act as the owner of " + path);
   sets[0].effective = sets[0].permitted & (CAP_TO_MASK(CAP_DAC_READ_SEARCH) | CAP_TO_MASK(CAP_IPC_LOCK));
   if (::syscall(SYS_capset, &header, sets.data()) != 0) return workload::system_failure("keep the right to read files");

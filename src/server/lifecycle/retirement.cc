@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "escrow/receiver.h"
 #include "trustee/custody/succession.h"
+#include "trustee/place/remote.h"
 #include "workdir/workdir.h"
 
 namespace holdfast::cli {
@@ -27,6 +28,15 @@ std::string successor_party(const server::Config& config) {
   std::string address, party;
   std::getline(mark, address) >> party;
   return party;
+}
+
+Result<void> empty_backup_place(const server::Config& config) {
+  if (config.backups.place.empty()) return {};
+  HF_TRY(place::Address address, place::Address::parse(config.backups.place));
+  HF_TRY(const place::BackupKey key, place::BackupKey::load(config.folder + "/" + place::kBackupKeyFile));
+  const place::Remote remote{std::move(address), config.folder + "/" + place::kAccessFolder, key.folder()};
+  HF_TRY(const std::vector<place::Object> objects, remote.list());
+  return objects.empty() ? Result<void>() : remote.remove(objects);
 }
 
 Result<void> destroy_key_files(const server::Config& config) {

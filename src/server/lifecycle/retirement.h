@@ -13,6 +13,8 @@ Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& s
 std::string successor_party(const server::Config& config);
 /// Overwrites and deletes the files of the root keys and the log key. It may be repeated.
 Result<void> destroy_key_files(const server::Config& config);
+/// The backup there has the same keys, and the successor's erasures would never reach it.
+Result<void> empty_backup_place(const server::Config& config);
 
 /// A retired server runs on an empty store in memory, which needs a root key too.
 class TemporaryRootKeys final : public vault::LoadedRootKeys {

@@ -231,6 +231,10 @@ class Serving {
     const std::string successor = successor_party(config_);
     log_.event(server::LogLevel::warn, "handover.done",
                "this server has destroyed its keys; delete its backups, and any keys in a token");
+    if (const Result<void> emptied = empty_backup_place(config_); !emptied) {
+      log_.event(server::LogLevel::error, "handover.done",
+                 "the backup place still has the keys and the data; delete them there: " + emptied.error().text());
+    }
     config_.root_keys = config_.log_key = "";
     const auto store = storage::open_memory();
     TemporaryRootKeys roots;

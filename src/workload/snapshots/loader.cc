@@ -293,6 +293,10 @@ Result<void> require_as_loaded(const LoadOption& option, const std::string& load
 
 }  // namespace
 
+bool has_data_already(const Error& error) {
+  return error.slug == "workload.load.exists" || error.slug == "workload.load.snapshots";
+}
+
 Result<void> check_loadable(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
                             const std::vector<LoadOption>& options) {
   HF_TRY(const VolumeState state, setup.data.read_state());

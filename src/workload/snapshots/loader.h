@@ -15,6 +15,8 @@ Result<VolumeState> prepare_load(SnapshotSetup& setup, const sealed::WorkloadSpe
 /// The checks of prepare_load that need only the options' volumes.
 Result<void> check_loadable(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const RestoreRequest& request,
                             const std::vector<LoadOption>& options);
+/// True if that error means that volumes or snapshots are in the way.
+bool has_data_already(const Error& error);
 
 /// Logs `launch.snapshots->loads`, and then writes them. It blocks until that is done or `stop` is requested.
 Result<void> load_existing_data(const Launch& launch, const Runtime& runtime, const std::stop_token& stop,

@@ -66,9 +66,10 @@ Result<void> add_installation(Setup& setup, const InitOptions& options, const Se
   const WorkDir dir(options.dir);
   const Result<server::Config> before = server::load_config(dir.config());
   PlaceOptions backups = service.backups;
-  if (backups.place.empty() && !before)
+  const bool lacks_place = !before || before->backups.place.empty();
+  if (backups.place.empty() && lacks_place)
     backups.place = ask("Place for backups: a mounted folder, sftp://USER@HOST/PATH, s3://BUCKET/PATH, or none");
-  if (backups.place.empty() && !before) {
+  if (backups.place.empty() && lacks_place) {
     return fail(Code::invalid, "cli.usage", "--backups",
                 "name a place off this machine, or give 'none' to lose all data with the machine");
   }

@@ -129,8 +129,8 @@ struct PlaceRestoration {
   bool accepts_loss() const {
     if (options.accepts_loss) return true;
     print_warning(
-        "the log may lack its last minute, with erasures and orders. If an auditor has a copy, do not start the "
-        "server, and repeat this command with --log COPY. After a start, no copy can be appended");
+        "the log may lack its last minute, with erasures and orders. If an auditor has a newer copy, answer "
+        "no, and repeat this command with --log COPY");
     return ask("Accept that loss, and release data again? Type yes or no") == "yes";
   }
 
@@ -143,9 +143,7 @@ struct PlaceRestoration {
       if (!as_json) print_losses();
     }
     if (state == StoreState::in_use) {
-      if (!options.log.empty())
-        return fail(Code::conflict, "storage.restore.target", dir.data(),
-                    "a server has run on this store; move it away first");
+      if (!options.log.empty()) print_warning("--log is ignored, because no copy can be appended after a start");
       print_warning("a server has run on the store in " + to_plain(dir.path()) +
                     ", so it stays. To replace it, move it away");
       return {};
@@ -183,12 +181,22 @@ Result<int> restore_from_place(const PlaceRestore& options, bool as_json) {
   HF_CHECK(add_place_drop_in(setup, dir, address));
   setup.add(fmt::format("restore {} from {}", dir.path(), place), [&] { return restoration.restore(as_json); });
   HF_CHECK(setup.apply(options.is_confirmed));
-  add_server_services(setup, dir);
-  add_workload_services(setup, dir);
+  const bool is_unconfirmed = json_string(json_member(restoration.report, "log"), "end") == "unconfirmed";
+  if (is_unconfirmed) {
+    print_warning(
+        "the server was not started, because no copy of the log can be appended after that. Repeat this command with "
+        "--log COPY or --accept-loss. To repeat lost requests first, start the server, and repeat it without either");
+  } else {
+    add_server_services(setup, dir);
+    add_workload_services(setup, dir);
+  }
+  for (const boost::json::value& each : json_items(restoration.report, "snapshots")) {
+    if (const std::string name = json_text(each, "workload"); !std::ranges::contains(saved_gateways(dir), name))
+      setup.leave("sudo holdfast workload run " + shell_word(name) + " --service  # if it ran on the lost machine");
+  }
   HF_CHECK(setup.apply(options.is_confirmed));
   // A running server also knows of rights that match nobody.
-  const bool is_withheld =
-      is_recovery_unsettled(dir).value_or(json_string(json_member(restoration.report, "log"), "end") == "unconfirmed");
+  const bool is_withheld = is_recovery_unsettled(dir).value_or(is_unconfirmed);
   restoration.report["unsettled"] = is_withheld;
   if (as_json) {
     print_json(restoration.report);

@@ -4,7 +4,10 @@
 
 #include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
+#include <regex>
+#include <sstream>
 
+#include "agreement/syntax/spelling.h"
 #include "base/file.h"
 #include "base/plain.h"
 #include "succession/next_steps.h"
@@ -45,7 +48,33 @@ std::vector<std::string> saved_gateways(const WorkDir& dir) {
 
 std::string gateway_service_options(const WorkDir& dir, const std::string& workload) {
   const std::string saved = saved_options_folder(dir) + "/" + workload + ".options";
-  return boost::algorithm::trim_copy(read_file(saved).value_or(""));
+  return boost::algorithm::trim_copy(read_file(saved, 4096).value_or(""));
+}
+
+bool are_safe_for_root(const std::string& options, const std::string& dir) {
+  static const std::regex kPlain(R"(--(as|publish|allow-address|own-address|resolve|machine|stop-timeout|image-limit) )"
+                                 R"((\w[\w.:/=-]*|'\w[\w.:/=\[\]-]*'))"),
+      kCertificate(R"(--https-(cert|key) (.*)/tls/\w[\w.-]*)");
+  std::istringstream words(options);
+  for (std::string name, value; words >> name;) {
+    std::smatch parts;
+    const std::string option = name + " " + (words >> value ? value : "");
+    if (option != "--dir " + dir && !std::regex_match(option, kPlain) &&
+        !(std::regex_match(option, parts, kCertificate) && parts[2] == dir))
+      return false;
+  }
+  return true;
+}
+
+void add_saved_gateway_service(Setup& setup, const WorkDir& dir, const std::string& workload, bool has_changed) {
+  const std::string options = gateway_service_options(dir, workload);
+  std::error_code unknown;
+  if (has_units(dir) && std::filesystem::exists(fmt::format("{}/{}.conf", kGatewaySettings, workload), unknown))
+    return setup.start_unit(gateway_unit(workload), "", has_changed);
+  if (agreement::is_name(workload) && are_safe_for_root(options, dir.path()))
+    return add_gateway_service(setup, dir, workload, options, has_changed);
+  setup.leave(to_plain(fmt::format("sudo holdfast workload run {} --service {}  # if these options are still yours",
+                                   shell_word(workload), options)));
 }
 
 void add_gateway_packages(Setup& setup, bool serves_https) {
@@ -74,8 +103,7 @@ void add_gateway_service(Setup& setup, const WorkDir& dir, const std::string& wo
 }
 
 void add_workload_services(Setup& setup, const WorkDir& dir) {
-  for (const std::string& name : saved_gateways(dir))
-    add_gateway_service(setup, dir, name, gateway_service_options(dir, name));
+  for (const std::string& name : saved_gateways(dir)) add_saved_gateway_service(setup, dir, name);
 }
 
 }  // namespace holdfast::cli

@@ -22,6 +22,10 @@ void add_gateway_packages(Setup& setup, bool serves_https);
 /// One gateway, with its programs. `options` are those of `workload run`, quoted for a shell.
 void add_gateway_service(Setup& setup, const WorkDir& dir, const std::string& workload, const std::string& options,
                          bool has_changed = false);
+/// The same with the options that it had. The server's user can change those, so any that name a file or a program
+/// outside `tls/` are left to the trustee.
+void add_saved_gateway_service(Setup& setup, const WorkDir& dir, const std::string& workload, bool has_changed = false);
+bool are_safe_for_root(const std::string& options, const std::string& dir);
 /// The workloads that add_gateway_service has set up.
 std::vector<std::string> saved_gateways(const WorkDir& dir);
 /// Those of the last add_gateway_service. Empty if there are none.

@@ -184,7 +184,7 @@ Result<boost::json::object> confirm_restored_log(const std::string& folder, cons
   HF_TRY(const bool is_unconfirmed, trustee::is_log_unconfirmed(*own.store));
   if (log->ledger().custody().checks_rollback) {
     HF_CHECK(require_no_witness_ahead(own, *log, log->ledger().plan()->witnesses));
-    out["end"] = "witnessed";
+    out["end"] = "awaits-witnesses";  // The server asks their quorum at its start.
   } else if (is_unconfirmed) {
     out["end"] = accepts_loss() ? "accepted" : "unconfirmed";
     if (out["end"] == "accepted") HF_CHECK(trustee::accept_log_loss(*own.store));

@@ -227,7 +227,12 @@ Result<workload::VolumeState> Deliveries::prepare_pack(workload::SnapshotSetup& 
   std::vector<workload::LoadOption> volumes;
   volumes.reserve(pack.volumes.size());
   for (const auto& [volume, bytes] : pack.volumes) volumes.push_back({volume, ""});
-  HF_CHECK(workload::check_loadable(setup, spec, request, volumes));
+  if (Result<void> loadable = workload::check_loadable(setup, spec, request, volumes); !loadable) {
+    if (!workload::has_data_already(loadable.error())) return std::unexpected(std::move(loadable.error()));
+    // A unit keeps this option, and a late pack must not stop a site that serves.
+    notify_("ignoring --load: " + loadable.error().text());
+    return workload::prepare_volumes(setup, spec, request);
+  }
   if (has_service_manager()) HF_CHECK(count_attempt(folder_ + kAttemptsFile, id + to_hex(spec.hash(workload_).view())));
   Uploads uploads(client, workload_);
   HF_TRY(const auto options, unpack(uploads, id, folder));

@@ -71,28 +71,6 @@ Result<const agreement::Workload*> choose_workload(const agreement::Plan& plan, 
                             : fmt::format("give one of these, with --service: {}", fmt::join(names, ", ")));
 }
 
-/// Returns the option that loads the operator's pack, if one is waiting.
-Result<std::string> choose_first_data(Setup& setup, Client& server, const succession::Site& site,
-                                      const agreement::Workload& workload) {
-  HF_TRY(const WaitingPack pack, find_waiting_pack(server, workload.name));
-  if (pack.state == WaitingPack::State::incomplete) {
-    return fail(Code::unavailable, "workload.upload.unknown", workload.name,
-                "the operator's data has not arrived whole; repeat this once 'holdfast workload pack' has finished");
-  }
-  const auto listed_only = [] { return Result<void>(); };
-  if (pack.state == WaitingPack::State::none) {
-    if (!is_there(site.folder_of(workload) + "/volumes") && saved_gateways(WorkDir(site.dir)).empty())
-      setup.add("start from a snapshot, or else with EMPTY volumes, because the operator has sent no data",
-                listed_only);
-    return std::string();
-  }
-  std::vector<std::string> volumes;
-  for (const auto& [name, bytes] : pack.volumes) volumes.push_back(fmt::format("{} ({})", name, size_text(bytes)));
-  setup.add(fmt::format("load the operator's pack {} of {}: {}", pack.id, pack.at, fmt::join(volumes, ", ")),
-            listed_only);
-  return fmt::format("--load {}{}", kPackedPrefix, shell_word(pack.id));
-}
-
 /// Empty once the newest instance runs, and its ports are open.
 Result<std::string> what_keeps_closed(Client& server, const std::string& name) {
   HF_TRY(const auto all, workload::parse_response(server.call("GET", "/v1/workloads")));
@@ -110,6 +88,35 @@ Result<std::string> what_keeps_closed(Client& server, const std::string& name) {
     if (const std::string closed = json_text(port, "closed"); !closed.empty()) return "a closed port: " + closed;
   }
   return std::string();
+}
+
+/// Returns the option that loads the operator's pack, if one is waiting.
+Result<std::string> choose_first_data(Setup& setup, Client& server, const succession::Site& site,
+                                      const agreement::Workload& workload) {
+  HF_TRY(const WaitingPack pack, find_waiting_pack(server, workload.name));
+  const bool has_run = is_there(site.folder_of(workload) + "/volumes");
+  if (pack.state != WaitingPack::State::none && has_run &&
+      (pack.state == WaitingPack::State::incomplete || what_keeps_closed(server, workload.name) == std::string())) {
+    print_warning(
+        "the operator's pack is not loaded, because the workload has data already; see move-in/existing-data.md");
+    return std::string();
+  }
+  if (pack.state == WaitingPack::State::incomplete) {
+    return fail(Code::unavailable, "workload.upload.unknown", workload.name,
+                "the operator's data has not arrived whole; repeat this once 'holdfast workload pack' has finished");
+  }
+  const auto listed_only = [] { return Result<void>(); };
+  if (pack.state == WaitingPack::State::none) {
+    if (!has_run && saved_gateways(WorkDir(site.dir)).empty())
+      setup.add("start from a snapshot, or else with EMPTY volumes, because the operator has sent no data",
+                listed_only);
+    return std::string();
+  }
+  std::vector<std::string> volumes;
+  for (const auto& [name, bytes] : pack.volumes) volumes.push_back(fmt::format("{} ({})", name, size_text(bytes)));
+  setup.add(fmt::format("load the operator's pack {} of {}: {}", pack.id, pack.at, fmt::join(volumes, ", ")),
+            listed_only);
+  return fmt::format("--load {}{}", kPackedPrefix, shell_word(pack.id));
 }
 
 Result<int> await_gateway(Client& server, const std::string& name, UnitOutput& output) {
@@ -181,11 +188,15 @@ Result<bool> add_sign_in_mail(Setup& setup, const succession::Site& site, server
     mail.user = ask(fmt::format("Sign-in codes go through {}. Your own user name there, if it needs one", terms->host));
   bool has_changed = false;
   if (!mail.user.empty()) {
+    // The server's user can change the settings, so root writes no file that they name.
+    const std::string file = dir.path() + "/keys/mail.password";
+    if (console->mail && console->mail->password_file != file)
+      return fail(Code::invalid, "config.value", dir.config(),
+                  "'password-file' names another file; write the password there");
     HF_TRY(const std::string password, mail.password_file.empty()
                                            ? read_hidden("Password of " + mail.user + ": ", "--mail-password-file")
                                            : read_input(mail.password_file, 4096));
-    has_changed =
-        setup.write(console->mail ? console->mail->password_file : dir.path() + "/keys/mail.password", password, 0600);
+    has_changed = setup.write(file, password, 0600);
   }
   if (console->mail) return has_changed;
   const auto url = boost::urls::parse_uri(console->url);
@@ -213,13 +224,13 @@ Result<void> add_site_gateway(Setup& setup, succession::Site site, const agreeme
   }
   const std::string pack_file = fmt::format("{}/{}.pack", kGatewaySettings, workload.name);
   const bool has_changed = !load.empty() && has_units(dir) && setup.write(pack_file, "PACK=\"" + load + "\"\n", 0600);
-  if (keeps_options && has_units(dir) && is_there(fmt::format("{}/{}.conf", kGatewaySettings, workload.name))) {
-    setup.start_unit(gateway_unit(workload.name), "", has_changed);
+  const bool has_unit = has_units(dir) && is_there(fmt::format("{}/{}.conf", kGatewaySettings, workload.name));
+  if (keeps_options && (has_unit || (has_units(dir) && !gateway_service_options(dir, workload.name).empty()))) {
+    add_saved_gateway_service(setup, dir, workload.name, has_changed);
     return {};
   }
   site.certificates = site.certificates_of(workload);
-  std::string options = keeps_options ? gateway_service_options(dir, workload.name) : "";
-  if (options.empty()) options = succession::run_options(site, workload);
+  const std::string options = succession::run_options(site, workload);
   if (workload.is_kubernetes && options.contains("--kubeconfig FILE")) {
     setup.leave(
         fmt::format("sudo holdfast workload run {} --service --kubeconfig FILE --network NAMESPACE --registry "
