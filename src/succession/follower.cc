@@ -10,6 +10,7 @@
 #include "agreement/signing/succession.h"
 #include "audit/verify/lineage.h"
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/secret.h"
 #include "workdir/certificate_keeper.h"
 #include "workdir/pki/following.h"
@@ -28,6 +29,11 @@ fetch::HttpOptions impatient_http() {
   out.body_bytes_max = kNoteBytesMax;
   out.attempts = 1;
   return out;
+}
+
+/// It exists only during a move. Its name depends on the server, so a leftover cannot apply to the successor.
+std::string former_authority_file(const WorkDir& dir, const std::string& server) {
+  return dir.path() + "/tls/former-" + to_hex(sha256(server).view()).substr(0, 16) + ".crt";
 }
 
 fetch::HttpOptions unverified_http() {
@@ -127,7 +133,11 @@ Result<void> Follower::prepare() const {
 }
 
 std::string Follower::claimed_successor() {
-  const auto body = body_of_success(unverified_.get(profile_.server + pki::kAnnouncementPath));
+  // A signed version does not show that the old server has stopped, so only that server's word counts.
+  fetch::HttpOptions http = impatient_http();
+  const std::string former = former_authority_file(dir_, profile_.server);
+  http.ca_file = ::access(former.c_str(), F_OK) == 0 ? former : dir_.authority_certificate();
+  const auto body = body_of_success(fetch::HttpClient(std::move(http)).get(profile_.server + pki::kAnnouncementPath));
   return !body && body.error().slug == "handover.moved" ? body.error().where : "";
 }
 
@@ -184,12 +194,17 @@ Result<std::string> Follower::follow(std::string address, const KeyLoader& load_
     HF_TRY(const CertificateFacts facts, read_certificate(present));
     HF_TRY(const std::string response, request_certificate(announced.address, http, *lineage.plan(), load_key));
     HF_TRY(const IssuedCertificate issued, read_issued(response, facts.public_key, ""));
+    if (::access(former_authority_file(dir_, profile_.server).c_str(), F_OK) != 0)
+      HF_CHECK(replace_as_folder_owner(former_authority_file(dir_, profile_.server),
+                                       read_file(dir_.authority_certificate()).value_or("")));
     HF_CHECK(replace_as_folder_owner(dir_.log_verifier_key(), announced.log_key + "\n"));
     HF_CHECK(replace_as_folder_owner(dir_.authority_certificate(), issued.authority));
     HF_CHECK(replace_as_folder_owner(certificate_file, issued.certificate));
   }
+  const std::string former = former_authority_file(dir_, profile_.server);
   profile_.server = announced.address;
   HF_CHECK(replace_as_folder_owner(dir_.profile(), profile_text(profile_)));
+  ::unlink(former.c_str());
   return announced.address;
 }
 

@@ -19,7 +19,7 @@ class Follower {
   /// Prepares for a later handover: it has the log note the certificate, and keeps the version in force, whose keys
   /// will decide on a successor. It does nothing if that was done today with this certificate.
   Result<void> prepare() const;
-  /// The address that the server, or anybody on the network, gives for a successor. Empty if there is none.
+  /// The address that the server gives for a successor. Empty if there is none.
   std::string claimed_successor();
   /// Checks the successor, gets its certificate, and changes the profile. It can be repeated after an interruption.
   /// Returns the new address. Errors: refused "handover.unproven"; those of the successor, and of the files.

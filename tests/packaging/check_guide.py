@@ -229,6 +229,7 @@ class Life:
         site = wait_for(self.site_if_up, "the restored site")
         assert site["version"] == "1.1" and site["users"][:3] == [ANA, CY, "di@example.org"] and site["orders"] == ["Austin"], site
         assert "2.png" not in site["uploads"] and not site["admins"]
+        assert new.path(f"{WORK}/clients/gateway.uploads.key").exists()
         self.sign_in(ANA)
         assert "Austin" in self.my_data("GET", "/v1/subjects/1/export")
 

@@ -177,7 +177,8 @@ Result<ActingAsOwner> ActingAsOwner::of(const std::string& path) {
   if (::setgroups(0, nullptr) != 0 || ::setegid(owner.st_gid) != 0 || ::seteuid(owner.st_uid) != 0 ||
       ::syscall(SYS_capget, &header, sets.data()) != 0)
     return workload::system_failure("act as the owner of " + path);
-  sets[0].effective = sets[0].permitted & (CAP_TO_MASK(CAP_DAC_READ_SEARCH) | CAP_TO_MASK(CAP_IPC_LOCK));
+  sets[0].effective = sets[0].permitted & (CAP_TO_MASK(CAP_DAC_READ_SEARCH) | CAP_TO_MASK(CAP_IPC_LOCK) |
+                                           CAP_TO_MASK(CAP_NET_BIND_SERVICE));
   if (::syscall(SYS_capset, &header, sets.data()) != 0) return workload::system_failure("keep the right to read files");
   return out;
 }

@@ -32,7 +32,8 @@ WorkdirFile read_workdir_file(const fs::directory_entry& entry, const std::strin
     if (::access(entry.path().c_str(), R_OK | X_OK) == 0) return {FileKind::folder, name, mode};
     return {FileKind::left_out, name, 0, "the server cannot read it"};
   }
-  if (!is_server_key && holds_key_kind(entry.path(), KeyKind::signing_key))
+  // The key for the gateway's uploads has the form of a signing key, but signs nothing.
+  if (!is_server_key && name != "clients/gateway.uploads.key" && holds_key_kind(entry.path(), KeyKind::signing_key))
     return {FileKind::left_out, name, 0, "it is a signing key"};
   auto content = read_file(entry.path(), kFileBytesMax);
   if (!content) return {FileKind::left_out, name, 0, content.error().what};

@@ -1,5 +1,6 @@
 """Profiles and services follow a planned handover by themselves, and only to the successor that the parties have signed."""
 import contextlib
+import hashlib
 import json
 import os
 import shutil
@@ -83,6 +84,8 @@ def test_commands_the_watcher_and_the_escrow_timer_follow(old, tmp_path):
     new.take_over("--confirm")
     assert "\nGOOD" in run("verify", "--dir", overseer, "--as", "treasury", *parties).stdout
     assert FOLLOWED in run("escrow", "fetch", tmp_path / "copy", "--dir", timer).stderr
+    former = hashlib.sha256(server_of(interrupted).encode()).hexdigest()[:16]
+    shutil.copy(interrupted / "tls/ca.crt", interrupted / f"tls/former-{former}.crt")
     for name in "tls/ca.crt", "keys/log.vkey", "clients/treasury.crt":
         shutil.copy(overseer / name, interrupted / name)
     assert fetch(interrupted).returncode == 0 and (interrupted / "keys/log.vkey").read_text().strip() == new.log_key

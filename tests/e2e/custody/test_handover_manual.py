@@ -2,7 +2,6 @@
 import pathlib
 import re
 import shlex
-import shutil
 
 from custody.people import outcome
 from custody.rig import Incumbent, Successor
@@ -18,7 +17,7 @@ def steps():
     return [line.split("$ ", 1) for line in block.replace("\\\n", "").splitlines()]
 
 
-def test_a_handover_takes_twelve_commands_and_no_edit(tmp_path, monkeypatch):
+def test_a_handover_takes_eight_commands_and_no_edit(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with Incumbent(tmp_path, ["notary"]) as old:
         turn_on_enrolment(old)
@@ -26,24 +25,30 @@ def test_a_handover_takes_twelve_commands_and_no_edit(tmp_path, monkeypatch):
         for party in ("bytedance", "treasury"):
             run("enrol", invite(old, party), "--dir", party, "--signing-key", f"{party}.key")
         run("enrol", invite(old, "app-us", "--no-signing-key"), "--dir", "app-us")
-        shutil.copy(old.in_force, "current.signed")
+        for party in ("bytedance", "treasury", "app-us"):
+            run("status", "--dir", party)
         new, address = Successor.__new__(Successor), f"127.0.0.1:{free_port()}"
         new.folder, new.dir, new.process = tmp_path, tmp_path / "newco", None
-        # The parties send each other these files, and have other addresses.
-        places = {"/var/lib/holdfast": f"{new.dir} --evidence-listen off", "https://old.example:8443": old.url, "new.example:8443": address,
-                  "0.0.0.0:8443": address, "new.example": "127.0.0.1", "https://notary.example": old.witnesses[0].url, "/backup/": "backup-",
-                  "/vault/": "keys-", "next.yaml": "newco/next.yaml", "old-ca.crt": f"{old.dir}/tls/ca.crt", "enrol ": "enrol newco/invitations/",
+        # The parties send each other these files, and have other addresses. No unit runs the successor's folder.
+        local = f"--listen {address} --evidence-listen off --console-listen off --acme off --witness notary={old.witnesses[0].url} --yes"
+        places = {"--backups /mnt/backup": f"--backups none {local}", "https://old.example:8443": old.url, "new.example:8443": address,
+                  "new.example": "127.0.0.1", "next.yaml": "newco/next.yaml", "old-ca.crt": f"{old.dir}/tls/ca.crt",
                   **{name: f"{old.dir}/clients/{name}" for name in ("newco.crt", "newco.key")}}
-        assert len(steps()) == 12
+        assert len(steps()) == 8
         for who, command in steps():
-            if command == "systemctl start holdfast":
-                old.others.append(new.launch())
-                new.wait_for(new.is_ready)
+            if command.startswith("apt "):
                 continue
             for written, real in places.items():
                 command = command.replace(written, real)
             monkeypatch.setenv("HOLDFAST_DIR", str(old.dir if who == "oracle" else tmp_path / who))
+            if "--confirm" in command:
+                old.others.append(new.launch())
+                new.wait_for(new.is_ready)
+                run("key", "rotate-root")
+                run("backup", "--rotate")
             assert "warning" not in run(*shlex.split(command)[1:]).stderr, command
+        run("invite", "app-us", "--no-signing-key", "-o", "app-us.invitation")
+        run("enrol", "app-us.invitation", "--successor", "--dir", "app-us")
         run("get", "support", "ana", "--dir", "bytedance")  # This flow waits for the witness.
         assert "ana@example.org" in run("get", "account", "ana", "--dir", "app-us").stdout
         run("escrow", "fetch", "copy", "--dir", "treasury")

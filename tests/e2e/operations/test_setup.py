@@ -65,7 +65,8 @@ def test_certbot_gets_and_renews_the_certificate_of_my_data(tmp_path):
 
         def is_trusted():
             try:
-                with pebble.browser_context().wrap_socket(socket.create_connection(("127.0.0.1", trustee.console_port)), server_hostname="hf.example"):
+                plain = socket.create_connection(("127.0.0.1", trustee.console_port))
+                with pebble.browser_context().wrap_socket(plain, server_hostname="hf.example"):
                     return True
             except OSError:
                 return False
