@@ -32,6 +32,12 @@ struct Observed : ::testing::Test {
     }
     source.tables.push_back(std::move(made));
   }
+  void rename(std::size_t table, const std::string& name) {
+    const std::string old = draft::sql_name(source.tables[table]);
+    source.tables[table].name = name;
+    recording.counters[table].table = draft::sql_name(source.tables[table]);
+    for (State& state : recording.states) state.tables[recording.counters[table].table] = state.tables[old];
+  }
   void add(std::size_t turn, std::size_t table, const Row& row) {
     for (State& state : std::span(recording.states).subspan(turn))
       state.tables[draft::sql_name(source.tables[table])].rows.push_back(row);
@@ -69,6 +75,42 @@ TEST_F(Observed, SharingGivesNobodyTheOthersRows) {
   EXPECT_EQ(result(1).use, Use::shared);
   EXPECT_EQ(result(2).seen_owners.at(0).target, 0);
   EXPECT_EQ(result(2).foreign_keys.at(0).seen, draft::Seen::mention);
+}
+
+TEST_F(Observed, ALinkToTheActorsAccountBeatsOneToTheirThing) {
+  table({"c1"});
+  table({"c1"});
+  table({"c1", "c2"});
+  source.tables[0].columns.push_back({.name = "c2", .sql_type = "integer"});
+  source.tables[0].unique_keys = {{2}};
+  rename(1, "user");
+  for (State& state : recording.states) {
+    state.tables["s.t0"].columns.emplace_back("c2");
+    for (Row& row : state.tables["s.t0"].rows) row.emplace_back(row[0] == "10000" ? "11000" : "11001");
+  }
+  for (const std::size_t turn : {1, 2}) {
+    const std::string end = std::to_string(turn - 1);
+    add(turn, 1, {"1100" + end, "x"});
+    add(turn, 2, {"1200" + end, "1000" + end});
+    add(turn, 3, {"1300" + end, "1200" + end, "1100" + end});
+  }
+  EXPECT_EQ(result(3).seen_owners.at(0).target, 1);
+}
+
+TEST_F(Observed, AnEqualTitleMakesNoRowSomebodys) {
+  table({"img_name", "c2"});
+  table({"page_title"});
+  table({"image_name"});
+  rename(1, "image");
+  source.tables[1].primary_key = {1};
+  for (const std::size_t turn : {1, 2}) {
+    const std::string end = std::to_string(turn - 1), name = "Picture" + end + ".png";
+    add(turn, 1, {"1100" + end, name, "1000" + end});
+    add(turn, 2, {"1200" + end, name});
+    add(turn, 3, {"1300" + end, name});
+  }
+  EXPECT_THAT(result(2).foreign_keys, ::testing::IsEmpty());
+  EXPECT_EQ(result(3).seen_owners.at(0).target, 1);
 }
 
 TEST_F(Observed, OneAccountsRowsProveNoOwner) {

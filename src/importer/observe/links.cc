@@ -157,6 +157,19 @@ class ColumnLinks {
   std::vector<Cell> cells_;
 };
 
+/// Anybody can write a thing's title into a row, so equal titles are no key. A "project_name" is meant as one.
+bool only_shares_title(const SourceTable& table, const ForeignKey& key, const SourceTable& target) {
+  const draft::SourceColumn &own = table.columns[key.columns.back()],
+                            &other = target.columns[key.target_columns.back()];
+  const auto is_title = [](const draft::SourceColumn& column) {
+    const draft::Words words = draft::split_words(column.name);
+    return !words.empty() && draft::is_listed(words.back(), "name filename title subject label slug");
+  };
+  const auto names_target = [&target](const std::string& word) { return draft::names_table({word}, target.name); };
+  return !target.is_of_people && draft::is_listed(other.sql_type, "text bytea") && (is_title(own) || is_title(other)) &&
+         std::ranges::none_of(draft::split_words(own.name), names_target);
+}
+
 Seen judge_link(const SourceTable& table, const ForeignKey& key, const TableActivity& from, const TableActivity& to) {
   std::map<Row, std::size_t> makers;
   for (const MadeRow& each : to.made) {
@@ -239,8 +252,11 @@ void add_links(Source& source, const Recording& recording, const Activity& activ
     std::vector<ForeignKey> found, by_names;
     for (std::size_t at = 0; at < table.columns.size(); ++at) {
       if (!can_hold_ids(table.columns[at]) || draft::is_linked(table, at)) continue;
-      for (ForeignKey& key : ColumnLinks(source, recording, activity, issued, {from, at}).find())
-        (key.target_columns == source.tables[key.target].primary_key ? found : by_names).push_back(std::move(key));
+      for (ForeignKey& key : ColumnLinks(source, recording, activity, issued, {from, at}).find()) {
+        const SourceTable& target = source.tables[key.target];
+        if (only_shares_title(table, key, target)) continue;
+        (key.target_columns == target.primary_key ? found : by_names).push_back(std::move(key));
+      }
     }
     std::ranges::copy(found, std::back_inserter(table.foreign_keys));
     // Beside an id, a user name or an address is only a copy.

@@ -33,7 +33,7 @@ class OwnerChooser {
         if (distances_.contains(key.target)) {
           if (!is_made_for_other(at, key)) choices.push_back(forwards(at, key));
         } else if (is_only_holder(at, key)) {
-          choices.push_back({key.target, {key.reversed(at)}, distances_.at(at) + 1, {}});
+          choices.push_back(backwards(at, key));
         }
       }
     }
@@ -79,6 +79,19 @@ class OwnerChooser {
                 table.all_required(key.columns),
                 covered};
     return out;
+  }
+
+  /// An actor's account is the same person. It is placed first, so that a link to it counts as a direct one.
+  OwnerChoice backwards(std::size_t at, const ForeignKey& key) const {
+    const SourceTable &holder = source_.tables[at], &held = source_.tables[key.target];
+    const std::string noun = draft::table_noun(held.name);
+    const bool is_person = holder.is_of_people && holder.is_unique(key.columns) &&
+                           (draft::person_noun(noun) == draft::PersonNoun::person || draft::is_identity_noun(noun)) &&
+                           std::ranges::none_of(held.foreign_keys, [at](const ForeignKey& back) {
+                             return back.target == at && back.seen == draft::Seen::owning;
+                           });
+    if (is_person) return {key.target, {key.reversed(at)}, 0, {true, true, true, 0, {}, true, 0}};
+    return {key.target, {key.reversed(at)}, distances_.at(at) + 1, {}};
   }
 
   /// True if each target seems to be part of one row, as a post's text is. A tag in a join table is not.
