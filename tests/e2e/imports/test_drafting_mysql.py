@@ -100,6 +100,17 @@ def test_the_mirror_copies_every_drafted_type_and_runs_the_erasure(server, tmp_p
         assert server.sql("SELECT ID FROM users; SELECT street FROM addresses", database).splitlines() == ["2", "Shared Road"]
 
 
+def test_the_mirror_copies_the_texts_of_binary_tables(server, tmp_path):
+    database = server.create("""
+        CREATE TABLE users (id int PRIMARY KEY, email varbinary(99), kind enum('BITMAP', 'AUDIO'), flags set('red', 'blue')) CHARSET binary;
+        INSERT INTO users VALUES (1, 'ida@example.org', 'BITMAP', 'red,blue')""")
+    draft(server.url(database), tmp_path, "--app", "app-us")
+    with engines.running_mirror(server, database, tmp_path) as mirror:
+        mirror.settle()
+        export = mirror.server.client("app-us").call("GET", "/v1/subjects/1/export").body.decode()
+        assert all(value in export for value in ("ida@example.org", "BITMAP", "red,blue"))
+
+
 def test_a_text_is_not_compared_with_a_number_and_binary_ids_are_hexadecimal(server, tmp_path):
     database = server.create("""
         CREATE TABLE users (id int PRIMARY KEY, email text); INSERT INTO users VALUES (0, 'a@example.org'), (2, 'b@example.org');
