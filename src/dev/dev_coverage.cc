@@ -9,6 +9,7 @@
 #include "importer/draft/keys.h"
 #include "importer/draft/proposal.h"
 #include "mirror/erasure/live_rows.h"
+#include "mirror/source/mapped_sql.h"
 #include "workload/client/released_mapping.h"
 
 namespace holdfast::dev {
@@ -28,8 +29,8 @@ Result<std::string> describe_coverage(const std::string& url, const mirror::Mapp
   if (!mapping.collections.empty()) {
     HF_TRY(mirror::Connection mirrored, mirror::connect_to_source(mapping));
     HF_TRY(const mirror::Catalogue catalogue, mirror::read_catalogue(mirrored, mapping));
-    for (const mirror::CollectionMapping& each : mapping.collections) {
-      std::string name = catalogue.at(each.table).name;
+    for (const std::string& table : copied_tables(mapping)) {
+      std::string name = catalogue.at(table).name;
       std::erase(name, '"');
       covered.insert(std::move(name));
     }
@@ -70,13 +71,12 @@ Result<std::string> describe_leftovers(const mirror::Mapping& mapping, const agr
   HF_TRY(const mirror::Residue residue, mirror::search_residue(mapping, live.search_scope(),
                                                                {{identifiers, catalogue.at(people.table).name, id,
                                                                  mirror::SearchedPerson::Account::living}}));
+  const std::set<std::string> copied = copied_tables(mapping);
   std::vector<std::string> places;
   for (const auto* const matches : {&residue.people.front().matches, &residue.people.front().possible}) {
     for (const mirror::ResidueMatch& match : *matches) {
-      const auto is_there = [&](const mirror::CollectionMapping& each) {
-        return catalogue.at(each.table).name == match.table;
-      };
-      if (std::ranges::none_of(mapping.collections, is_there)) places.push_back(match.table + "." + match.column);
+      const auto is_there = [&](const std::string& table) { return catalogue.at(table).name == match.table; };
+      if (std::ranges::none_of(copied, is_there)) places.push_back(match.table + "." + match.column);
     }
   }
   if (places.empty()) return std::string();
@@ -103,6 +103,18 @@ std::vector<std::string> look_at_databases(const std::map<std::string, std::stri
 }
 
 }  // namespace
+
+std::set<std::string> copied_tables(const mirror::Mapping& mapping) {
+  std::set<std::string> out;
+  for (const mirror::CollectionMapping& each : mapping.collections) {
+    out.insert(each.table);
+    for (const mirror::Join& join : each.joins) {
+      const auto reads_it = [&join](const auto& field) { return mirror::has_word(field.second, join.alias); };
+      if (std::ranges::any_of(each.fields, reads_it)) out.insert(join.table);
+    }
+  }
+  return out;
+}
 
 std::string with_database(std::string url, const std::string& database) {
   const std::size_t query = url.find('?'), path = url.rfind('/', query) + 1;

@@ -4,11 +4,19 @@
 #include <chrono>
 #include <future>
 #include <map>
+#include <set>
 
 #include "agreement/plan.h"
 #include "sealed/provenance/workload_spec.h"
 
+namespace holdfast::mirror {
+struct Mapping;
+}
+
 namespace holdfast::dev {
+
+/// The tables of the collections, and the joined ones that give them fields.
+std::set<std::string> copied_tables(const mirror::Mapping& mapping);
 
 /// `url` is one that `dev` prints, and so has a path and a query.
 std::string with_database(std::string url, const std::string& database);

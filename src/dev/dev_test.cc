@@ -4,8 +4,10 @@
 
 #include "dev/app_agreement.h"
 #include "dev/dev_config.h"
+#include "dev/dev_coverage.h"
 #include "dev/trial.h"
 #include "dev/watched.h"
+#include "mirror/source/mapping.h"
 
 namespace holdfast::dev {
 namespace {
@@ -47,6 +49,15 @@ TEST(Watched, ReportsAFileOnceItIsNoLongerWritten) {
   EXPECT_FALSE(file.changed());
   std::filesystem::remove(path);  // Some editors do that before they save.
   EXPECT_FALSE(file.changed() || file.changed());
+}
+
+TEST(DevCoverage, AJoinedTableIsMappedIfItGivesAField) {
+  mirror::Mapping mapping;
+  mirror::CollectionMapping& actors = mapping.collections.emplace_back();
+  actors.table = "actor";
+  actors.joins = {{"t1", "user", "t1.id = t.user"}, {"t2", "site", "t2.id = t.site"}};
+  actors.fields = {{"email", "lower(t1.email)"}};
+  EXPECT_EQ(copied_tables(mapping), (std::set<std::string>{"actor", "user"}));
 }
 
 TEST(DevPlaces, AreOnlyOnThisMachine) {

@@ -241,6 +241,32 @@ TEST(DraftFiles, rows_of_unlisted_people_are_reported) {
   EXPECT_TRUE(drafting.proposal.doubts.front().what.starts_with("user_id has ids that users.csv lacks"));
 }
 
+TEST(DraftReasons, agree_with_the_evidence_and_the_answers) {
+  const auto table = [](const std::string& name, const std::string& link, std::size_t target, Seen seen) {
+    SourceTable out{.name = name, .label = name, .primary_key = {0}};
+    for (const std::string& column : {std::string("id"), link, std::string("body")})
+      out.columns.push_back({.name = column, .required = true, .sql_type = "text"});
+    out.foreign_keys = {{.columns = {1}, .target = target, .target_columns = {0}, .declared = false, .seen = seen}};
+    return out;
+  };
+  Source source{"test",
+                "postgres://db/test",
+                {table("users", "email", 0, Seen::no), table("posts", "user_id", 0, Seen::owning),
+                 table("post_parts", "post_id", 1, Seen::no)}};
+  source.tables[0].foreign_keys.clear();
+  source.tables[0].is_of_people = true;
+  const auto is_doubted = [&source] {
+    return std::ranges::any_of(propose(source).value().doubts,
+                               [](const Remark& each) { return each.what.starts_with("the link is guessed"); });
+  };
+  const Proposal proposal = propose(source).value();
+  EXPECT_TRUE(proposal.collections.at(1).reason.ends_with("as the test accounts showed)"));
+  EXPECT_TRUE(proposal.collections.at(2).reason.ends_with("by its name)"));
+  EXPECT_TRUE(is_doubted());
+  source.tables[2].fate = Fate::remove;
+  EXPECT_FALSE(is_doubted());
+}
+
 TEST(DraftDocument, no_flow_gives_an_unsure_field_and_no_export_a_secret) {
   const agreement::PlanPtr plan = Drafting({file_of("users", "id;mystery;password;religion;email")}).checked().plan;
   ASSERT_TRUE(plan);

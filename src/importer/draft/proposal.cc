@@ -322,7 +322,7 @@ class CollectionBuilder {
                        "with --owner {}=TABLE.COLUMN",
                        describe_candidates(column), shell_word(table_.label_of(key.columns.back()))),
            Harm::wrong_owner});
-    } else if (key.is_guessed() && !table_.owner_column) {
+    } else if (key.is_guessed() && !table_.owner_column && table_.fate == Fate::undecided) {
       proposal_.doubts.push_back({table_.label,
                                   "the link is guessed, so the mapping deletes no row until you confirm it there",
                                   Harm::wrong_erasure});
@@ -379,10 +379,15 @@ class CollectionBuilder {
     for (std::size_t i = 1; i < path.size(); ++i)
       out += path[i].is_reversed ? " <- " + source_.tables[path[i].target].label_of(path[i].target_columns.back())
                                  : " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
-    const std::string_view guess = path.back().is_given        ? ", as --owner says"
-                                   : !path.back().is_guessed() ? ", as the test accounts showed"
-                                   : path.back().by_values     ? ", by its values"
-                                                               : ", by its name";
+    // The test accounts showed a path only if they used each of its links.
+    const auto guessed = std::ranges::find_if(path, &ForeignKey::is_guessed);
+    const ForeignKey& link = path.back().is_guessed() || guessed == path.end() ? path.back() : *guessed;
+    const std::string_view guess = link.is_given                         ? ", as --owner says"
+                                   : link.is_guessed() && link.by_values ? ", by its values"
+                                   : link.is_guessed()                   ? ", by its name"
+                                   : std::ranges::contains(path, Seen::no, &ForeignKey::seen)
+                                       ? ""
+                                       : ", as the test accounts showed";
     if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : guess);
     return out_.key ? out : out + ", who has at most one";
   }
