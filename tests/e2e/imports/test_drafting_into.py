@@ -57,6 +57,7 @@ def test_an_agreement_keeps_its_text_and_gains_only_what_it_lacks(url, tmp_path)
     assert "mirror: mirror.yaml" in into("--container db --exclude posts")
     assert "--force" in into("--container db")
     assert "users: already in the agreement" in into("--container db --force")
+    assert "posts: in the agreement, but not in this mapping" in into("--container db --force --exclude posts")
     lines, terms = iter(agreement.read_bytes().splitlines(True)), yaml.safe_load(agreement.read_text())
     assert all(line in lines for line in original.splitlines(True))
     assert list(terms["collections"]) == ["users", "posts"] and terms["subjects"]["mirrored-by"]["party"] == "shop-us" and "flows" not in terms

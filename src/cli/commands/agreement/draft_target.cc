@@ -98,9 +98,15 @@ Result<std::string> DraftTarget::extend(const importer::draft::Source& source, i
   importer::draft::Proposal added = proposal;
   std::vector<importer::draft::Remark> remarks;
   for (const agreement::Collection& each : plan->collections) {
-    if (std::erase_if(added.collections, [&each](const auto& drafted) { return drafted.name == each.name; }) == 0)
+    const bool is_from_app =
+        std::ranges::any_of(each.depositors, [this](auto party) { return plan->parties[party].name == app; });
+    if (std::erase_if(added.collections, [&each](const auto& drafted) { return drafted.name == each.name; }) == 0) {
+      if (is_from_app)
+        remarks.push_back(
+            {each.name, "in the agreement, but not in this mapping. If an earlier draft added it, delete it"});
       continue;
-    if (std::ranges::none_of(each.depositors, [this](auto party) { return plan->parties[party].name == app; })) {
+    }
+    if (!is_from_app) {
       return cannot_extend(*this,
                            fmt::format("the collection '{}' exists; add '{}' to its 'from', or leave its table out "
                                        "with --exclude",
