@@ -35,6 +35,17 @@ std::optional<std::string> take_typed_line() {
 
 }  // namespace
 
+std::string advice_on_root_password(const std::string& container, const std::string& url) {
+  if (!url.starts_with("mysql://") || url.starts_with("mysql://root@")) return "";
+  return fmt::format(
+      "the mirror needs the root password of '{}', so set one before you install the app or draft the mirror:\n"
+      "  1. In the service's environment, set MYSQL_ROOT_PASSWORD, and remove MYSQL_RANDOM_ROOT_PASSWORD or its "
+      "MARIADB_ form.\n"
+      "  2. List MYSQL_ROOT_PASSWORD under 'secrets' in the workload file.\n"
+      "  3. Start 'holdfast dev' again with an empty database, because the image sets the password only then.",
+      container);
+}
+
 DevMirrorDraft::DevMirrorDraft(DevProject project, MirrorDraftOptions options, std::string dir,
                                const Frontend& frontend)
     : project_(std::move(project)),
@@ -84,6 +95,11 @@ Result<void> DevMirrorDraft::start(const std::map<std::string, std::string>& dat
 }
 
 void DevMirrorDraft::step(const std::map<std::string, std::string>& databases, bool has_collections) {
+  for (const auto& [container, url] : databases) {
+    if (has_collections || options_.mode == "none") break;
+    if (const std::string advice = advice_on_root_password(container, url); !advice.empty())
+      output_.say_once("note: " + advice);
+  }
   if (!is_active() || (process_ && !is_readable_now(process_->pidfd()))) return;
   std::error_code absent;
   const bool has_mapping = std::filesystem::exists(project_.folder + "mirror.yaml", absent);

@@ -17,6 +17,10 @@ struct MirrorDraftOptions {
   bool operator==(const MirrorDraftOptions&) const = default;
 };
 
+/// What to change if `dev` cannot connect to this container's MySQL as root, and so no drafted mirror can. Otherwise
+/// empty.
+std::string advice_on_root_password(const std::string& container, const std::string& url);
+
 class DevMirrorDraft {
  public:
   /// `dir` is the trial's folder.

@@ -5,6 +5,7 @@
 #include "dev/app_agreement.h"
 #include "dev/dev_config.h"
 #include "dev/dev_coverage.h"
+#include "dev/dev_mirror_draft.h"
 #include "dev/trial.h"
 #include "dev/watched.h"
 #include "mirror/source/mapping.h"
@@ -58,6 +59,12 @@ TEST(DevCoverage, AJoinedTableIsMappedIfItGivesAField) {
   actors.joins = {{"t1", "user", "t1.id = t.user"}, {"t2", "site", "t2.id = t.site"}};
   actors.fields = {{"email", "lower(t1.email)"}};
   EXPECT_EQ(copied_tables(mapping), (std::set<std::string>{"actor", "user"}));
+}
+
+TEST(DevMirrorDraft, AsksForARootPasswordOnlyWhereMysqlLacksOne) {
+  EXPECT_TRUE(advice_on_root_password("db", "mysql://wiki@127.0.0.1:3306/wiki").contains("set MYSQL_ROOT_PASSWORD"));
+  EXPECT_EQ(advice_on_root_password("db", "mysql://root@127.0.0.1:3306/wiki"), "");
+  EXPECT_EQ(advice_on_root_password("db", "postgres://wiki@127.0.0.1:5432/wiki"), "");
 }
 
 TEST(DevPlaces, AreOnlyOnThisMachine) {
