@@ -6,6 +6,7 @@
 #include "base/plain.h"
 #include "importer/draft/catalogues.h"
 #include "importer/draft/categories.h"
+#include "importer/draft/nouns.h"
 #include "importer/draft/sql_text.h"
 #include "importer/draft/words.h"
 
@@ -113,10 +114,19 @@ void take_bytes_as_texts(SourceTable& table) {
     SourceColumn& column = table.columns[at];
     const bool is_key = std::ranges::count(table.primary_key, at) > 0 ||
                         std::ranges::count(table.foreign_keys, Columns{at}, &ForeignKey::columns) > 0;
+    const Words words = split_words(column.name);
+    if (!is_key && column.type_reason == "binary(14)" && !column.required && names_confirmed_address(words)) {
+      column.type = FieldType::time;
+      column.needs_zone = true;
+      column.type_reason += ", read as YYYYMMDDhhmmss";
+      column.bytes = SourceColumn::Bytes::as_time;
+    }
     if (is_key || !(column.type_reason.starts_with("varbinary") || column.type_reason == "tinyblob")) continue;
     const auto category = category_by_name(column.name, FieldType::text, false);
-    if (!category || !(agreement::covers("user.name", category->name) ||
-                       agreement::covers("user.contact", category->name) || category->name == "user.account.username"))
+    const bool is_name = words.size() == 2 && is_identity_noun(words.front()) && words.back() == "name";
+    if (!is_name &&
+        !(category && (agreement::covers("user.name", category->name) ||
+                       agreement::covers("user.contact", category->name) || category->name == "user.account.username")))
       continue;
     column.type = FieldType::text;
     column.sql_type = "text";

@@ -100,6 +100,10 @@ bool is_identity_noun(std::string_view word) {
   return is_listed_noun(word, "account profile actor identity handle persona author");
 }
 
+bool names_confirmed_address(const Words& words) {
+  return any_listed(words, "verified confirmed authenticated") && any_listed(words, "email mail");
+}
+
 Relation relation_of(std::string_view column) {
   const Words words = identified_by(column).value_or(split_words(column));
   if (any_listed(words, "created creator added")) return Relation::creator;

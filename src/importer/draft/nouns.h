@@ -25,6 +25,8 @@ enum class PersonNoun : std::uint8_t {
 PersonNoun person_noun(std::string_view word);
 /// True for a thing that a person acts through, such as an account or a persona.
 bool is_identity_noun(std::string_view word);
+/// True for the words of "email_verified_at".
+bool names_confirmed_address(const Words& words);
 
 /// How the person in a column relates to the row.
 enum class Relation : std::uint8_t {

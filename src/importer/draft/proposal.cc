@@ -643,7 +643,8 @@ bool ProposedCollection::lacks_verified_mark() const {
     return field.is_lookup && field.category.name == "user.contact.email";
   };
   const auto is_mark = [](const ProposedField& field) {
-    return any_listed(split_words(field.name), "verified confirmed");
+    const Words words = split_words(field.name);
+    return any_listed(words, "verified confirmed") || names_confirmed_address(words);
   };
   return rows.path.empty() && std::ranges::any_of(fields, is_address) && std::ranges::none_of(fields, is_mark);
 }

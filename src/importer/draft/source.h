@@ -67,8 +67,8 @@ struct SourceColumn {
   std::string date_format{};  ///< for the import's --date-format
   std::string yes_no{};       ///< for the import's --boolean
   std::string category{};     ///< as the user gave it
-  /// How MySQL's bytes become a text, for a column that is binary or not Unicode.
-  enum class Bytes : std::uint8_t { plain, as_declared, as_utf8 } bytes = Bytes::plain;
+  /// How MySQL's bytes become a text or a time, for a column that is binary or not Unicode.
+  enum class Bytes : std::uint8_t { plain, as_declared, as_utf8, as_time } bytes = Bytes::plain;
   Fate fate = Fate::undecided;  ///< of other people's rows that point to a deleted one by this column
   bool has_seen_ids = false;    ///< a text has a test account's id within it
   std::string seen_category{};  ///< it holds the test accounts' user names or addresses

@@ -79,6 +79,8 @@ std::string sql_value(const SourceTable& table, std::size_t column, std::string_
       return fmt::format("convert({} using utf8mb4)", value);
     case SourceColumn::Bytes::as_utf8:
       return fmt::format("convert(cast({} as binary) using utf8mb4)", value);
+    case SourceColumn::Bytes::as_time:
+      return fmt::format("cast(convert({} using ascii) as datetime)", value);
     case SourceColumn::Bytes::plain:
       break;
   }

@@ -82,7 +82,9 @@ TEST_F(Observed, ALinkToTheActorsAccountBeatsOneToTheirThing) {
   table({"c1"});
   table({"c1", "c2"});
   source.tables[0].columns.push_back({.name = "c2", .sql_type = "integer"});
-  source.tables[0].unique_keys = {{2}};
+  source.tables[0].unique_keys = {{1}, {2}};
+  source.tables[1].unique_keys = {{1}};
+  source.tables[0].is_of_people = true;
   rename(1, "user");
   for (State& state : recording.states) {
     state.tables["s.t0"].columns.emplace_back("c2");
@@ -90,11 +92,12 @@ TEST_F(Observed, ALinkToTheActorsAccountBeatsOneToTheirThing) {
   }
   for (const std::size_t turn : {1, 2}) {
     const std::string end = std::to_string(turn - 1);
-    add(turn, 1, {"1100" + end, "x"});
+    add(turn, 1, {"1100" + end, recording.accounts[turn - 1].name});
     add(turn, 2, {"1200" + end, "1000" + end});
     add(turn, 3, {"1300" + end, "1200" + end, "1100" + end});
   }
   EXPECT_EQ(result(3).seen_owners.at(0).target, 1);
+  EXPECT_TRUE(result(1).seen_owners.at(0).is_reversed);
 }
 
 TEST_F(Observed, AnEqualTitleMakesNoRowSomebodys) {

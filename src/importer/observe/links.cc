@@ -247,21 +247,30 @@ Issued issued_ids(const Source& source, const Recording& recording, const Activi
 }
 
 void add_links(Source& source, const Recording& recording, const Activity& activity, const Issued& issued) {
+  std::vector<std::vector<ForeignKey>> by_names(source.tables.size());
   for (std::size_t from = 0; from < source.tables.size(); ++from) {
     SourceTable& table = source.tables[from];
-    std::vector<ForeignKey> found, by_names;
+    std::vector<ForeignKey> found;
     for (std::size_t at = 0; at < table.columns.size(); ++at) {
       if (!can_hold_ids(table.columns[at]) || draft::is_linked(table, at)) continue;
       for (ForeignKey& key : ColumnLinks(source, recording, activity, issued, {from, at}).find()) {
         const SourceTable& target = source.tables[key.target];
         if (only_shares_title(table, key, target)) continue;
-        (key.target_columns == target.primary_key ? found : by_names).push_back(std::move(key));
+        (key.target_columns == target.primary_key ? found : by_names[from]).push_back(std::move(key));
       }
     }
     std::ranges::copy(found, std::back_inserter(table.foreign_keys));
-    // Beside an id, a user name or an address is only a copy.
-    for (const ForeignKey& key : by_names) {
-      if (key.target != from && table.foreign_keys.empty()) table.foreign_keys.push_back(key);
+  }
+  for (std::size_t from = 0; from < source.tables.size(); ++from) {
+    SourceTable& table = source.tables[from];
+    // Beside an id, a user name or an address is only a copy. An actor has the id of the account with its name.
+    for (const ForeignKey& key : by_names[from]) {
+      const SourceTable& target = source.tables[key.target];
+      const bool is_twin =
+          table.is_unique(key.columns) && std::ranges::any_of(target.foreign_keys, [&](const ForeignKey& back) {
+            return back.target == from && target.is_unique(back.columns);
+          });
+      if (key.target != from && table.foreign_keys.empty() && !is_twin) table.foreign_keys.push_back(key);
     }
     for (ForeignKey& key : table.foreign_keys) key.seen = judge_link(table, key, activity[from], activity[key.target]);
   }

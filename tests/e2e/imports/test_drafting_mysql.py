@@ -102,13 +102,15 @@ def test_the_mirror_copies_every_drafted_type_and_runs_the_erasure(server, tmp_p
 
 def test_the_mirror_copies_the_texts_of_binary_tables(server, tmp_path):
     database = server.create("""
-        CREATE TABLE users (id int PRIMARY KEY, email varbinary(99), kind enum('BITMAP', 'AUDIO'), flags set('red', 'blue')) CHARSET binary;
-        INSERT INTO users VALUES (1, 'ida@example.org', 'BITMAP', 'red,blue')""")
+        CREATE TABLE users (id int PRIMARY KEY, email varbinary(99), kind enum('BITMAP', 'AUDIO'), flags set('red', 'blue'),
+                            actor_name varbinary(99), email_authenticated binary(14)) CHARSET binary;
+        INSERT INTO users VALUES (1, 'ida@example.org', 'BITMAP', 'red,blue', 'Ida Berg', '20260102030405'),
+                                 (2, 'cem@example.org', NULL, NULL, 'Cem', NULL)""")
     draft(server.url(database), tmp_path, "--app", "app-us")
     with engines.running_mirror(server, database, tmp_path) as mirror:
         mirror.settle()
         export = mirror.server.client("app-us").call("GET", "/v1/subjects/1/export").body.decode()
-        assert all(value in export for value in ("ida@example.org", "BITMAP", "red,blue"))
+        assert all(value in export for value in ("ida@example.org", "BITMAP", "red,blue", "Ida Berg", "2026-01-02T03:04:05"))
 
 
 def test_a_text_is_not_compared_with_a_number_and_binary_ids_are_hexadecimal(server, tmp_path):

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/commands/agreement/draft_question.h"
+#include "importer/draft/nouns.h"
 #include "importer/draft/words.h"
 
 namespace holdfast::cli {
@@ -44,13 +45,12 @@ std::vector<std::string> address_fields(const importer::draft::Proposal& proposa
 
 /// A wrong field lets strangers sign in, so Enter takes one only if its name is about the address.
 Question question_about_mark(const ProposedCollection& collection, const std::string& given) {
-  using importer::draft::any_listed;
   std::vector<std::string> choices, likely;
   for (const ProposedField& field : collection.fields) {
     if (field.type != FieldType::boolean && field.type != FieldType::time) continue;
     choices.push_back(collection.name + "." + field.name);
-    const auto words = importer::draft::split_words(field.name);
-    if (any_listed(words, "verified confirmed") && any_listed(words, "email mail")) likely.push_back(choices.back());
+    if (importer::draft::names_confirmed_address(importer::draft::split_words(field.name)))
+      likely.push_back(choices.back());
   }
   choices.insert(choices.end(), {"all", "none"});
   return {"--verified",
