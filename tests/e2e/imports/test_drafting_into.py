@@ -64,6 +64,16 @@ def test_an_agreement_keeps_its_text_and_gains_only_what_it_lacks(url, tmp_path)
     assert yaml.safe_load(mapping.read_text())["source"] == "postgres://db/test1"
 
 
+def test_a_draft_without_administrators_ends_with_what_blocks_signing(url, tmp_path):
+    agreement, ports = tmp_path / "agreement.yaml", "{web: {port: 80, to: subjects, limit: 1GiB per address and hour}}"
+    agreement.write_text(AGREEMENT.replace("collects: [user]", f'collects: [user], staff: "", ports: {ports}'))
+    words = ("agreement", "new", url, "--into", agreement, "--container", "db", "--force")
+    advice = run(*words).stdout.partition("Nobody can sign the agreement until workloads.site.staff")[2]
+    assert "'waivers'" in advice
+    agreement.write_text(agreement.read_text().replace('staff: ""', "staff: " + advice.split("      staff: ")[1].splitlines()[0]))
+    assert "Nobody can sign" not in run(*words).stdout
+
+
 def test_a_foreign_operator_with_a_certificate_is_not_the_app(url, tmp_path):
     run("init", tmp_path / "hf", "--trustee", "keeper", "--party", "acme")
     words = ("agreement", "new", url, *"--country US --operator acme --party-country acme=CN --dir hf --force".split())

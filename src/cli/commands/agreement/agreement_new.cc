@@ -607,7 +607,8 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
     HF_TRY(target, DraftTarget::read(std::move(wanted)));
   }
   HF_TRY(const std::string document, target.extend(drafted.source, drafted.proposal, sign_in));
-  HF_CHECK(target.write(options.into, propose_staff_term(target, document, drafted.source, drafted.proposal)));
+  const std::string written = propose_staff_term(target, document, drafted.source, drafted.proposal);
+  HF_CHECK(target.write(options.into, written));
   HF_CHECK(target.write(drafted.mapping,
                         importer::draft::write_mapping(drafted.source, drafted.proposal, zone, target.container)));
   HF_TRY(const bool is_on, has_workload ? target.turn_mirror_on(options.workload) : false);
@@ -617,6 +618,7 @@ Result<int> draft_into_agreement(const NewOptions& options, bool as_json) {
     print_proposal(drafted.proposal, options.into);
     if (drafted.observation && drafted.trial) print_observed(drafted.source, *drafted.trial, *drafted.observation);
     print_steps_after_into(target, drafted.mapping, is_on);
+    if (const std::string advice = advice_on_open_staff(target, written); !advice.empty()) print_line(advice);
   }
   return !drafted.trial || drafted.trial->has_passed() ? exit_ok : exit_error;
 }

@@ -118,4 +118,23 @@ std::string propose_staff_term(const DraftTarget& target, const std::string& doc
       target, term.empty() ? document : importer::draft::with_staff_term(document, workload->name, term), proposal);
 }
 
+std::string advice_on_open_staff(const DraftTarget& target, const std::string& document) {
+  const agreement::PlanPtr plan = check_without_keys(document, target.options.rules).plan;
+  const agreement::Workload* const workload =
+      plan ? plan->workload_of(plan->find_party(target.app).value_or(0)) : nullptr;
+  if (!workload || workload->staff || find_waiver(*plan, agreement::Waiver::Of::staff, workload->name) ||
+      std::ranges::none_of(workload->ports, &agreement::PublishedPort::is_for_subjects))
+    return "";
+  const std::string term = choose_staff_term(target, document, workload->name);
+  return fmt::format(
+      "Nobody can sign the agreement until workloads.{}.staff says who administers the app. Do one of these "
+      "(move-in/staff.md):\n"
+      "  - Write 'staff: {{when: SQL, grant: SQL, revoke: SQL}}' under 'people' in the mapping, and in the agreement:\n"
+      "      staff: {}\n"
+      "  - Give the term 'staff' a port of its own, with 'to: staff'.\n"
+      "  - Remove the blank term, and add 'staff' to 'waivers'. That counts as giving the operator all the data.",
+      workload->name,
+      term.empty() ? "{to: [PARTY], use: USE, approved-by: PARTY, for-at-most: 8h, rights: mirror}" : term);
+}
+
 }  // namespace holdfast::cli

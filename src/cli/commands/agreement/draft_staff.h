@@ -15,4 +15,7 @@ void note_administrators(const importer::draft::Source& source, importer::draft:
 std::string propose_staff_term(const DraftTarget& target, const std::string& document,
                                const importer::draft::Source& source, importer::draft::Proposal& proposal);
 
+/// What to do if `document` leaves the app's administrators undecided, which blocks signing. Otherwise empty.
+std::string advice_on_open_staff(const DraftTarget& target, const std::string& document);
+
 }  // namespace holdfast::cli
