@@ -3720,7 +3720,9 @@ paths:
       description: |
         The start and the end of each condition are logged, without ids or counts, and become findings. The trustee's status has the
         last report as `mirror`, with `reported`, `age_seconds`, `party`, `copying`, `pauses`, `health` and the number of `withheld` people. It also has `failing`,
-        `can_erase` and `failing_statement`, which are all that the operator's status has.
+        `can_erase` and `failing_statement`, which are all that the operator's `mirror` has. The trustee, overseers and the operator also get
+        `mirror-fault` while the mirror is `unreported` since the server started, `silent` for 5 minutes, or `failing`. For a common error,
+        the trustee gets its code in place of `failing`.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Message'}}}

@@ -26,6 +26,15 @@ Result<void> run_session(Mirror& mirror, const RunOptions& options) {
   return std::unexpected(watchdog->explain(std::move(ended).error()));
 }
 
+/// It first waits, because a database that starts, or an app that creates its tables, needs nobody's attention.
+void report_lasting_failure(Mirror& mirror, const Error& error) {
+  const auto time = std::chrono::steady_clock::now();
+  if (mirror.last_failure.empty()) mirror.failing_since = time;
+  const std::chrono::seconds patience(error.code == Code::unavailable ? 60 : 20);
+  if (error.slug != "mirror.pause" && time >= mirror.failing_since + patience)
+    static_cast<void>(mirror.vault.report({.pauses = {}, .stopped_by = std::string(error.slug)}));
+}
+
 /// An error that repeats, and is no outage, lasts until an administrator acts. It must not stop the app's snapshots.
 void note_failure(Mirror& mirror, const Error& error) {
   mirror.outage = to_plain(error.text(), "\n");
@@ -109,6 +118,7 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
     } else if (is_restart(error)) {
       log(error.what);
     } else {
+      report_lasting_failure(mirror, error);
       note_failure(mirror, error);
       const bool is_hopeless = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign" ||
                                error.slug == "caller.mirror" || error.slug == "collection.party";

@@ -27,8 +27,9 @@ struct Mirror {
   Inquiries inquiries{state, mapping};
   std::set<std::string> logged{};
   std::string last_failure{};  ///< the slug of the error that ended a session, until another session catches up
-  UnixMillis publish_due = 0;  ///< a long list of withheld records is rewritten seldom
-  std::string outage{};        ///< the problem that ended the last session
+  std::chrono::steady_clock::time_point failing_since{};  ///< when `last_failure` was last empty
+  UnixMillis publish_due = 0;                             ///< a long list of withheld records is rewritten seldom
+  std::string outage{};                                   ///< the problem that ended the last session
   WaitStatus waiting{};
 
   /// Writes the status, and logs what is new in it.

@@ -61,9 +61,11 @@ struct MirrorReport {
   MirrorHealth health{};
   std::optional<WithheldPage> withheld{};
   std::optional<ErasureAnswer> answer{};
+  std::optional<std::string>
+      stopped_by{};  ///< The code of an error that persists. The other members mean nothing then.
 };
 BOOST_DESCRIBE_STRUCT(MirrorReport, (),
-                      (pauses, failing, copying, can_erase, failing_statement, health, withheld, answer))
+                      (pauses, failing, copying, can_erase, failing_statement, health, withheld, answer, stopped_by))
 
 struct MirrorReply {
   std::uint64_t protocol = 0;

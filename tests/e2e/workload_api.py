@@ -144,7 +144,7 @@ def mirror_report(**members):
     if "withheld" in members:
         members["withheld"] = {"offset": 0, "more": False, "partial": False, **members["withheld"]}
     return json.dumps({"pauses": {}, "failing": False, "copying": False, "can_erase": True, "failing_statement": 0,
-                       "health": dict.fromkeys(counts.split(), 0), "withheld": None, "answer": None, **members})
+                       "health": dict.fromkeys(counts.split(), 0), "withheld": None, "answer": None, "stopped_by": None, **members})
 
 
 def rights_report(holders, answered=""):

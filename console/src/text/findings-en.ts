@@ -164,6 +164,7 @@ export const findings = {
       "Erased accounts are back",
       "The app of {party} has erased people’s accounts again, as after a restore. They must be deleted, unless they are new sign-ups.",
     ],
+    "mirror.failing": ["The mirror is failing", "The mirror cannot copy the app’s data or does not report, so erasures may not reach the app."],
     "mirror.paused": [
       "The mirror waits for a decision",
       "The mirror of {party} has paused a step that cannot be undone ({pause}). {trustee} can confirm it on the command line.",

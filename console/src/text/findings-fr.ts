@@ -173,6 +173,10 @@ export const findings: typeof english = {
       "Des comptes effacés sont revenus",
       "L’application de {party} contient de nouveau des comptes effacés. Il faut les supprimer, sauf s’il s’agit de nouvelles inscriptions.",
     ],
+    "mirror.failing": [
+      "Le miroir est en échec",
+      "Le miroir ne peut pas copier les données de l’application ou ne répond pas. Les effacements risquent de ne pas atteindre l’application.",
+    ],
     "mirror.paused": [
       "Le miroir attend une décision",
       "Le miroir de {party} a mis en pause une étape irréversible ({pause}). {trustee} peut la confirmer en ligne de commande.",

@@ -100,6 +100,13 @@ void add_conditions(Collector& out) {
           {});
       continue;
     }
+    if (each.name == ledger::conditions::kFailingMirror) {
+      out.add("mirror.failing", Severity::warning, each, out.trustee(),
+              "The mirror cannot copy the app's data or does not report, so erasures may not reach the app; see "
+              "'holdfast mirror status'.",
+              {});
+      continue;
+    }
     if (each.name == ledger::conditions::kUnwatchedRights) continue;  // collect_staff has it.
     if (each.name != ledger::conditions::kUnsettledRecovery) {
       add_mirror_condition(out, each).reported_by = "mirror";

@@ -19,6 +19,7 @@ inline constexpr std::string_view kBegun = "condition-begun", kEnded = "conditio
 inline constexpr std::string_view kUnsettledRecovery = "unsettled-recovery", kFailingErasure = "failing-erasure",
                                   kWithheldPeople = "withheld-people";
 inline constexpr std::string_view kOverdueBackup = "overdue-backup", kUnwatchedRights = "unwatched-rights";
+inline constexpr std::string_view kFailingMirror = "failing-mirror";
 inline constexpr std::string_view kErasureByHand = "by-hand", kRolledBack = "rolled-back";
 inline constexpr std::array<std::string_view, 14> kMirrorPauses{
     kErasureByHand, kRolledBack,    "deletions", "bystanders", "missing-people", "same-people", "other-people",

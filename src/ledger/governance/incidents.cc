@@ -198,7 +198,7 @@ void Incidents::take_refusal(const agreement::Plan& plan, const std::string& cal
 void Incidents::take_condition(const agreement::Plan& plan, const std::string& party, const evidence::Refused& said,
                                LogPosition now) {
   const bool is_own = said.reason == conditions::kUnsettledRecovery || said.reason == conditions::kOverdueBackup ||
-                              said.reason == conditions::kUnwatchedRights
+                              said.reason == conditions::kUnwatchedRights || said.reason == conditions::kFailingMirror
                           ? party == plan.parties[plan.trustee()].name
                           : plan.is_mirror(party) && std::ranges::count(conditions::of_mirror(), said.reason) > 0;
   if (!is_own) return;

@@ -180,6 +180,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
     HF_TRY(const std::string orders, orders_json(*impl_));
     json::value shown = json::parse(orders);
     add_mapping_json(shown.as_object(), *impl_);
+    add_mirror_fault(shown.as_object(), *impl_, false);
     return json::serialize(shown);
   }
   // What everybody can read in the evidence is told to each party.
@@ -188,6 +189,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   if (const auto now_ready = ready(); !now_ready) out["not-ready"] = now_ready.error().text();  // before all else
   add_recovery_json(out, *impl_, role == agreement::Role::trustee);
   if (role == agreement::Role::trustee) add_mirror_json(out, *impl_);
+  add_mirror_fault(out, *impl_, role == agreement::Role::trustee);
   out["agreement"] = plan.agreement;
   out["version"] = plan.version;
   out["hash"] = to_hex(plan.hash.view());

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/describe/enum_to_string.hpp>
 #include <boost/json.hpp>
+#include <set>
 
 #include "base/protocol.h"
 #include "ledger/governance/conditions.h"
@@ -12,6 +13,7 @@
 #include "protocol/message.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/upkeep.h"
+#include "trustee/workloads/staff_accounts.h"
 #include "trustee/write/sync.h"
 
 namespace holdfast::trustee {
@@ -24,6 +26,45 @@ namespace conditions = ledger::conditions;
 constexpr std::chrono::seconds kConfirmationKept{30};
 constexpr std::size_t kDoubtedMax = 1u << 25;
 constexpr std::uint64_t kStatementsMax = 1000;
+/// A mirror reports every minute, and repeats a failing attempt within 10 s.
+constexpr std::chrono::seconds kFirstReportWithin{120}, kSilenceMax{300}, kRecoveredAfter{30};
+
+/// Only fixed names pass, because a confined mirror must not choose text.
+std::string known_code(const std::string& code) {
+  static const std::set<std::string_view> known{"cli.import.type",      "cli.mysql.connect",    "cli.mysql.denied",
+                                                "cli.mysql.login",      "cli.mysql.query",      "cli.mysql.table",
+                                                "cli.mysql.value",      "cli.postgres.connect", "cli.postgres.denied",
+                                                "cli.postgres.login",   "cli.postgres.query",   "cli.postgres.table",
+                                                "cli.postgres.value",   "collection.party",     "mirror.erase",
+                                                "mirror.mapping",       "mirror.prerequisites", "mirror.state",
+                                                "mirror.state.foreign", "mirror.store",         "mirror.stream"};
+  return known.contains(code) ? code : "failing";
+}
+
+/// The caller holds `reports.reporting`.
+Result<void> note_progress(Trustee::Impl& self, MirrorReports& reports, const protocol::MirrorReport& report) {
+  const auto now = std::chrono::steady_clock::now();
+  if (report.stopped_by) reports.stopped_at = now;
+  {
+    const std::lock_guard lock(reports.mutex);
+    // A copy that fails reports its start at each attempt, which must not end the finding.
+    if (!report.copying || now > reports.stopped_at + kRecoveredAfter) reports.stopped_by.clear();
+    if (report.stopped_by) reports.stopped_by = known_code(*report.stopped_by);
+  }
+  const bool is_stopped = !reports.stopped_by.empty();
+  if (!is_stopped && report.health.problems > 0) return {};  // watch_mirror raises the finding if that lasts.
+  if (!is_stopped) reports.due_at = now + kSilenceMax;
+  return log_condition(self, self.own_name(), conditions::kFailingMirror, is_stopped);
+}
+
+/// A confined mirror runs only with its workload.
+bool is_mirror_expected(const ledger::Ledger& ledger) {
+  const agreement::Plan& plan = *ledger.plan();
+  for (const agreement::Workload& each : plan.workloads) {
+    if (plan.is_mirror(plan.parties[each.party].name)) return has_running_instance(ledger, each.name);
+  }
+  return plan.mirrored_by.has_value();
+}
 
 /// The caller holds `reports.reporting`.
 Result<void> take_doubted_page(Trustee::Impl& self, MirrorReports& reports, const protocol::WithheldPage& page) {
@@ -58,6 +99,8 @@ json::object mapping_json(const MirrorReports& reports) {
 Result<std::string> apply_mirror_report(Trustee::Impl& self, const std::string& party, protocol::MirrorReport report) {
   MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard one_at_a_time(reports.reporting);
+  HF_CHECK(note_progress(self, reports, report));
+  if (report.stopped_by) return protocol::encode(protocol::MirrorReply{kProtocol, {}});
   if (report.withheld) HF_CHECK(take_doubted_page(self, reports, *report.withheld));
   HF_CHECK(log_condition(self, party, conditions::kWithheldPeople, !reports.doubted.empty()));
   HF_CHECK(log_condition(self, party, conditions::kFailingErasure, report.failing));
@@ -154,6 +197,32 @@ void add_mapping_json(json::object& status, const Trustee::Impl& self) {
   const MirrorReports& reports = self.role.leader().mirror;
   const std::lock_guard lock(reports.mutex);
   if (reports.reported_at) status["mirror"] = mapping_json(reports);
+}
+
+void add_mirror_fault(json::object& status, const Trustee::Impl& self, bool with_code) {
+  const auto active = self.state->active();
+  if (!self.role.is_leader() || !active || !active->plan->mirrored_by) return;
+  const MirrorReports& reports = self.role.leader().mirror;
+  const std::lock_guard lock(reports.mutex);
+  if (!reports.stopped_by.empty()) {
+    status["mirror-fault"] = with_code ? reports.stopped_by : "failing";
+  } else if (!reports.reported_at || std::chrono::milliseconds(self.clock.now() - *reports.reported_at) > kSilenceMax) {
+    status["mirror-fault"] = reports.reported_at ? "silent" : "unreported";
+  }
+}
+
+void watch_mirror(Trustee::Impl& self) {
+  const auto active = self.state->active();
+  if (!active) return;
+  MirrorReports& reports = self.role.leader().mirror;
+  const std::lock_guard one_at_a_time(reports.reporting);
+  const auto now = std::chrono::steady_clock::now();
+  if (!self.state->ledger(is_mirror_expected)) reports.due_at.reset();
+  const auto due_at = reports.due_at.value_or(now + kFirstReportWithin);
+  reports.due_at = due_at;
+  const bool has_mirror = active->plan->mirrored_by.has_value();
+  if (!has_mirror || now > due_at)  // A failure is repeated at the next call.
+    static_cast<void>(log_condition(self, self.own_name(), conditions::kFailingMirror, has_mirror));
 }
 
 Result<void> log_condition(Trustee::Impl& self, const std::string& party, std::string_view condition, bool holds) {

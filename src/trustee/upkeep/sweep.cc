@@ -136,6 +136,7 @@ void Sweeper::watch_time() {
   self_.role.leader().expiries.check();
   self_.role.leader().backups.record();
   self_.role.leader().staff.watch();
+  watch_mirror(self_);
 }
 
 void Sweeper::report_clock() {

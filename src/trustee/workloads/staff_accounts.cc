@@ -38,13 +38,13 @@ bool means_no_account(const Error& error) {
   return vault::is_unknown(error) || vault::is_being_erased(error) || error.code == Code::invalid;
 }
 
+}  // namespace
+
 bool has_running_instance(const ledger::Ledger& ledger, const std::string& workload) {
   return std::ranges::any_of(ledger.workloads().instances(), [&](const auto& each) {
     return each.second.workload == workload && each.second.stopped_by.empty();
   });
 }
-
-}  // namespace
 
 Result<std::optional<Pseudonym>> StaffAccounts::pseudonym_of(const std::string& id) const {
   const auto subject = self_.vault->open(id);

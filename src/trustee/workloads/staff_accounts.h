@@ -55,4 +55,6 @@ class StaffAccounts {
   Steady::time_point heard_at_ = Steady::now();
 };
 
+bool has_running_instance(const ledger::Ledger& ledger, const std::string& workload);
+
 }  // namespace holdfast::trustee

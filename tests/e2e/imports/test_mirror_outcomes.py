@@ -5,7 +5,9 @@ import pytest
 
 from holdfast import Holdfast
 from mirroring import ERASE, SETTINGS, Shop, with_shop
+from network.test_sign_in import JSON
 from postgres import MISSING, Postgres
+from workload_api import PROTOCOL, mirror_report
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
 
@@ -143,3 +145,37 @@ def test_the_trustee_and_the_operator_see_a_mapping_that_cannot_erase(shop):
     assert shown.returncode == 1 and "its statement 2 fails" in shown.stdout and "failed erasures: 1" in shown.stdout
     shop.sql("ALTER TABLE drafts RENAME author TO writer")
     shop.wait(lambda status: not status["attention"] and status["outcomes"])
+
+
+def open_findings(shop, party):
+    return {each["kind"] for each in shop.server.client(party).call("GET", "/v1/status").json()["attention"] if each["severity"] != "info"}
+
+
+def test_a_mirror_whose_mapping_is_refused_does_not_look_healthy(shop):
+    def shown(*words, profile="oracle"):
+        return shop.server.cli(*words, profile=profile, check=False, cwd=shop.server.dir)
+
+    assert "the mirror has not reported" in shown("status").stdout and shown("mirror", "status").returncode == 1
+    shop.sql("ALTER TABLE users ALTER about TYPE bytea USING NULL")
+    shop.start("--keep-trying")
+    failing = shown("mirror", "status", "--wait")
+    assert failing.returncode == 1 and "cannot copy the app's data [cli.import.type]" in failing.stdout, shop.log.read_text()
+    assert "[cli.import.type]" in shown("status").stdout
+    assert "cannot copy the app's data, so" in shown("mirror", "status", profile="bytedance").stdout
+    assert all("mirror.failing" in open_findings(shop, party) for party in ("oracle", "bytedance", "treasury"))
+    shop.sql("ALTER TABLE users ALTER about TYPE text USING NULL")
+    shop.server.wait_for(lambda: "mirror.failing" not in open_findings(shop, "oracle"))
+    assert "had copied" in shown("mirror", "status", "--wait").stdout and "ATTENTION" not in shown("status").stdout
+
+
+def test_a_mirror_chooses_no_text_for_its_failure_and_a_new_attempt_does_not_end_it(shop):
+    for report, fault in (({"stopped_by": "ada.example"}, "failing"), ({"copying": True}, "failing"), ({}, None)):
+        assert shop.server.client("app-us").call("POST", "/v1/mirror/reports", mirror_report(**report), JSON | PROTOCOL).status == 200
+        assert shop.server.client("oracle").call("GET", "/v1/status").json().get("mirror-fault") == fault
+        assert ("mirror.failing" in open_findings(shop, "oracle")) == bool(fault)
+
+
+@pytest.mark.full
+def test_a_mirror_that_never_reports_raises_a_finding(shop):
+    assert shop.server.cli("mirror", "status", "--wait", profile="oracle", check=False, cwd=shop.server.dir, timeout=150).returncode == 1
+    shop.server.wait_for(lambda: "mirror.failing" in open_findings(shop, "oracle"))

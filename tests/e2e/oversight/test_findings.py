@@ -68,6 +68,6 @@ def test_the_manual_lists_every_kind():
     assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
     unstaged = {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")}
     assert unstaged == {"agreement.undecided", "erasure.unfinished", "recovery.unsettled",
-                        "backup.overdue", "certificate.expiring", "snapshot.lost", "snapshot.untested",
+                        "backup.overdue", "mirror.failing", "certificate.expiring", "snapshot.lost", "snapshot.untested",
                         "staff.admitted", "staff.unticketed", "staff.unconfirmed", "staff.unwatched",
                         "upgrade.failed", "upgrade.held", "upgrade.unrehearsed", "code.read", "workload.degraded"}

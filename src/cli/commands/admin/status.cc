@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/json_access.h"
+#include "cli/commands/data/mirror_remote.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -45,7 +46,12 @@ void print_outcomes(const json::array& rows) {
 }
 
 void print_attention(const json::object& status) {
-  for (const std::string& line : findings::to_lines(json_items(status, "attention"))) print_line(line);
+  const std::string fault = json_text(status, "mirror-fault");
+  if (!fault.empty()) print_line("ATTENTION: " + mirror_fault_text(fault));
+  std::vector<std::string> lines = findings::to_lines(json_items(status, "attention"));
+  // Without findings, the heading is an all-clear.
+  if (!fault.empty() && findings::summary(json_items(status, "attention")).empty()) lines.erase(lines.begin());
+  for (const std::string& line : lines) print_line(line);
   if (status.contains("attention-partial"))
     print_line("This party does not get all findings about limits and erasures; an auditor does.");
   print_line("");
@@ -56,7 +62,7 @@ void print_status(const json::object& status) {
   print_attention(status);
   for (const auto& [name, value] : status) {
     const std::string_view label = name;
-    if (label == "not-ready" || label.starts_with("attention")) continue;
+    if (label == "not-ready" || label == "mirror-fault" || label.starts_with("attention")) continue;
     if (label == "holders" || label == "snapshots") {
       print_line(label);
       for (const json::value& row : json_items(status, label))

@@ -20,6 +20,7 @@ Result<boost::json::object> fetch_mirror_report(Client& client) {
   boost::system::error_code wrong;
   const boost::json::value status = boost::json::parse(response.body, wrong);
   boost::json::object out = json_object(status, "mirror");
+  if (const std::string fault = json_text(status, "mirror-fault"); !fault.empty()) out["fault"] = fault;
   const std::string party = json_string(out, "party");
   for (const boost::json::value& each : json_items(status, "notices")) {
     if (json_string(each, "party") == party) out["unconfirmed"] = json_member(each, "waiting");
@@ -43,17 +44,17 @@ Result<protocol::ErasureAnswer> fetch_answer(Client& client, const std::string& 
     const boost::json::object& answer = json_object(report, "answer");
     if (json_count(answer, "entry") == logged.receipt)
       return protocol::decode<protocol::ErasureAnswer>(boost::json::serialize(answer));
-    if (!report.empty() && json_count(json_object(report, "health"), "pending_erasures") == 0)
+    if (report.contains("health") && json_count(json_object(report, "health"), "pending_erasures") == 0)
       return protocol::ErasureAnswer{logged.receipt};
   }
   return fail(Code::unavailable, "mirror.stopped", "",
               "the mirror has not answered, so it is stopped or busy; check 'holdfast mirror status'");
 }
 
-/// A sentence for each fault. The operator's report has only the first two kinds.
+/// A sentence for each fault. The operator's report has only the first three kinds.
 std::vector<std::string> reported_faults(const boost::json::object& report) {
-  constexpr std::uint64_t kSilentSecondsMax = 300;
   std::vector<std::string> out;
+  if (report.contains("fault")) out.push_back(mirror_fault_text(json_text(report, "fault")));
   if (json_member(report, "can_erase") == false) {
     const std::uint64_t statement = json_count(report, "failing_statement");
     out.push_back(fmt::format("the mapping cannot erase anybody, because {} fails; correct it in the next release",
@@ -73,9 +74,6 @@ std::vector<std::string> reported_faults(const boost::json::object& report) {
     if (const std::uint64_t count = json_count(health, name))
       out.push_back(fmt::format("{}: {}", what, with_commas(count)));
   }
-  if (!health.empty() && json_count(report, "age_seconds") > kSilentSecondsMax)
-    out.emplace_back(
-        "the mirror has not reported for over 5 minutes, so it is stopped, busy or cannot reach its database");
   return out;
 }
 
@@ -84,22 +82,24 @@ std::uint64_t unfinished_erasures(const boost::json::object& report) {
   return std::max(json_count(json_object(report, "health"), "pending_erasures"), json_count(report, "unconfirmed"));
 }
 
-Result<boost::json::object> await_mirror_report(Client& client) {
+Result<boost::json::object> await_mirror_report(Client& client, bool awaits_work) {
   using namespace std::chrono_literals;
   const auto first_report_by = std::chrono::steady_clock::now() + 2min;
   for (std::string said;; std::this_thread::sleep_for(500ms)) {
     HF_TRY(boost::json::object report, fetch_mirror_report(client));
     std::string awaited;
-    if (report.empty() && std::chrono::steady_clock::now() < first_report_by) awaited = "the mirror's first report";
     if (const std::uint64_t count = unfinished_erasures(report)) awaited = counted(count, "erasure", "erasures");
     if (json_member(report, "copying") == true) awaited = "the copy of the app's tables";
-    if (awaited.empty() || !reported_faults(report).empty() || !json_object(report, "pauses").empty()) return report;
+    if (!awaits_work || !reported_faults(report).empty() || !json_object(report, "pauses").empty()) awaited.clear();
+    if (json_text(report, "fault") == "unreported" && std::chrono::steady_clock::now() < first_report_by)
+      awaited = "the mirror's first report";
+    if (awaited.empty()) return report;
     if (std::exchange(said, awaited) != awaited) fmt::print(stderr, "waiting for {}\n", awaited);
   }
 }
 
 void print_copy_and_erasures(const boost::json::object& report) {
-  if (report.contains("copying"))
+  if (report.contains("copying") && !report.contains("fault"))
     print_line(json_member(report, "copying") == true
                    ? "It was still copying the app's tables, so My data may be incomplete."
                    : "It had copied the app's tables.");
@@ -131,14 +131,36 @@ std::string client_arguments(const ClientOptions& options) {
   return out;
 }
 
+std::string mirror_fault_text(const std::string& fault) {
+  std::string what = fault == "failing" ? "cannot copy the app's data" : "cannot copy the app's data [" + fault + "]";
+  if (fault == "unreported") what = "has not reported since the server started";
+  if (fault == "silent") what = "has not reported for over 5 minutes";
+  return "the mirror " + what +
+         ", so erasures may not reach the app; read its output ('holdfast workload logs' if it is confined)";
+}
+
+Result<int> show_mirror_start(Client& client, const std::string& workload) {
+  HF_TRY(const boost::json::object report, await_mirror_report(client, false));
+  for (const std::string& fault : reported_faults(report)) print_line("ATTENTION: " + fault);
+  if (report.contains("fault") || json_count(json_object(report, "health"), "problems") > 0)
+    return print_line("Next: holdfast workload logs " + workload), exit_error;
+  if (!json_object(report, "pauses").empty()) {
+    print_line("The mirror waits for a decision, which 'holdfast mirror status' explains.");
+  } else {
+    print_line(json_member(report, "copying") == false
+                   ? "The mirror has copied the app's tables."
+                   : "The mirror is copying the app's tables. 'holdfast mirror status --wait' waits for the end.");
+  }
+  return exit_ok;
+}
+
 Result<int> show_mirror_report(const ClientOptions& options, bool waits, bool as_json) {
   HF_TRY(Client client, Client::create(options));
-  HF_TRY(const boost::json::object report, waits ? await_mirror_report(client) : fetch_mirror_report(client));
+  HF_TRY(const boost::json::object report, waits ? await_mirror_report(client, true) : fetch_mirror_report(client));
   if (report.empty()) {
-    return fail(
-        Code::not_found, "mirror.status", "",
-        "no mirror has reported since the server started, or you are neither the trustee nor the operator; name the "
-        "mirror's folder with --state for its full status");
+    return fail(Code::not_found, "mirror.status", "",
+                "the agreement names no mirror, or you are neither the trustee nor the operator; name the "
+                "mirror's folder with --state for its full status");
   }
   const boost::json::object& pauses = json_object(report, "pauses");
   const std::vector<std::string> faults = reported_faults(report);
@@ -191,7 +213,7 @@ Result<void> confirm_through_server(const ClientOptions& options, const std::str
   const auto deadline = std::chrono::steady_clock::now() + 45s;
   for (; std::chrono::steady_clock::now() < deadline; std::this_thread::sleep_for(100ms)) {
     HF_TRY(const boost::json::object report, fetch_mirror_report(client));
-    if (!report.empty() && !json_object(report, "pauses").contains(pause)) return {};
+    if (report.contains("pauses") && !json_object(report, "pauses").contains(pause)) return {};
   }
   return fail(Code::unavailable, "mirror.stopped", to_plain(pause),
               "the pause is still there: the mirror is stopped or busy, or more wait by now; check 'holdfast mirror "

@@ -10,6 +10,11 @@ namespace holdfast::cli {
 /// The options that name the caller and the server, each after a space. It is empty if none was given.
 std::string client_arguments(const ClientOptions& options);
 
+/// The sentence for the "mirror-fault" of a status.
+std::string mirror_fault_text(const std::string& fault);
+/// Waits for the first report of the mirror in `workload`, and says how far its copy is. Returns exit_error at a fault.
+Result<int> show_mirror_start(Client& client, const std::string& workload);
+
 /// With `waits`, it first waits until the mirror has copied the tables and ended all erasures, or reports a fault.
 Result<int> show_mirror_report(const ClientOptions& options, bool waits, bool as_json);
 /// Returns once the mirror has applied the confirmation. Errors: the server's; unavailable "mirror.stopped".

@@ -16,6 +16,7 @@
 #include "cli/commands/admin/public_certificates.h"
 #include "cli/commands/admin/services.h"
 #include "cli/commands/agreement/agreement_adopt.h"
+#include "cli/commands/data/mirror_remote.h"
 #include "cli/commands/workloads/deliveries.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/passphrase.h"
@@ -119,7 +120,7 @@ Result<std::string> choose_first_data(Setup& setup, Client& server, const succes
   return fmt::format("--load {}{}", kPackedPrefix, shell_word(pack.id));
 }
 
-Result<int> await_gateway(Client& server, const std::string& name, UnitOutput& output) {
+Result<int> await_gateway(Client& server, const std::string& name, bool has_mirror, UnitOutput& output) {
   const std::string unit = gateway_unit(name);
   fmt::print(stderr,
              "The unit goes on by itself if you press Ctrl-C. 'holdfast workload logs {}' has the app's output.\n",
@@ -140,7 +141,7 @@ Result<int> await_gateway(Client& server, const std::string& name, UnitOutput& o
     }
   }
   print_line(name + " is running");
-  return exit_ok;
+  return has_mirror ? show_mirror_start(server, name) : exit_ok;
 }
 
 }  // namespace
@@ -272,7 +273,7 @@ Result<int> run_as_service(const CLI::App& command, const std::string& name, con
   UnitOutput output(gateway_unit(workload->name));
   HF_CHECK(setup.apply(options.is_confirmed));
   if (!has_units(dir)) return exit_ok;
-  return await_gateway(server, workload->name, output);
+  return await_gateway(server, workload->name, site.plan->is_mirror(site.plan->parties[workload->party].name), output);
 }
 
 }  // namespace holdfast::cli
