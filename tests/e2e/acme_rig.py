@@ -28,7 +28,8 @@ class Pebble:
             self.processes = [
                 subprocess.Popen(["pebble-challtestsrv", "-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv4=", "-defaultIPv6=",
                                   f"-dns01=127.0.0.1:{self.dns_port}", f"-management=127.0.0.1:{self.dns_control_port}"], stdout=log, stderr=log),
-                subprocess.Popen(["pebble", "-config", self.folder / "pebble.json", "-dnsserver", f"127.0.0.1:{self.dns_port}"], stdout=log, stderr=log,
+                subprocess.Popen(["pebble", "-config", self.folder / "pebble.json", "-dnsserver", f"127.0.0.1:{self.dns_port}"],
+                                 stdout=log, stderr=log,
                                  env=os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"})]
         deadline = time.monotonic() + HANG_SECONDS
         for address in ((self.listen, self.port), (self.listen, self.own_port), ("127.0.0.1", self.dns_control_port)):

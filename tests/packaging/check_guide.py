@@ -107,7 +107,8 @@ class Life:
         machine.home = "/root/shop"
         machine.write("/root/shop/compose.yaml", (SHOP / "compose.yaml").read_text())
         machine.write("/root/shop/.env", f"SHOP_TAG=1.0\nDB_PASSWORD={DB_PASSWORD}\nSMTP_PASSWORD={MAIL_PASSWORDS['shop']}\n")
-        machine.write("/root/shop/.containers/db/env", f"PGHOST=127.0.0.1\nPOSTGRES_USER=shop\nPOSTGRES_PASSWORD={DB_PASSWORD}\nPGPASSWORD={DB_PASSWORD}\n")
+        machine.write("/root/shop/.containers/db/env",
+                      f"PGHOST=127.0.0.1\nPOSTGRES_USER=shop\nPOSTGRES_PASSWORD={DB_PASSWORD}\nPGPASSWORD={DB_PASSWORD}\n")
         for name in ("1.png", "2.png"):
             machine.write(f"/root/shop/.containers/app/root/srv/uploads/{name}", "")
         shutil.copy(shutil.which("docker-compose"), machine.path("/usr/bin/docker-compose"))
