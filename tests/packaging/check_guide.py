@@ -1,6 +1,7 @@
 """`make test-systemd`: docs/move-in/guide.md and the handover as they are printed, with the package, on separate machines."""
 import collections
 import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -130,7 +131,7 @@ class Life:
         return json.load(self.browser.open("https://shop.example/", sign_up and sign_up.encode(), HANG_SECONDS / 10))
 
     def site_if_up(self):
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError, http.client.HTTPException):
             return self.site()
         return {}
 
@@ -196,7 +197,7 @@ class Life:
 
     def load(self, stop):
         for number in itertools.count():
-            with contextlib.suppress(OSError):
+            with contextlib.suppress(OSError, http.client.HTTPException):
                 self.site(sign_up=f"new{number}@example.org")
             if stop.wait(0.2):
                 return
