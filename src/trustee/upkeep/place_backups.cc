@@ -114,7 +114,9 @@ Result<std::string> Backups::Place::take(const std::function<bool()>& is_stoppin
   retry_at_ = Steady::now() + pause_;
   if (!sent) {
     is_requested_ = true;
-    if (!is_stopping()) note_outcome(&backups::State::place_failure, std::unexpected(sent.error()));
+    // A rotation or a handover has cut this run short, which is no fault of the place.
+    const bool was_cut = sent.error().slug == "backup.interrupted" || sent.error().slug == "handover.moved";
+    if (!is_stopping() && !was_cut) note_outcome(&backups::State::place_failure, std::unexpected(sent.error()));
     return std::unexpected(sent.error());
   }
   return boost::json::serialize(boost::json::object{{"place", self_.options.backups.place},
