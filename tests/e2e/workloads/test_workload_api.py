@@ -21,7 +21,7 @@ OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method,
 #: Listed by hand, so that a new route under one of the server's prefixes does not reach workloads unnoticed.
 FOR_WORKLOADS = {
     "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
-    "writeMany",
+    "writeMany", "announcement",
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
     "listSubjects", "listUnfit", "followChanges", "syncBasis", "registerSubjects", "reportMirror", "reportRights",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",

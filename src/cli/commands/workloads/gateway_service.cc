@@ -114,6 +114,7 @@ Result<std::string> choose_first_data(Setup& setup, Client& server, const succes
     return std::string();
   }
   std::vector<std::string> volumes;
+  volumes.reserve(pack.volumes.size());
   for (const auto& [name, bytes] : pack.volumes) volumes.push_back(fmt::format("{} ({})", name, size_text(bytes)));
   setup.add(fmt::format("load the operator's pack {} of {}: {}", pack.id, pack.at, fmt::join(volumes, ", ")),
             listed_only);
