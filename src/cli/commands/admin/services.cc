@@ -52,15 +52,15 @@ std::string gateway_service_options(const WorkDir& dir, const std::string& workl
 }
 
 bool are_safe_for_root(const std::string& options, const std::string& dir) {
-  static const std::regex kPlain(R"(--(as|publish|allow-address|own-address|resolve|machine|stop-timeout|image-limit) )"
-                                 R"((\w[\w.:/=-]*|'\w[\w.:/=\[\]-]*'))"),
-      kCertificate(R"(--https-(cert|key) (.*)/tls/\w[\w.-]*)");
+  static const std::regex plain(R"(--(as|publish|allow-address|own-address|resolve|machine|stop-timeout|image-limit) )"
+                                R"((\w[\w.:/=-]*|'\w[\w.:/=\[\]-]*'))"),
+      certificate(R"(--https-(cert|key) (.*)/tls/\w[\w.-]*)");
   std::istringstream words(options);
   for (std::string name, value; words >> name;) {
     std::smatch parts;
     const std::string option = name + " " + (words >> value ? value : "");
-    if (option != "--dir " + dir && !std::regex_match(option, kPlain) &&
-        !(std::regex_match(option, parts, kCertificate) && parts[2] == dir))
+    if (option != "--dir " + dir && !std::regex_match(option, plain) &&
+        !(std::regex_match(option, parts, certificate) && parts[2] == dir))
       return false;
   }
   return true;

@@ -10,6 +10,7 @@ namespace holdfast::cli {
 namespace {
 
 Result<fetch::MailRelay> relay_of(const MailOptions& options) {
+  if (options.smtp.empty()) return fail(Code::invalid, "cli.watch.smtp", "--mail-to", "this option requires --smtp");
   const auto url = boost::urls::parse_absolute_uri(options.smtp);
   const bool is_valid = url && (url->scheme() == "smtp" || url->scheme() == "smtps") && !url->encoded_host().empty() &&
                         !url->has_userinfo() && !url->has_query() && url->encoded_path().size() <= 1 &&
