@@ -98,7 +98,7 @@ def test_a_lost_machine_comes_back_with_the_erasures_and_orders_since_its_backup
 
     new = restore(old)
     assert "profile by app-us" in new.said.stdout and "own.key: it is a signing key" in new.said.stdout
-    assert "holdfast store settle" in new.said.stdout and f"holdfast serve --dir {new.dir}" in new.said.stderr
+    assert "holdfast store settle" in new.said.stdout and "the server was not started" in new.said.stderr
     assert (new.dir / "acme/live/cert.pem").readlink() == (old.dir / "acme/live/cert.pem").readlink()
     assert not {"own.key", "uploads", ".restoring"} & set(os.listdir(new.dir))
     kept = objects(old)

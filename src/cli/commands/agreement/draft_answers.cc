@@ -170,8 +170,8 @@ Result<void> ask_about_tables(importer::draft::Source& source) {
     fmt::print(stderr, "These columns are not Unicode: {}\n", to_plain(importer::list_names(columns)));
     draft::Corrections answers;
     HF_TRY(answers.encoding,
-           ask_user({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "", "",
-                check_line_answer}));
+           ask_user({"--encoding", "What the app writes to them: utf-8, as over a latin1 connection, or 'declared'", "",
+                     "", check_line_answer}));
     HF_CHECK(draft::apply_corrections(source, answers));
   }
   const auto proposal = draft::propose(source);
@@ -240,11 +240,11 @@ Result<void> ask_about_uploads(importer::draft::Source& source) {
     for (const draft::UploadColumn& each : draft::upload_columns(table)) {
       if (table.use != draft::Use::unobserved || !each.key.empty() || draft::is_decided(table, each)) continue;
       const std::string name = table.label_of(each.column);
-      HF_TRY(
-          const std::string answer,
-          ask_user({"--files",
-               to_plain(fmt::format("Folder in the app's container with the files that {} names, or unrelated", name)),
-               "", "", check}));
+      HF_TRY(const std::string answer,
+             ask_user({"--files",
+                       to_plain(fmt::format("Folder in the app's container with the files that {} names, or unrelated",
+                                            name)),
+                       "", "", check}));
       if (answer == "unrelated") source.tables[rows.table].columns[each.column].fate = draft::Fate::unrelated;
       if (answer.starts_with('/')) HF_CHECK(draft::add_upload_folders(source, {fmt::format("{}={}", name, answer)}));
     }
@@ -274,8 +274,9 @@ Result<std::vector<std::string>> ask_for_links(const importer::draft::Source& so
     const auto check = [&](std::string& text) {
       return std::string(text.empty() || choices.contains(text) ? "" : "one of the numbers, or nothing");
     };
-    HF_TRY(const std::string answer,
-           ask_user({"--owner", "Which one leads to the owner, whose erasure may then delete the rows", "", "", check}));
+    HF_TRY(
+        const std::string answer,
+        ask_user({"--owner", "Which one leads to the owner, whose erasure may then delete the rows", "", "", check}));
     if (!answer.empty()) out.push_back(name + "=" + choices.at(answer));
   }
   return out;

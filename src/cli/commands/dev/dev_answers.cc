@@ -103,11 +103,12 @@ Result<dev::AppAnswers> answer_for_app(const DevAnswerFlags& flags, bool asks) {
 
 Result<bool> answer_for_override(const workload::ComposeOverride& needed, bool asks) {
   if (!asks || (needed.is_safe && !needed.drops_udp)) return needed.is_safe;
-  HF_TRY(const std::string answer,
-         ask_user({"--accept-override",
-              fmt::format("Holdfast can run this project only with the changes in {}:\n  {}\nAccept them (yes or no)",
-                          workload::kDraftedOverride, fmt::join(needed.changes, "\n  ")),
-              "", std::nullopt, check_yes_or_no}));
+  HF_TRY(
+      const std::string answer,
+      ask_user({"--accept-override",
+                fmt::format("Holdfast can run this project only with the changes in {}:\n  {}\nAccept them (yes or no)",
+                            workload::kDraftedOverride, fmt::join(needed.changes, "\n  ")),
+                "", std::nullopt, check_yes_or_no}));
   return answer == "yes";
 }
 
