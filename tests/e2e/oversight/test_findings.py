@@ -36,7 +36,9 @@ def check_outputs(stage):
         assert [each["text"] for each in logged if each["text"] not in text] == []
     verdict = verified.splitlines()[-1]
     assert verdict.startswith("GOOD") and ("need attention" in verdict) == bool(listed)
-    assert status.startswith("No finding needs attention") == (not listed)
+    # A stage has no running mirror, and `status` gives no all-clear for one that has not reported.
+    is_silent = "ATTENTION: the mirror has not reported" in status
+    assert status.startswith("No finding needs attention") == (not listed and not is_silent)
 
 
 def check_operator(server):
