@@ -23,8 +23,14 @@ export function Dialog({ title, close, isBusy = false, isWide = false, children 
   useEffect(() => dialog.current?.showModal(), []);
   // What it says next is read from its heading too: the button that led there is gone.
   useEffect(() => heading.current?.focus(), [title]);
+  // The second half of a double click lands on whatever the first half put under the pointer.
+  const ignoreRepeat = (event: MouseEvent): void => {
+    if (event.detail < 2 || !(event.target as Element).closest("button")) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
   return (
-    <dialog ref={dialog} class={isWide ? "wide" : ""} aria-labelledby={id} onClose={close} onCancel={(event) => isBusy && event.preventDefault()}>
+    <dialog ref={dialog} class={isWide ? "wide" : ""} aria-labelledby={id} onClickCapture={ignoreRepeat} onClose={close} onCancel={(event) => isBusy && event.preventDefault()}>
       <button type="button" class="close" aria-label={t.agreement.close} disabled={isBusy} onClick={closeDialog}>×</button>
       <h2 id={id} ref={heading} tabIndex={-1}>{title}</h2>
       {children}
