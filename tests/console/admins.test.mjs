@@ -115,7 +115,7 @@ check("staff get a link to their port, and end the ticket", { as: "party:support
   await picture(page, "links");
   await page.keyboard.press("Escape");
   await own.getByRole("button", { name: /^End/ }).click();
-  await own.getByRole("button", { name: /^End permanently/ }).click();
+  await page.getByRole("button", { name: "End permanently" }).click();
   await own.getByText("The end of the rights is not confirmed yet").waitFor();
   await reportRights("7");
   await own.getByText("The rights have ended").waitFor({ state: "attached" });

@@ -47,6 +47,7 @@ check("the trustee approves the ticket, and can sign only the manifests of the s
   await chooseKey(page, "oracle");
   await page.getByRole("button", { name: "Sign as oracle" }).click();
   await page.getByRole("button", { name: "Release the workload" }).click();
+  await page.getByRole("button", { name: "Release now" }).click();
   await page.getByText("Version 2 has been in force since").waitFor();
   assert.deepEqual(await page.getByRole("region", { name: "Changes since version 1" }).locator("tbody tr").allTextContents(), [
     `ConfigMap/webdata.MODE"quiet""${given.markup}"`,
@@ -60,7 +61,7 @@ check("the auditor sees engineers and findings, withdraws version 1, and verifie
   await page.getByText("a pod reached the listener").waitFor();
   await page.getByRole("link", { name: /^Review.*site, version 1$/ }).click();
   await page.getByRole("button", { name: "Withdraw …" }).click();
-  await page.locator("button.danger").click();
+  await page.getByRole("button", { name: "Withdraw now" }).click();
   await page.getByText("The release was withdrawn").waitFor();
   await go(page, "#/evidence?check=1");
   await page.reload();

@@ -33,6 +33,7 @@ test("the overseer reads what a program may do, signs exactly its statement, and
     await stale.goto(page.url());
     await stale.getByRole("button", { name: "Reject this proposal …" }).click();
     await page.getByRole("button", { name: "Release the module" }).click();
+    await page.getByRole("button", { name: "Release now" }).click();
     await page.getByText("The module is now active.").waitFor();
     await page.getByText("Version 1 has been active since").waitFor();
     assert.deepEqual(said, []);

@@ -82,6 +82,7 @@ test("each party reads and signs a proposal, and the last one brings it into for
       await page.getByRole("button", { name: `Sign as ${party}` }).click();
       if (party !== "treasury") return page.getByText("You have signed.").waitFor();
       await page.getByRole("button", { name: "Adopt this version" }).click();
+      await page.getByRole("button", { name: "Adopt now" }).click();
       await page.getByRole("heading", { name: "Version 2 is in force" }).waitFor();
     }, { as: `party:${party}`, path: address });
   }

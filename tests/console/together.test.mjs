@@ -58,7 +58,7 @@ test("the second sees what waits before signing in, then exactly what was signed
 
 fullTest("who opens the link later is told that the order counts already", () => visit(async (page) => {
   await page.goto(link);
-  await waiting(page).getByText("This order has already been applied").waitFor();
+  await waiting(page).getByText("Done: this order has been applied").waitFor();
   assert.equal(await waiting(page).getByRole("link", { name: "Sign in" }).count(), 0);
   await waiting(page).getByRole("button", { name: "Dismiss" }).click();
   await waiting(page).waitFor({ state: "detached" });

@@ -88,6 +88,7 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await chooseKey(page, "treasury");
   await page.getByRole("button", { name: "Sign as treasury" }).click();
   await page.getByRole("button", { name: "Release the workload" }).click();
+  await page.getByRole("button", { name: "Release now" }).click();
   await page.getByText("Version 2 has been in force since").waitFor();
 });
 
@@ -104,6 +105,6 @@ check("the trustee closes a destination by suspending its party, and stops an in
   await go(page, "#/workloads");
   await page.getByRole("button", { name: "Stop … machine-1" }).click();
   await dialog.getByRole("button", { name: "Stop now" }).click();
-  await dialog.getByRole("heading", { name: "The stop is recorded" }).waitFor();
+  await page.getByText("The stop is recorded").waitFor();
   await page.locator(".instances").getByText("Stopped").waitFor();
 });

@@ -1,4 +1,4 @@
-import type { ComponentChildren, VNode } from "preact";
+import { type ComponentChildren, createContext, type VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import type { Refusal } from "../session/api";
@@ -9,42 +9,53 @@ import { RefusalPanel } from "./refusal";
 
 interface Properties {
   title: string;
-  /** The label of the button that acts. */
-  action: string;
+  /** The label of the button that acts. Omit it and `act` if the children have the button: a signature needs its own form. */
+  action?: string;
   /** If it rejects, the dialog stays open and shows why. */
-  act: () => Promise<unknown>;
+  act?: () => Promise<unknown>;
+  /** False while a field is missing. */
+  isReady?: boolean;
+  /** The class of the button. */
+  look?: string;
   close: () => void;
   /** The consequence, and any field that the action needs. */
   children: ComponentChildren;
 }
 
+/** Lets a form inside the dialog say that its request is under way, and can no longer be cancelled. */
+export const SetBusy = createContext<(isBusy: boolean) => void>(() => undefined);
+
 /** The one way to confirm what cannot be undone. */
-export function Confirm({ title, action, act, close, children }: Properties): VNode {
+export function Confirm({ title, action, act, isReady = true, look = "danger", close, children }: Properties): VNode {
   const { t } = useWords();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
   const submit = (event: Event): void => {
     event.preventDefault();
+    if (!act) return;
     setBusy(true);
     setRefusal(undefined);
     act()
       .then(close, (error: unknown) => setRefusal(refusalOf(error)))
       .finally(() => setBusy(false));
   };
+  const Body = act ? "form" : "div";
   return (
-    <Dialog title={title} close={close} isBusy={isBusy}>
-      <form onSubmit={submit}>
-        {children}
+    <Dialog title={title} close={close} isBusy={isBusy} isWide={!act}>
+      <Body onSubmit={submit}>
+        <SetBusy.Provider value={setBusy}>{children}</SetBusy.Provider>
         {refusal && <RefusalPanel refusal={refusal} />}
-        <div class="buttons">
-          <button type="submit" class="danger" disabled={isBusy}>
-            {action}
-          </button>
+        <div class="buttons apart">
+          {act && (
+            <button type="submit" class={look} disabled={isBusy || !isReady}>
+              {action}
+            </button>
+          )}
           <button type="button" disabled={isBusy} onClick={closeDialog}>
             {t.cancel}
           </button>
         </div>
-      </form>
+      </Body>
     </Dialog>
   );
 }
@@ -54,7 +65,7 @@ export function ConfirmButton({ label, ...dialog }: Omit<Properties, "close"> & 
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button type="button" class="danger" onClick={() => setOpen(true)}>
+      <button type="button" class={dialog.look ?? "danger"} disabled={dialog.isReady === false} onClick={() => setOpen(true)}>
         {label} …
       </button>
       {isOpen && <Confirm {...dialog} close={() => setOpen(false)} />}

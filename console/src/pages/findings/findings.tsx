@@ -43,7 +43,7 @@ function useIsOld(at: number | undefined): boolean {
 
 /** The server does not know of an order that still lacks signatures. Only this browser keeps it. */
 function KeptOrder({ log }: { log: Open }): VNode {
-  return <Waiting plan={log.adoptions[0]!.plan} stands={useStanding(log)} />;
+  return <Waiting log={log} stands={useStanding(log)} />;
 }
 
 function Shown({ who }: { who: Who }): VNode {

@@ -3,13 +3,12 @@ import { useMemo, useState } from "preact/hooks";
 
 import { isSignerOf, mayWithdraw, releaseQuorumOf } from "../../agreement/approvals";
 import type { Plan } from "../../agreement/plan";
+import { ConfirmButton } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
-import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
 import { Told } from "../../parts/told";
-import type { Refusal } from "../../session/api";
 import { KeyForm } from "../../session/key-form";
-import { callJson, refusalOf, type Who } from "../../session/session";
+import { callJson, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
@@ -131,16 +130,14 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   const [hasJust, setJust] = useState(false);
   const [isOther, setOther] = useState(false);
   const [done, setDone] = useState<{ text: string; receipt: number }>();
-  const [refusal, setRefusal] = useState<Refusal>();
   const signed = signersIn(envelope, plan);
   const cluster = useMemo(() => readCluster(shown.envelope, shown), [shown]);
   const quorum = releaseQuorumOf(plan, shown.module), missing = quorum.all.filter((name) => !signed.includes(name));
   const isWhole = missing.length === 0 && signed.length >= quorum.any;
   const isSigner = isSignerOf(plan, quorum, who.party);
-  const act = (path: string, options: Parameters<typeof callJson>[1], then: (receipt: number) => void): void => {
-    setRefusal(undefined);
-    callJson<{ receipt: number }>(path, options).then(({ receipt }) => { keepSigned(shown.hash); then(receipt); }, (error: unknown) => setRefusal(refusalOf(error)));
-  };
+  const name = `${plain(shown.module)}, ${t.version(shown.version)}`;
+  const act = (path: string, options: Parameters<typeof callJson>[1], then: (receipt: number) => void): Promise<void> =>
+    callJson<{ receipt: number }>(path, options).then(({ receipt }) => { keepSigned(shown.hash); then(receipt); });
   const load = async (file: File | undefined): Promise<void> => {
     if (!file) return;
     try {
@@ -154,7 +151,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   return (
     <>
       <p><a href={linkTo(page)}>← {t.back}</a></p>
-      <h1>{plain(shown.module)}, {t.version(shown.version)}</h1>
+      <h1>{name}</h1>
       <p class="lead">{t.submitted(party(shown.submitted.by), moment(shown.submitted.at))} · {t.states[shown.state] ?? plain(shown.state)}</p>
       {shown.in_force && <p class="good">✓ {t.running(shown.in_force.version, moment(shown.in_force.released))}</p>}
       <section class="panel">
@@ -186,13 +183,13 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
           <section class="panel apart">
             <h2>{t.release}</h2>
             <p>{t.releaseText}</p>
-            <button type="button" class="main" disabled={!isWhole} onClick={() => act(`v1/modules/${shown.hash}/release`, { method: "POST", body: envelope }, (receipt) => { setDone({ text: t.released, receipt }); again(); })}>{t.release}</button>
+            <ConfirmButton label={t.release} title={t.release + common.colon + name} action={t.releaseSure} look="main" isReady={isWhole}
+              act={() => act(`v1/modules/${shown.hash}/release`, { method: "POST", body: envelope }, (receipt) => { setDone({ text: t.released, receipt }); again(); })}><p>{t.releaseText}</p></ConfirmButton>
           </section>
         </>
       )}
-      {mayWithdraw(plan, shown.module, who.party) && <Withdrawal key={shown.state} shown={shown} isCluster={Boolean(cluster)} t={t} send={(query, text) => act(`v1/modules/${shown.hash}${query}`, { method: "DELETE" }, (receipt) => withdrawn({ receipt, text }))} />}
+      {mayWithdraw(plan, shown.module, who.party) && <Withdrawal key={shown.state} shown={shown} name={name} isCluster={Boolean(cluster)} t={t} send={(query, text) => act(`v1/modules/${shown.hash}${query}`, { method: "DELETE" }, (receipt) => withdrawn({ receipt, text }))} />}
       {done && <p class="verdict good" role="status"><b>✓ {done.text}</b> <a href={linkTo("evidence", { entry: done.receipt })}>{t.entry(number(done.receipt))}</a></p>}
-      {refusal && <RefusalPanel refusal={refusal} />}
     </>
   );
 }

@@ -2,11 +2,10 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
+import { Confirm } from "../../parts/confirm";
 import { closeDialog, Dialog } from "../../parts/dialog";
 import { plain } from "../../parts/plain";
 import { ReasonField } from "../../parts/reason-field";
-import { signNote, type Signer } from "../../session/key-file";
-import { KeyForm } from "../../session/key-form";
 import { callJson, type Who } from "../../session/session";
 import { refresh, useWords } from "../../state";
 import { Choose, NOTHING, wishOf } from "./choose";
@@ -15,7 +14,8 @@ import { HandOn } from "./hand-on";
 import { type Handed, readHanded } from "./handed";
 import { keepWaiting } from "./kept";
 import { firstOpening, Open, type Opening, toOpen } from "./open";
-import { lacking, nameOf, orderText, type Standing, type Task, toReason, type Wish } from "./order";
+import { type About, lacking, nameOf, orderText, type Standing, type Task, toReason, type Wish } from "./order";
+import { SignText } from "./sign-text";
 import { stillStopped } from "./standing";
 
 interface Properties {
@@ -46,6 +46,12 @@ function Why({ does, reason, change }: { does: Task["does"]; reason: string; cha
   return <ReasonField label={label} isNeeded={does === "open" || does === "review"} value={reason} change={change} />;
 }
 
+/** What an order brings about. */
+export function Effect({ plan, wish, about }: { plan: Plan; wish: Wish; about: About | undefined }): VNode {
+  const { orders: t, workloads } = useWords().t;
+  return <p>{t.effect[wish.does === "suspend" ? wish.what : wish.does]!(plain(about ? nameOf(about) : wish.name))} {wish.what === "party" && plan.workloads.length > 0 && workloads.suspension}</p>;
+}
+
 /** A file that somebody else began: the page shows it as one that waits. */
 function Load({ plan, close }: Pick<Properties, "plan" | "close">): VNode {
   const { t: { orders: t } } = useWords();
@@ -67,7 +73,7 @@ function Load({ plan, close }: Pick<Properties, "plan" | "close">): VNode {
 
 /** Has a party stop or open something, or take that back, by its signature. The page shows the text that is signed, and no other is. */
 export default function Give({ plan, who, task, standing, begun, close, done }: Properties): VNode {
-  const words = useWords(), { t: { orders: t, workloads } } = words;
+  const words = useWords(), { t: { orders: t } } = words;
   const [choice, setChoice] = useState(task.does === "stop" && task.party ? { ...NOTHING, chosen: `party ${task.party}` } : NOTHING);
   const [opening, setOpening] = useState(() => firstOpening(plan, task.does === "open" ? task.flows : []));
   const [reason, setReason] = useState("");
@@ -83,8 +89,7 @@ export default function Give({ plan, who, task, standing, begun, close, done }: 
   const wish = begun?.order.wish ?? written?.wish, text = begun?.text ?? written?.text ?? "", does = wish?.does ?? "suspend";
   const left = wish && lacking(plan, wish, [...(begun?.signed ?? []), who.party], about), isLast = left?.count === 0;
 
-  const sign = async (_: string, signer: Signer): Promise<void> => {
-    const note = await signNote(text, signer, begun?.lines);
+  const send = async (note: string): Promise<void> => {
     if (!isLast) return setSigned(await readHanded(note, plan));
     const { at, receipt } = await callJson<{ at: string; receipt: number }>("v1/orders", { method: "POST", body: note });
     setGiven({ at, receipt, still: task.does === "resume" ? stillStopped(standing, plan, task.about) : [] });
@@ -102,7 +107,7 @@ export default function Give({ plan, who, task, standing, begun, close, done }: 
     );
   }
   return (
-    <Dialog title={begun ? t.waiting.sign : t.tasks[task.does]} close={close} isWide>
+    <Confirm title={begun ? t.waiting.sign : t.tasks[task.does]} close={close}>
       {begun ? <p><b>{t.wants(begun.order.wish, about && plain(nameOf(about)))}</b></p> : about && <p>{"flow" in about ? t.emergencies[about.state](plain(about.flow)) : (t.what[about.what] ?? t.other)(plain(about.name))}</p>}
       {!begun && (
         <>
@@ -113,15 +118,12 @@ export default function Give({ plan, who, task, standing, begun, close, done }: 
       )}
       {wish && (
         <>
-          {wish.what !== "order" && <p>{t.effect[does === "suspend" ? wish.what : does]!(plain(about ? nameOf(about) : wish.name))}</p>}
-          {wish.what === "party" && plan.workloads.length > 0 && <p>{workloads.suspension}</p>}
-          <p>{t.text}</p>
-          <pre tabIndex={0} aria-label={t.text}>{text.split("\n").map(plain).join("\n")}</pre>
+          <Effect plan={plan} wish={wish} about={about} />
           {!isLast && <p class="verdict open">{t.notAlone(words.lacking(left))}</p>}
-          <div class="apart"><KeyForm label={isLast ? t.sign[does] : t.signFirst} only={who.party} instead={`holdfast ${["open", "close", "review"].includes(does) ? `emergency ${does}` : does}`} act={sign} /></div>
+          <SignText text={text} lines={begun?.lines} party={who.party} label={isLast ? t.sign[does] : t.signFirst} instead={`holdfast ${["open", "close", "review"].includes(does) ? `emergency ${does}` : does}`} send={send} />
         </>
       )}
       {!begun && task.does === "stop" && <Load plan={plan} close={close} />}
-    </Dialog>
+    </Confirm>
   );
 }

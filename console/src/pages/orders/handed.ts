@@ -1,7 +1,10 @@
 import { sha256 } from "@noble/hashes/sha2.js";
+import { useEffect, useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
-import { toHex, utf8 } from "../../log/bytes";
+import { hexOfHash, toHex, utf8 } from "../../log/bytes";
+import { ask } from "../../log/client";
+import type { Entry } from "../../log/entry";
 import { parseKey, parseNote, signersOf } from "../../log/note";
 import { powerFor, STAFF_LABEL } from "../../log/staff";
 import { fetchDelegations } from "../staff/delegations";
@@ -41,11 +44,34 @@ export async function readHanded(note: string, plan: Plan): Promise<Handed | und
   }
 }
 
-/** What the order would lift, end or review, and whether that has happened. Somebody else may have given it meanwhile. */
-export function progressOf({ order: { wish }, print }: Handed, stands: Omit<Stands, "again">): { about: About | undefined; isDone: boolean } {
+/** A signer's clock may be this much ahead, as in src/ledger/governance/order.h. */
+const AHEAD_MS = 5 * 60_000;
+
+/** Whether the log, up to `size`, has the order. Undefined until that is known. The server forgets an order that was lifted or reviewed. */
+export function useIsLogged(handed: Handed | undefined, size: number): boolean | undefined {
+  const [looked, setLooked] = useState<{ print: string; to: number; isFound: boolean }>();
+  const known = looked?.print === handed?.print ? looked : undefined;
+  useEffect(() => {
+    if (!handed || known?.isFound || known?.to === size) return;
+    const { print, order: { signed } } = handed, stop = new AbortController();
+    const look = async (): Promise<void> => {
+      const from = known?.to ?? await ask("indexAt", { time: signed - AHEAD_MS }), orders: number[] = [];
+      const to = Math.min(size, await ask("indexAt", { time: signed + LASTS_MS + 1 }));
+      await ask("search", { filter: { kind: "order.given", party: "", flow: "" }, from, to }, ({ found }) => void orders.push(...found), stop.signal);
+      const lines = await Promise.all(orders.map((index) => ask("entries", { from: index, to: index + 1 })));
+      setLooked({ print, to: size, isFound: lines.some(([line]) => hexOfHash((JSON.parse(line ?? "{}") as Partial<Entry>).document) === print) });
+    };
+    look().catch(() => undefined); // what is wrong with the log is told elsewhere
+    return () => stop.abort();
+  }, [handed?.print, size]);
+  return known?.isFound;
+}
+
+/** What the order would lift, end or review. `isMoot`: that is over, by another order or by time. `isStanding`: the server lists this order. */
+export function progressOf({ order: { wish }, print }: Handed, stands: Omit<Stands, "again">): { about: About | undefined; isStanding: boolean; isMoot: boolean } {
   const all = [...stands.standing, ...stands.revoked];
   const about = (wish.what === "order" ? all : wish.what === "emergency" ? stands.emergencies : []).find(({ order }) => order === wish.name);
   const isOver = !about || (wish.does === "close" && "flow" in about && about.state !== "open");
-  const isGiven = [...all, ...stands.emergencies].some(({ order }) => order === print);
-  return { about, isDone: stands.isKnown && (wish.what === "order" || wish.what === "emergency" ? isOver : isGiven) };
+  const isStanding = [...all, ...stands.emergencies].some(({ order }) => order === print);
+  return { about, isStanding, isMoot: stands.isKnown && (wish.what === "order" || wish.what === "emergency") && isOver };
 }

@@ -34,7 +34,8 @@ function taskAbout(plan: Plan, who: Who, about: About): Task | undefined {
 export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | null {
   const { t: { orders: t } } = useWords();
   const session = useSession(), plan = log.adoptions[0]!.plan;
-  const who = session.phase === "in" && session.who.party ? session.who : undefined;
+  // A form keeps its values while its party signs in again.
+  const who = "who" in session && session.who.party ? session.who : undefined;
   const [task, setTask] = useState<Task>();
   // A link brings an order that others signed.
   const handed = useRoute().get("order"), waiting = useWaiting();
@@ -51,7 +52,7 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
   });
   return (
     <>
-      {waiting && <Waiting plan={plan} stands={stands} />}
+      {waiting && <Waiting log={log} stands={stands} />}
       {(hasAny(stands) || may || task) && (
         <section class={isUrgent(stands) ? "panel stopped-now" : hasAny(stands) ? "panel" : "stop-way"} aria-label={t.title}>
           <StandingList {...stands} action={(one) => {
@@ -64,10 +65,10 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
               {flows.length > 0 && <button type="button" onClick={() => setTask({ does: "open", flows })}>{t.tasks.open} …</button>}
             </p>
           )}
-          {task && who && <Give plan={plan} who={who} task={task} standing={stands.standing} close={() => setTask(undefined)} done={stands.again} />}
+          {task && who && <Give key={who.party} plan={plan} who={who} task={task} standing={stands.standing} close={() => setTask(undefined)} done={stands.again} />}
         </section>
       )}
-      {([...plan.flows, ...plan.workloads].some(({ request }) => request) || plan.workloads.some(({ staff }) => staff)) && <Tickets log={log} who={who} />}
+      {([...plan.flows, ...plan.workloads].some(({ request }) => request) || plan.workloads.some(({ staff }) => staff)) && <Tickets key={who?.party} log={log} who={who} />}
     </>
   );
 }

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
-import { closeDialog, Dialog } from "../../parts/dialog";
+import { Confirm } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import type { Refusal } from "../../session/api";
@@ -15,8 +15,8 @@ export interface Adopted {
 }
 
 /** What the version does to the data that is held, and the question whether it may. */
-function Consequences({ all, plan, isBusy, adopt, close }: { all: Consequence[]; plan: Plan; isBusy: boolean; adopt: () => void; close: () => void }): VNode {
-  const { t: { proposals: { removes: t, adopt: adoptNow }, colon }, number, term } = useWords();
+function Consequences({ all, plan, adopt, close }: { all: Consequence[]; plan: Plan; adopt: () => Promise<void>; close: () => void }): VNode {
+  const { t: { proposals, colon }, number, term } = useWords(), t = proposals.removes;
   const [isUnderstood, setUnderstood] = useState(false);
   const losses = all.filter((one) => one.destroys);
   const others = all.filter((one) => !one.destroys);
@@ -29,48 +29,43 @@ function Consequences({ all, plan, isBusy, adopt, close }: { all: Consequence[];
     return <li key={i}>{category && <><b>{term(category)}</b> </>}<code>{plain(name)}</code>{colon}{say(number(count), number(held), count)}</li>;
   };
   return (
-    <Dialog title={destroys ? t.title : t.affects} close={close} isBusy={isBusy}>
+    <Confirm title={destroys ? t.title : all.length > 0 ? t.affects : proposals.adopt} action={destroys ? t.now : proposals.adoptSure} look={destroys ? "danger" : "main"} isReady={!destroys || isUnderstood} act={adopt} close={close}>
+      <p>{proposals.adoptText} {proposals.adoptEnds}</p>
       {destroys && <><p>{t.text}</p><ul class="warnings">{losses.map(item)}</ul></>}
       {losses.some(({ kind }) => kind === "removed" || kind === "replaced") && <p class="soft">{t.instead}</p>}
       {destroys && others.length > 0 && <p>{t.also}</p>}
       {others.length > 0 && <ul class="warnings">{others.map(item)}</ul>}
-      {destroys && <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isBusy} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>}
-      <p class="buttons">
-        <button type="button" class={destroys ? "danger" : "main"} disabled={(destroys && !isUnderstood) || isBusy} onClick={adopt}>{destroys ? t.now : adoptNow}</button>
-        <button type="button" disabled={isBusy} onClick={closeDialog}>{t.keep}</button>
-      </p>
-    </Dialog>
+      {destroys && <label class="check"><input type="checkbox" checked={isUnderstood} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>}
+    </Confirm>
   );
 }
 
-/** Brings a proposal into force that all have signed. Values that go come back from nowhere, so it asks first. `plan`: in force now. */
+/** Brings a proposal into force that all have signed, after the server has said what that does to the data. `plan`: in force now. */
 export function Adopt({ id, plan, done }: { id: string; plan: Plan; done: (adopted: Adopted) => void }): VNode {
   const { t: { proposals: t } } = useWords();
   const [isBusy, setBusy] = useState(false);
   const [asked, setAsked] = useState<{ note: string; all: Consequence[] }>();
   const [refusal, setRefusal] = useState<Refusal>();
-  const run = async (act: () => Promise<void>): Promise<void> => {
-    setBusy(true);
-    setRefusal(undefined);
-    await act().catch((error: unknown) => { setAsked(undefined); setRefusal(refusalOf(error)); });
-    setBusy(false);
-  };
-  const adopt = async (note: string, confirmed: Consequence[] = []): Promise<void> => {
+  const adopt = async (note: string, confirmed: Consequence[]): Promise<void> => {
     const headers = confirmed.some(({ destroys }) => destroys) ? { "Holdfast-Confirm": "data-loss" } : {};
     done(await callJson<Adopted>("v1/agreement", { method: "POST", body: note, headers }));
   };
-  const begin = async (): Promise<void> => {
+  const look = async (): Promise<void> => {
     const note = await (await call(`v1/proposals/${id}`)).text();
     const { converted = [], consequences: all = [] } = await checkDraft(note);
     // What can't be converted keeps it from being adopted, and the answer says so.
-    if (all.length === 0 || converted.some(({ unfit }) => unfit > 0)) await adopt(note);
-    else setAsked({ note, all });
+    setAsked({ note, all: converted.some(({ unfit }) => unfit > 0) ? [] : all });
+  };
+  const begin = (): void => {
+    setBusy(true);
+    setRefusal(undefined);
+    look().catch((error: unknown) => setRefusal(refusalOf(error))).finally(() => setBusy(false));
   };
   return (
     <>
-      <button type="button" class="main" disabled={isBusy} onClick={() => void run(begin)}>{t.adopt}</button>
-      <p class="soft small" role="status">{isBusy && !asked ? t.looking : t.adoptText}</p>
-      {asked && <Consequences all={asked.all} plan={plan} isBusy={isBusy} adopt={() => void run(() => adopt(asked.note, asked.all))} close={() => setAsked(undefined)} />}
+      <button type="button" class="main" disabled={isBusy} onClick={begin}>{t.adopt} …</button>
+      <p class="soft small" role="status">{isBusy ? t.looking : t.adoptText}</p>
+      {asked && <Consequences all={asked.all} plan={plan} adopt={() => adopt(asked.note, asked.all)} close={() => setAsked(undefined)} />}
       {refusal && <RefusalPanel refusal={refusal} />}
     </>
   );

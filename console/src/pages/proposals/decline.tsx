@@ -2,12 +2,10 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { utf8 } from "../../log/bytes";
-import { closeDialog, Dialog } from "../../parts/dialog";
+import { Confirm } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
-import { RefusalPanel } from "../../parts/refusal";
 import { Told } from "../../parts/told";
-import type { Refusal } from "../../session/api";
-import { call, refusalOf } from "../../session/session";
+import { call } from "../../session/session";
 import { useWords } from "../../state";
 import { toReason } from "../orders/order";
 import type { Proposal } from "./proposal";
@@ -38,66 +36,44 @@ export function Declines({ proposal }: { proposal: Proposal }): VNode | null {
 function DeclineDialog({ id, earlier, close, done }: { id: string; earlier: string; close: () => void; done: () => void }): VNode {
   const t = useWords().t.parties.decline;
   const [typed, setTyped] = useState(earlier);
-  const [isBusy, setBusy] = useState(false);
-  const [refusal, setRefusal] = useState<Refusal>();
   const reason = toReason(typed);
   const isLong = utf8.encode(reason).length > REASON_BYTES_MAX;
-  const submit = async (): Promise<void> => {
-    setBusy(true);
-    setRefusal(undefined);
-    await call(`v1/proposals/${id}/declines`, { method: "POST", body: { reason } }).then(done, (error: unknown) => setRefusal(refusalOf(error)));
-    setBusy(false);
-  };
+  const act = (): Promise<void> => call(`v1/proposals/${id}/declines`, { method: "POST", body: { reason } }).then(done);
   return (
-    <Dialog title={t.title} close={close} isBusy={isBusy}>
-      <form
-        onSubmit={(event) => {
-          event.preventDefault();
-          void submit();
-        }}
-      >
-        <p>{t.text}</p>
-        <label class="field whole">
-          {t.reason}
-          <textarea class="prose" rows={4} required aria-invalid={isLong} value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
-          <small>{t.readers}</small>
-        </label>
-        {isLong && (
-          <p class="refused" role="alert">
-            {t.long}
-          </p>
-        )}
-        {refusal && <RefusalPanel refusal={refusal} />}
-        <p class="buttons">
-          <button type="submit" class="danger" disabled={isBusy || isLong || !reason}>
-            {t.submit}
-          </button>
-          <button type="button" disabled={isBusy} onClick={closeDialog}>
-            {t.cancel}
-          </button>
+    <Confirm title={t.title} action={t.submit} act={act} isReady={!isLong && reason !== ""} close={close}>
+      <p>{t.text}</p>
+      <label class="field whole">
+        {t.reason}
+        <textarea class="prose" rows={4} required aria-invalid={isLong} value={typed} onInput={(event) => setTyped(event.currentTarget.value)} />
+        <small>{t.readers}</small>
+      </label>
+      {isLong && (
+        <p class="refused" role="alert">
+          {t.long}
         </p>
-      </form>
-    </Dialog>
+      )}
+    </Confirm>
   );
 }
 
 /** Lets `party` decline a proposal or change its reason, if the server allows that. */
 export function Decline({ proposal, party, done }: { proposal: Proposal; party: string; done: () => void }): VNode | null {
   const t = useWords().t.parties.decline;
-  const [step, setStep] = useState<"closed" | "open" | "sent">("closed");
+  const [isOpen, setOpen] = useState(false);
+  const [isSent, setSent] = useState(false);
   const earlier = proposal.declined.find((one) => one.party === party)?.reason ?? "";
   if (!proposal["may-decline"].includes(party)) return null;
   const sent = (): void => {
-    setStep("sent");
+    setSent(true);
     done();
   };
   return (
     <div class="after">
-      {step === "sent" && <Told>✓ {t.done}</Told>}
-      <button type="button" onClick={() => setStep("open")}>
+      {isSent && !isOpen && <Told>✓ {t.done}</Told>}
+      <button type="button" onClick={() => setOpen(true)}>
         {earlier ? t.change : t.title} …
       </button>
-      {step === "open" && <DeclineDialog id={proposal.id} earlier={earlier} close={() => setStep("closed")} done={sent} />}
+      {isOpen && <DeclineDialog id={proposal.id} earlier={earlier} close={() => setOpen(false)} done={sent} />}
     </div>
   );
 }

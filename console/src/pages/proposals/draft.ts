@@ -21,7 +21,7 @@ export interface Converted {
 }
 /** One effect of a version on the data that is held; counted at the same time. */
 export interface Consequence {
-  kind: "expired" | "orphaned" | "removed" | "snapshots" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared" | "truncated";
+  kind: "expired" | "orphaned" | "removed" | "snapshots" | "outdated" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared" | "truncated";
   /** A collection, a workload, or a field: "profile.email". */
   name: string;
   count: number;

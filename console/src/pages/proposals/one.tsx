@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 
 import { readPlan } from "../../agreement/plan";
 import { toHex, utf8 } from "../../log/bytes";
+import { ConfirmButton } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
@@ -33,7 +34,6 @@ function textOf(note: string): string {
 export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNode {
   const { t: { proposals: t, custody, parties: { decline }, evidence: { number: entry } }, moment, list, number, party } = useWords();
   const [line, setLine] = useState(0);
-  const [isSure, setSure] = useState(false);
   const [adopted, setAdopted] = useState<{ version: number; receipt: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
   const [hasJust, setJust] = useState(false);
@@ -58,6 +58,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
   const signed = proposal["signed-by"], isSigned = signed.includes(who.party);
   const run = (act: () => Promise<unknown>): void => { setRefusal(undefined); act().catch((error: unknown) => setRefusal(refusalOf(error))); };
   const saveSigned = async (): Promise<void> => save("next.signed", "text/plain", await (await call(`v1/proposals/${id}`)).text());
+  const own = isSigned && !who.staff && (hasJust ? <Told>✓ {t.signed}</Told> : <p class="good">✓ {t.signed}</p>);
   const done = ({ receipt }: Adopted): void => {
     setAdopted({ version: proposal.version ?? 0, receipt });
     void refresh();
@@ -75,6 +76,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
         <Declines proposal={proposal} />
         {proposal.complete && (
           <>
+            {own}
             <p class="good"><b>✓ {t.complete}</b></p>
             {proposal["adopted-by"] ? (
               <>
@@ -97,7 +99,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       {!who.staff && !proposal.complete && print === id && (
         <>
           <h2>{t.sign}</h2>
-          {isSigned ? (hasJust ? <Told>✓ {t.signed}</Told> : <p class="good">✓ {t.signed}</p>) : !proposal["to-sign"].includes(who.party) ? <p class="soft">{t.notYou}</p> : (
+          {isSigned ? own : !proposal["to-sign"].includes(who.party) ? <p class="soft">{t.notYou}</p> : (
             <>
               <p>{t.signText} {hasDeclined(proposal, who.party) && decline.signAnyway}</p>
               <div class="panel apart"><KeyForm label={t.signAs} only={who.party} instead="holdfast agreement sign" act={async (_, signer) => {
@@ -111,8 +113,9 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       )}
       {!who.staff && <Decline proposal={proposal} party={who.party} done={again} />}
       {!who.staff && (proposal.by === who.party || who.roles.includes("trustee")) && (
-        <p class="after"><button type="button" class="danger" onClick={() => (isSure ? run(async () => { await call(`v1/proposals/${id}`, { method: "DELETE" }); location.hash = linkTo("proposals"); }) : setSure(true))}>
-          {isSure ? t.withdrawSure : `${t.withdraw} …`}</button></p>
+        <div class="after">
+          <ConfirmButton label={t.withdraw} title={t.withdraw} action={t.withdrawSure} act={async () => { await call(`v1/proposals/${id}`, { method: "DELETE" }); location.hash = linkTo("proposals"); }}><p>{t.withdrawText}</p></ConfirmButton>
+        </div>
       )}
     </>
   );

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 
 import Ask from "../../parts/ask";
+import { ConfirmButton } from "../../parts/confirm";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
 import { type Refusal, UNREACHABLE } from "../../session/api";
@@ -69,11 +70,11 @@ export function Write({ log }: { log: Open }): VNode {
       <p><a href={linkTo("proposals")}>← {all.back}</a></p>
       <h1>{t.title}</h1>
       <p class="lead">{t.lead}</p>
-      <p class="buttons">
-        <button type="button" onClick={() => { keptDraft.set(""); setText(nextOf(log)); }}>{t.again}</button>
+      <div class="buttons">
+        <ConfirmButton label={t.again} title={t.again} action={t.againSure} look="" act={() => Promise.resolve(setText(nextOf(log))).then(() => keptDraft.set(""))}><p>{t.againText}</p></ConfirmButton>
         <label class="button">{t.load}<input type="file" class="hidden" onChange={(event) => { void event.currentTarget.files?.[0]?.text().then(change); event.currentTarget.value = ""; }} /></label>
         <button type="button" onClick={() => save("agreement.yaml", "application/yaml", text)}>{t.save}</button>
-      </p>
+      </div>
       <p id="draft-state" role="status" class="state">
         {!result || !isCurrent ? (refusal ? t.unchecked : t.checking) : <><b class={errors ? "refused" : "good"}>{errors ? `✕ ${t.errors(errors, number(errors))}` : `✓ ${t.good}`}</b>
           {errors > 0 && first > 0 && <> <button type="button" class="quiet" onClick={() => setGoal({ line: first })}>{t.first}</button></>}{opening > 0 && <> · {t.opening(opening, number(opening))}</>}</>}

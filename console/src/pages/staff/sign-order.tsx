@@ -1,12 +1,10 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 
-import { type Signer, signNote } from "../../session/key-file";
-import { KeyForm } from "../../session/key-form";
 import { call } from "../../session/session";
-import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { textAround } from "../orders/order";
+import { SignText } from "../orders/sign-text";
 
 interface Properties {
   agreement: string;
@@ -20,21 +18,11 @@ interface Properties {
 
 /** Shows an order about staff, has the party's key sign it, and submits it. */
 export function SignOrder({ agreement, party, does, terms, headers = {}, done }: Properties): VNode {
-  const { orders, staff } = useWords().t;
+  const { staff } = useWords().t;
   const text = useMemo(() => textAround(agreement, `${does} staff ${terms}`, Date.now(), ""), [terms]);
-  const sign = async (_: string, signer: Signer): Promise<void> => {
-    await call("v1/orders", { method: "POST", body: await signNote(text, signer), headers });
+  const send = async (body: string): Promise<void> => {
+    await call("v1/orders", { method: "POST", body, headers });
     done();
   };
-  return (
-    <>
-      <p>{orders.text}</p>
-      <pre tabIndex={0} aria-label={orders.text}>
-        {text.split("\n").map(plain).join("\n")}
-      </pre>
-      <div class="apart">
-        <KeyForm label={staff[does].sign} only={party} instead={`holdfast staff ${does}`} act={sign} />
-      </div>
-    </>
-  );
+  return <SignText text={text} party={party} label={staff[does].sign} instead={`holdfast staff ${does}`} send={send} />;
 }

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
 import { type Delegation, shortKey } from "../../log/staff";
-import { Dialog } from "../../parts/dialog";
+import { Confirm } from "../../parts/confirm";
 import { capital, plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { WithLog } from "../../parts/states";
@@ -76,7 +76,7 @@ function Delegations({ plan, who }: { plan: Plan; who: Who | undefined }): VNode
         </p>
       )}
       {own && task && (
-        <Dialog title={t[task.does].title} close={() => begin()} isWide>
+        <Confirm title={t[task.does].title} close={() => begin()}>
           {task.does === "delegate" ? (
             <Delegate agreement={plan.name} party={own} done={done} />
           ) : (
@@ -85,7 +85,7 @@ function Delegations({ plan, who }: { plan: Plan; who: Who | undefined }): VNode
               <SignOrder agreement={plan.name} party={own.name} does="revoke" terms={`${task.of.key} of ${own.name}`} done={done} />
             </>
           )}
-        </Dialog>
+        </Confirm>
       )}
     </section>
   );

@@ -6,6 +6,8 @@ import { RefusalPanel } from "../../parts/refusal";
 import { Busy } from "../../parts/states";
 import { callJson, useCall } from "../../session/session";
 import { useWords } from "../../state";
+import { TicketFacts } from "./facts";
+import type { Ticket } from "./ticket";
 
 /** The response of `POST /v1/tickets/{ticket}/links`. */
 interface Links {
@@ -15,12 +17,13 @@ interface Links {
 }
 
 /** A link works once, so the page only shows it, and never fetches it. */
-export default function StaffLinks({ ticket, close }: { ticket: number; close: () => void }): VNode {
+export default function StaffLinks({ one, close }: { one: Ticket; close: () => void }): VNode {
   const { t: all, moment } = useWords();
   const t = all.admins.links;
-  const { value, refusal, again } = useCall(() => callJson<Links>(`v1/tickets/${ticket}/links`, { method: "POST" }), [ticket]);
+  const { value, refusal, again } = useCall(() => callJson<Links>(`v1/tickets/${one.ticket}/links`, { method: "POST" }), [one.ticket]);
   return (
     <Dialog title={t.title} close={close}>
+      <TicketFacts one={one} />
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
       {!value && !refusal && <Busy text="…" />}
       {value && (

@@ -27,6 +27,10 @@ export interface Ticket {
   counted?: number;
   releases?: number;
   "ended-by"?: string;
+  "ended-early"?: true;
+  /** These two come from the workload's activity. */
+  engineer?: string | undefined;
+  account?: string | undefined;
 }
 
 export const isOver = ({ state }: Ticket): boolean => state === "ended" || state === "refused";

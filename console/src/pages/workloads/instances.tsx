@@ -1,11 +1,10 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { closeDialog, Dialog } from "../../parts/dialog";
+import { Confirm } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
-import { RefusalPanel } from "../../parts/refusal";
-import type { Refusal } from "../../session/api";
-import { callJson, refusalOf } from "../../session/session";
+import { Told } from "../../parts/told";
+import { callJson } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { ContainerState, WorkloadActivity } from "./activity";
 
@@ -18,57 +17,6 @@ export interface Instance {
   version: number;
   started: string;
   state: "running" | "no contact" | "stopped";
-}
-
-function Stop({
-  workload,
-  runtime,
-  instance,
-  close,
-  done,
-}: {
-  workload: string;
-  runtime: Runtime;
-  instance: Instance;
-  close: () => void;
-  done: () => void;
-}): VNode {
-  const {
-    t: {
-      workloads: { stop: t },
-      orders,
-      evidence,
-    },
-    number,
-  } = useWords();
-  const [state, setState] = useState<{ isBusy?: boolean; receipt?: number; refusal?: Refusal }>({});
-  const stop = (): void => {
-    setState({ isBusy: true });
-    callJson<{ receipt: number }>(`v1/workloads/${encodeURIComponent(workload)}/instances/${instance.instance}`, { method: "DELETE" }).then(
-      ({ receipt }) => {
-        setState({ receipt });
-        done();
-      },
-      (error: unknown) => setState({ refusal: refusalOf(error) }),
-    );
-  };
-  const { isBusy = false, receipt, refusal } = state;
-  return (
-    <Dialog title={receipt === undefined ? t.sure(plain(workload), plain(instance.machine)) : t.done} close={close} isBusy={isBusy}>
-      <p>{receipt === undefined ? t.text[runtime] : <a href={linkTo("evidence", { entry: receipt })}>{evidence.number(number(receipt))}</a>}</p>
-      <p class="buttons">
-        {receipt === undefined && (
-          <button type="button" class="danger" disabled={isBusy} onClick={stop}>
-            {t.now}
-          </button>
-        )}
-        <button type="button" disabled={isBusy} onClick={closeDialog}>
-          {receipt === undefined ? t.cancel : orders.close}
-        </button>
-      </p>
-      {refusal && <RefusalPanel refusal={refusal} />}
-    </Dialog>
-  );
 }
 
 const STATE_CLASSES = {
@@ -113,6 +61,12 @@ export function Instances({
     number,
   } = useWords();
   const [stopping, setStopping] = useState<Instance>();
+  const [receipt, setReceipt] = useState<number>();
+  const stop = async ({ instance }: Instance): Promise<void> => {
+    const path = `v1/workloads/${encodeURIComponent(workload)}/instances/${instance}`;
+    setReceipt((await callJson<{ receipt: number }>(path, { method: "DELETE" })).receipt);
+    again();
+  };
   const containersOf = ({ instance }: Instance): ContainerState[] => activity?.instances.find((one) => one.instance === instance)?.containers ?? [];
   const failingOf = ({ instance }: Instance): string[] => activity?.instances.find((one) => one.instance === instance)?.failing_ports ?? [];
   const shownState = (one: Instance): keyof typeof STATE_CLASSES => stateOf(one, containersOf(one), failingOf(one));
@@ -144,7 +98,21 @@ export function Instances({
           </li>
         ))}
       </ul>
-      {stopping && <Stop workload={workload} runtime={runtime} instance={stopping} close={() => setStopping(undefined)} done={again} />}
+      {receipt !== undefined && (
+        <Told key={receipt}>
+          ✓ {t.stop.done} · <a href={linkTo("evidence", { entry: receipt })}>{evidence.number(number(receipt))}</a>
+        </Told>
+      )}
+      {stopping && (
+        <Confirm
+          title={t.stop.sure(plain(workload), plain(stopping.machine))}
+          action={t.stop.now}
+          act={() => stop(stopping)}
+          close={() => setStopping(undefined)}
+        >
+          <p>{t.stop.text[runtime]}</p>
+        </Confirm>
+      )}
     </>
   );
 }
