@@ -23,7 +23,8 @@ after(() => server.close());
 /** Each parameter gets 1 as a number or as text, whichever its function compares it with. */
 function withOnes(say) {
   const [, names = ""] = /^\(([^)]*)\)/.exec(String(say)) ?? [];
-  return say(...names.split(", ").map((name) => (String(say).includes(`s(${name},`) || String(say).includes(`${name} === 1`) ? 1 : "1")));
+  // Vite makes "(0, module.s)(count," of an imported function's call.
+  return say(...names.split(", ").map((name) => ([`s(${name},`, `.s)(${name},`, `${name} === 1`].some((use) => String(say).includes(use)) ? 1 : "1")));
 }
 
 /** Every text of a catalogue as [path, text]. */
