@@ -4431,7 +4431,7 @@ components:
       description: One effect of an agreement on the stored data
       required: [kind, name, count, held, destroys, text]
       properties:
-        kind: {enum: [expired, orphaned, removed, snapshots, replaced, hidden, tokens, unfindable, shared, truncated]}
+        kind: {enum: [expired, orphaned, removed, snapshots, outdated, replaced, hidden, tokens, unfindable, shared, truncated]}
         name: {type: string, description: 'A collection, or a field such as `profile.email`'}
         count: {type: integer, description: 'The number of records, values or people affected'}
         held: {type: integer, description: The total number stored}
@@ -4812,6 +4812,10 @@ components:
               code: {type: boolean, description: The ticket is for reading its code}
               account: {type: string, description: The id of the account that gets the rights}
               state: {enum: [waiting, open]}
+        ended_tickets:
+          type: array
+          description: The engineers of its refused and ended tickets
+          items: {type: object, required: [ticket, engineer], properties: {ticket: {type: integer}, engineer: {type: string}}}
         instances:
           type: array
           description: The instances whose gateways are in contact and report containers
@@ -4892,6 +4896,7 @@ components:
         counted: {type: integer, description: The number of subjects whose data was released under the ticket}
         releases: {type: integer}
         ended-by: {type: string, description: The party that ended the ticket early}
+        ended-early: {const: true, description: 'It ended before its time: by `ended-by`, or else by a suspension, a restore, or a change or the end of the agreement'}
     Deposit:
       type: object
       required: [outcome]

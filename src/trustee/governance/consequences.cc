@@ -16,6 +16,7 @@
 #include "trustee/governance/orphan_tally.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "trustee/workloads/snapshots.h"
 #include "trustee/write/record_schema.h"
 #include "vault/records/records.h"
 
@@ -201,8 +202,8 @@ void report_conversions(const std::vector<HeldField>& converted, std::vector<Con
 
 }  // namespace
 
-Result<Consequences> count_consequences(const Trustee::Impl& self, const agreement::Plan& now,
-                                        const agreement::Plan& next) {
+Result<Consequences> count_consequences(const Trustee::Impl& self, Snapshots& snapshots,
+                                        const agreement::Plan& now, const agreement::Plan& next) {
   const auto declared = self.declared();
   if (declared->unread) return std::unexpected<Error>(*declared->unread);
   std::vector<CollectionTally> tallies = tallies_for(*declared, now, next, self.clock.now());
@@ -232,6 +233,14 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
     out.all.push_back({Consequence::Kind::snapshots, was->name, 0, 0,
                        fmt::format("destroys all snapshots of workload '{}'", was->name)});
   }
+  HF_TRY(const auto losses, snapshots.count_losses(now, next));
+  for (const auto& [name, loss] : losses) {
+    const agreement::Workload* const workload = next.find_workload(name);
+    if (loss.count == 0 || !workload || !workload->snapshots) continue;
+    out.all.push_back({Consequence::Kind::outdated, name, loss.count, loss.held,
+                       fmt::format("destroys {} of {} of workload '{}', which the new terms no longer keep",
+                                   with_commas(loss.count), counted(loss.held, "snapshot", "snapshots"), name)});
+  }
   std::vector<Consequence> warnings;
   std::ranges::remove_copy_if(out.all, std::back_inserter(warnings), &Consequence::destroys);
   std::erase_if(out.all, [](const Consequence& each) { return !each.destroys(); });
@@ -253,9 +262,9 @@ Result<void> require_harmless(const Consequences& consequences) {
 }
 
 std::string consequences_json(const Consequences& consequences) {
-  static constexpr std::array<std::string_view, 10> kKindNames{"expired",  "orphaned", "removed", "snapshots",
-                                                               "replaced", "hidden",   "tokens",  "unfindable",
-                                                               "shared",   "truncated"};
+  static constexpr std::array<std::string_view, 11> kKindNames{"expired",    "orphaned", "removed",  "snapshots",
+                                                               "outdated",   "replaced", "hidden",   "tokens",
+                                                               "unfindable", "shared",   "truncated"};
   boost::json::array converted, all;
   for (const HeldField& each : consequences.converted) {
     converted.push_back(boost::json::object{{"field", each.field},

@@ -15,6 +15,7 @@ struct Consequence {
     orphaned,    ///< records whose parent is missing when the collection gains a `parent`
     removed,     ///< values that a conversion removes
     snapshots,   ///< a workload's snapshots, when it or its term `snapshots` is gone; they are not counted
+    outdated,    ///< snapshots that a shorter `keep`, or the end of `keep-last`, destroys
     replaced,    ///< values that a conversion replaces with what `else` says
     hidden,      ///< records of a collection that gains or loses its `key`, which no flow can read then
     tokens,      ///< values whose token changes
@@ -36,8 +37,8 @@ struct Consequences {
 };
 
 /// Reads every subject once, and none if `next` changes nothing that concerns held data.
-Result<Consequences> count_consequences(const Trustee::Impl& self, const agreement::Plan& now,
-                                        const agreement::Plan& next);
+Result<Consequences> count_consequences(const Trustee::Impl& self, Snapshots& snapshots,
+                                        const agreement::Plan& now, const agreement::Plan& next);
 /// conflict "agreement.unconfirmed" if any of them destroys data.
 Result<void> require_harmless(const Consequences& consequences);
 /// Two members of a JSON object: "converted":[…],"consequences":[…].

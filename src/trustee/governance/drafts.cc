@@ -9,6 +9,7 @@
 #include "trustee/governance/consequences.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
+#include "trustee/workloads/workloads.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -60,7 +61,7 @@ Task<std::string> Governance::check_draft(Caller caller, std::string text) {
     // What it makes of the values held is counted once all have signed who must: who could count by any draft would
     // learn who has what.
     if (!note || !checked.plan || !agreement::check_quorum(*active->plan, *checked.plan, *note)) return out;
-    HF_TRY(const auto held, count_consequences(*impl_, *active->plan, *checked.plan));
+    HF_TRY(const auto held, count_consequences(*impl_, workloads_->snapshots(), *active->plan, *checked.plan));
     out.pop_back();
     return out + "," + consequences_json(held) + "}";
   });

@@ -115,7 +115,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     HF_CHECK(impl_->check_decided(now ? now->plan.get() : nullptr, *proposed, note.text));
     Consequences consequences;
     if (now) {
-      HF_TRY(consequences, count_consequences(*impl_, *now->plan, *proposed));
+      HF_TRY(consequences, count_consequences(*impl_, workloads_->snapshots(), *now->plan, *proposed));
       const auto fits = check_fit(*proposed, consequences.converted);
       HF_CHECK(keep_refused(impl_->store, fits ? std::string() : text));
       HF_CHECK(fits);

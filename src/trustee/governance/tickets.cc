@@ -49,6 +49,9 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
     out["releases"] = each.releases;
   }
   if (!each.ended_by.empty()) out["ended-by"] = each.ended_by;
+  const UnixMillis expires = each.answer ? each.answer->since + std::chrono::milliseconds(each.lasts).count()
+                                         : each.asked_at + ledger::kOrderLasts.count();
+  if (each.state_at(now) == "ended" && each.until < expires) out["ended-early"] = true;
   return out;
 }
 

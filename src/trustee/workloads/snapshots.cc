@@ -179,6 +179,24 @@ Result<std::optional<UnixMillis>> Snapshots::end_of_those_before(const agreement
   return workload.snapshots->keeps_last ? std::max(out, *replaced_at) : out;
 }
 
+Result<std::map<std::string, Snapshots::Loss>> Snapshots::count_losses(const agreement::Plan& in_force,
+                                                                       const agreement::Plan& next) {
+  std::map<std::string, Loss> out;
+  if (in_force.workloads.empty()) return out;
+  HF_CHECK(load());
+  Retention rules = retention();
+  const UnixMillis now = impl_->clock.now();
+  const std::lock_guard lock(mutex_);
+  const std::vector<vault::SnapshotHeader> held = snapshots_to_keep(headers_, in_force, now, rules);
+  std::erase_if(rules.keep_last, [&next](const std::string& name) {
+    const agreement::Workload* const workload = next.find_workload(name);
+    return !workload || !workload->snapshots || !workload->snapshots->keeps_last;
+  });
+  for (const vault::SnapshotHeader& each : held) out[each.workload].count = ++out[each.workload].held;
+  for (const vault::SnapshotHeader& each : snapshots_to_keep(held, next, now, rules)) --out[each.workload].count;
+  return out;
+}
+
 Result<void> Snapshots::expire() {
   if (!impl_->state->active() || impl_->is_frozen) return {};
   HF_CHECK(load());

@@ -53,6 +53,11 @@ class Snapshots {
   /// When the last snapshot ends that began until `since`, or a time in the past. Nothing if that depends on a newer
   /// one, which has not been saved yet. It blocks.
   Result<std::optional<UnixMillis>> end_of_those_before(const agreement::Workload& workload, UnixMillis since);
+  struct Loss {
+    std::uint64_t count = 0, held = 0;
+  };
+  /// By workload, the snapshots that `in_force` keeps now, and how many of them `next` would destroy. It blocks.
+  Result<std::map<std::string, Loss>> count_losses(const agreement::Plan& in_force, const agreement::Plan& next);
   /// Destroys the snapshots that the agreement in force does not allow. It blocks.
   Result<void> expire();
 

@@ -48,6 +48,15 @@ json::array describe_engineers(const ledger::Ledger& ledger, const StaffAccounts
   return out;
 }
 
+json::array describe_former_engineers(const ledger::Ledger& ledger, const std::string& workload, UnixMillis now) {
+  json::array out;
+  for (const ledger::Ledger::Ticket& each : ledger.tickets()) {
+    if (each.flow == workload && !each.engineer.empty() && !each.waits(now) && !each.stands(now))
+      out.push_back(json::object{{"ticket", each.number}, {"engineer", each.engineer}});
+  }
+  return out;
+}
+
 json::object describe_https(const ledger::Ledger& ledger, const agreement::Workload& workload,
                             const agreement::HttpsTerms& https, bool is_staff, UnixMillis now) {
   json::array origins;
@@ -329,6 +338,7 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
   return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
     json::object out = describe_activity(ledger.workloads(), *declared, ledger.time(now));
     out["tickets"] = describe_engineers(ledger, impl_->role.leader().staff, workload, ledger.time(now));
+    out["ended_tickets"] = describe_former_engineers(ledger, workload, ledger.time(now));
     const auto* const held = ledger.held_anywhere(workload);
     if (const auto* const rollout = ledger.workloads().rollout(workload); held && rollout->failed == held->version)
       out["failed_step"] = rollout->failed_step;
