@@ -13,4 +13,4 @@ const OFF = [
 ];
 const QUIET = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 
-export const launch = (executablePath) => chromium.launch({ executablePath, args: [...QUIET, `--disable-features=${OFF.join(",")}`] });
+export const launch = (executablePath, more = []) => chromium.launch({ executablePath, args: [...more, ...QUIET, `--disable-features=${OFF.join(",")}`] });

@@ -41,7 +41,7 @@ before(async () => {
   const served = await fetch(given.console, { headers: { Accept: "text/html" } });
   isCurrent = (await served.text()) === readFileSync(join(given.dist, "index.html"), "utf8"); // it names the other files by their hashes
   policy = served.headers.get("Content-Security-Policy");
-  browser = await launch(given.chromium);
+  browser = await launch(given.chromium, given.flags);
 });
 after(() => browser.close());
 
