@@ -37,14 +37,14 @@ function Status(): VNode | null {
 
 /** A page that fails while it is drawn would leave its pieces on every later one. */
 function Guarded({ children }: { children: ComponentChildren }): VNode {
-  const { t } = useWords();
+  const { t } = useWords(), { page } = useRoute();
   const [error] = useErrorBoundary((thrown: unknown) => reportError(thrown)) as [unknown, unknown];
   if (!error) return <>{children}</>;
   return (
     <section class="panel bad" role="alert">
       <h1>{t.broken[0]}</h1>
       <p>{t.broken[1]}</p>
-      {error instanceof Error && <p class="soft small" lang="en">{error.message}</p>}
+      {error instanceof Error && page !== "my-data" && <p class="soft small" lang="en">{error.message}</p>}
       <button type="button" onClick={() => location.reload()}>{t.load}</button>
     </section>
   );

@@ -13,7 +13,7 @@ const pages: Record<string, Page[]> = {
 /** A person sees their own data alone, with a way to the open pages, and back. */
 export function pagesOf(session: Session, shown?: Page): Page[] {
   if (shown === "my-data") return ["my-data"];
-  if (session.phase !== "in" && session.phase !== "ended") return open;
+  if (session.phase !== "in") return open;
   if (session.who.subject) return ["my-data", ...open];
   if (!may(session.who, "read")) return ["border", ...open.filter((page) => page !== "border")];
   return ["findings", ...(session.who.roles.map((role) => pages[role]).find(Boolean) ?? open)];

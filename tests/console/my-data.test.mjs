@@ -107,7 +107,8 @@ test("before a no shuts out the app it is asked for; what nobody holds of them w
 test("a person erases themselves, after a warning, and gets a receipt that holds", () => visit(async (page) => {
   await page.getByRole("button", { name: "Delete my data" }).click();
   const now = page.getByRole("button", { name: "Delete permanently" });
-  assert.ok(await now.isDisabled());
+  await now.click();
+  await page.locator("dialog input:invalid:focus").waitFor();
   await page.getByText(/Data already released to (app-us and bytedance|bytedance and app-us) is not deleted/).waitFor();
   await page.getByRole("checkbox").check();
   await now.click();

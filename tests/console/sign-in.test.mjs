@@ -31,8 +31,14 @@ test("a sign-in has navigated when the menu appears, and a stale response does n
       .observe(document, { childList: true, subtree: true }));
     const send = window.fetch;
     window.addressAtMenu = new Promise((resolve) => {
-      const stale = { ok: true, json: async () => { setTimeout(resolve, 0, await menu); return {}; } };
-      window.fetch = (url, options) => (String(url).endsWith("console-api/session") ? Promise.resolve(stale) : send(url, options));
+      const stale = async () => Response.json({ address: await menu });
+      const read = Response.prototype.json;
+      Response.prototype.json = async function json() {
+        const told = await read.call(this);
+        if (told.address) setTimeout(resolve, 0, told.address);
+        return told;
+      };
+      window.fetch = (url, options) => (String(url).endsWith("console-api/session") ? stale() : send(url, options));
     });
   });
   await page.goto("about:blank");

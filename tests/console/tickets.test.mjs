@@ -90,6 +90,8 @@ test("everybody sees what became of them, also in the report, and has no button"
   await page.goto(await server.linkFor("u-2"));
   await showAll(page);
   await page.getByText("Another party had to approve the request first.").waitFor();
+  await page.locator(".release", { hasText: "approve the request first" }).getByRole("button", { name: "Show each release" }).click();
+  await page.getByText(/^bytedance: access to the data listed above, until \d.*Reason given: /).waitFor();
 }, { path: "#/border" }));
 
 test("a person hears who is told of their erasure, and the evidence says when that party has confirmed it", () => visit(async (page) => {

@@ -1,6 +1,8 @@
 import type { ComponentType, FunctionComponent, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
+import { send, UNREACHABLE } from "../session/api";
+import { refusalOf } from "../session/session";
 import { useWords } from "../state";
 import { Busy } from "./states";
 
@@ -9,25 +11,29 @@ type Lazy<P> = FunctionComponent<P> & {
   prepare: () => void;
 };
 
+/** A server that responds has been upgraded, and has other files. */
+const whyFailed = (): Promise<"newer" | "unreachable"> =>
+  send("console-api/session").then(() => "newer", (error: unknown) => (refusalOf(error).code === UNREACHABLE ? UNREACHABLE : "newer"));
+
 /** A component that is fetched when it is first shown. */
 export function lazily<P extends object>(load: () => Promise<{ default: ComponentType<P> }>): Lazy<P> {
   let Loaded: ComponentType<P> | undefined;
   const fetchIt = async (): Promise<void> => void (Loaded ??= (await load()).default);
   function Lazily(properties: P): VNode {
     const { t } = useWords();
-    const [state, setState] = useState<"loading" | "loaded" | "failed">("loading");
+    const [state, setState] = useState<"loading" | "loaded" | "newer" | "unreachable">("loading");
     // What counts is what was drawn: a fetch that is under way may end before the effect runs.
     const isDrawn = Loaded !== undefined;
     useEffect(() => {
-      if (!isDrawn) fetchIt().then(() => setState("loaded"), () => setState("failed"));
+      if (!isDrawn) void fetchIt().then(() => "loaded" as const, whyFailed).then(setState);
     }, []);
     if (Loaded) return <Loaded {...properties} />;
-    if (state !== "failed") return <Busy text="…" />;
-    // A server that was renewed has other files.
+    if (state === "loading" || state === "loaded") return <Busy text="…" />;
+    const [title, text] = state === "newer" ? t.newer : t.refusals[UNREACHABLE]!;
     return (
       <section class="panel off" role="alert">
-        <h2>{t.newer[0]}</h2>
-        <p>{t.newer[1]}</p>
+        <h2>{title}</h2>
+        <p>{text}</p>
         <button type="button" onClick={() => location.reload()}>{t.load}</button>
       </section>
     );

@@ -21,26 +21,36 @@ export interface Send {
   /** An object goes as JSON, a text as it is. */
   body?: object | string;
   headers?: Record<string, string>;
-  signal?: AbortSignal;
+  /** If the session has ended, the request waits for its owner to sign in again. */
+  resumes?: boolean;
 }
 
+/** A request ends after this much silence. A large response may take longer, as long as it keeps arriving. */
+const SILENCE_MS = 30_000;
 const base = new URL("./", document.baseURI);
 
 /** Asks the server that this page came from. The header tells it that no other site's page asks. */
-export async function send(path: string, { method = "GET", body, headers, signal }: Send = {}): Promise<Response> {
+export async function send(path: string, { method = "GET", body, headers }: Send = {}): Promise<Response> {
   const type = typeof body === "string" ? "text/plain" : "application/json";
   if (!base.protocol.startsWith("http")) throw new Refusal(UNREACHABLE); // a page that somebody keeps has no server
-  let answer: Response;
+  const stop = new AbortController();
+  let answer: Response, timer = 0;
+  const wait = (): void => { clearTimeout(timer); timer = window.setTimeout(() => stop.abort(), SILENCE_MS); };
   try {
+    wait();
     answer = await fetch(new URL(path.replace(/^\//, ""), base), {
-      method, cache: "no-store", signal: signal ?? null,
+      method, cache: "no-store", signal: stop.signal,
       headers: { ...headers, "Holdfast-Console": "1", ...(body !== undefined && { "Content-Type": type }) },
       ...(body !== undefined && { body: typeof body === "string" ? body : JSON.stringify(body) }),
     });
+    const whole = await new Response(answer.body?.pipeThrough(new TransformStream({ transform: (piece, out) => { wait(); out.enqueue(piece); } }))).arrayBuffer();
+    answer = new Response(whole.byteLength ? whole : null, answer);
   } catch {
     throw new Refusal(UNREACHABLE);
+  } finally {
+    clearTimeout(timer);
   }
   if (answer.ok) return answer;
   const problem = (await answer.json().catch(() => ({}))) as Partial<Record<"code" | "detail" | "where", string>>;
-  throw new Refusal(problem.code ?? `status.${answer.status}`, problem.detail, answer.status, problem.where, Number(answer.headers.get("Retry-After")) || 0);
+  throw new Refusal(problem.code ?? (answer.status >= 502 ? UNREACHABLE : `status.${answer.status}`), problem.detail, answer.status, problem.where, Number(answer.headers.get("Retry-After")) || 0);
 }

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { Dialog } from "../parts/dialog";
 import { useWords } from "../state";
 import { MailForm } from "./mail-form";
-import { leave, type Session } from "./session";
+import { type Session, signOut } from "./session";
 import { SignInForm } from "./sign-in-form";
 
 /** Over the page, which stays as it is until somebody signs in again. */
@@ -19,7 +19,7 @@ export default function Ended({ session, close }: { session: Extract<Session, { 
           {signIn?.mail ? <MailForm /> : <p>{t.ended.person}</p>}
         </>
       )}
-      <button type="button" class="quiet" onClick={() => leave()}>{t.ended.leave}</button>
+      <button type="button" class="quiet" onClick={signOut}>{t.ended.leave}</button>
     </Dialog>
   );
 }

@@ -16,7 +16,7 @@ const pendingAddress = (): string => (Number(tab.get(UNTIL)) > Date.now() ? tab.
 function MailRefusal({ refusal }: { refusal: Refusal }): VNode {
   const { t } = useWords();
   const text = t.mailSignIn.faults[refusal.code];
-  if (!text) return <RefusalPanel refusal={refusal} />;
+  if (!text) return <RefusalPanel refusal={refusal} isForPerson />;
   return (
     <p class="verdict bad" role="alert">
       {text} {refusal.status === 429 && t.retryIn(Math.ceil(refusal.retryAfter / 60))}

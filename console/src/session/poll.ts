@@ -1,29 +1,31 @@
 import { type Refusal, send } from "./api";
-import { refusalOf } from "./session";
+import { getSession, refusalOf, type Session } from "./session";
 
 export const POLL_MS = 10_000;
 const HIDDEN_POLL_MS = 60_000;
-const TIMEOUT_MS = 30_000;
 
 /**
- * Fetches `path` until the returned function is called, or until the server refuses the session.
+ * Fetches `path` until the returned function is called, or until the server refuses the caller. It pauses while the session is over.
  * It does not use `call()`: a request in the background must not open the dialog of an ended session.
  */
 export function poll<T>(path: string, onValue: (value: T) => void, onFailure?: (refusal: Refusal) => void): () => void {
   let isStopped = false;
   let isBusy = false;
   let last = 0;
+  let over: Session | undefined;
   const ask = async (): Promise<void> => {
-    if (isStopped || isBusy || (document.visibilityState !== "visible" && Date.now() - last < HIDDEN_POLL_MS)) return;
+    const session = getSession();
+    if (isStopped || isBusy || session === over || (document.visibilityState !== "visible" && Date.now() - last < HIDDEN_POLL_MS)) return;
     isBusy = true;
     last = Date.now();
     try {
-      const value = (await (await send(path, { signal: AbortSignal.timeout(TIMEOUT_MS) })).json()) as T;
+      const value = (await (await send(path)).json()) as T;
       if (!isStopped) onValue(value);
     } catch (error) {
       const refusal = refusalOf(error);
       if (!isStopped) onFailure?.(refusal);
-      if (refusal.status === 401 || refusal.status === 403) isStopped = true;
+      if (refusal.status === 401) over = session;
+      if (refusal.status === 403) isStopped = true;
     }
     isBusy = false;
   };

@@ -1,7 +1,9 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 
 import type { Power } from "../agreement/party";
+import { tab } from "../parts/tab";
 import { Shared } from "../shared";
+import { storage } from "../storage";
 import { ENDED, Refusal, send, type Send } from "./api";
 
 export interface SignIn {
@@ -38,10 +40,10 @@ export const may = (who: Who | undefined, power?: Power): boolean => who !== und
 
 export type Session =
   | { phase: "asking" }
-  /** `signIn`: null where it is not set up. A mirror of the log has no server that could tell. */
-  | { phase: "out"; signIn: SignIn | null; isMirror: boolean }
-  /** `ended`: the pages stay as they are, with what was typed, until somebody signs in again. */
-  | { phase: "in" | "ended"; signIn: SignIn | null; who: Who };
+  /** `signIn`: null where it is not set up. A mirror of the log has no server that could tell. `lingers`: the end of a session whose sign-out failed. */
+  | { phase: "out"; signIn: SignIn | null; isMirror: boolean; lingers?: string }
+  /** An ended session keeps this phase, so that the pages stay as they are, with what was typed, until somebody signs in again. */
+  | { phase: "in"; signIn: SignIn | null; who: Who; isEnded?: true };
 
 interface Told {
   "sign-in"?: SignIn | null;
@@ -58,34 +60,45 @@ export const useSession = (): Session => session.use();
 export const getSession = (): Session => session.get();
 export const onSession = (changed: () => void): void => session.subscribe(changed);
 
+/** The state of a person's deletion, as JSON. It outlasts their session and a reload, but not the next sign-in. */
+export const ownErasure = new Shared(tab.get("erasure"));
+ownErasure.subscribe((text) => tab.set("erasure", text));
+
+const RESUME_MS = 15 * 60_000;
+/** The calls that wait for a new sign-in. Each learns whether it is the same caller's. */
+const waiting: ((isSame: boolean) => void)[] = [];
+
 let timer = 0;
 function take(told: Told): void {
   clearTimeout(timer);
-  const signIn = told["sign-in"] ?? null;
+  const signIn = told["sign-in"] ?? null, before = session.get();
   const { party = "", subject = "", roles = [], until = "", "certificate-until": consoleUntil = "" } = told;
-  if (!party && !subject) {
-    const before = session.get();
-    // Another page may have signed out, or the time is over.
-    return session.set(before.phase === "in" || before.phase === "ended" ? { ...before, phase: "ended" } : { phase: "out", signIn, isMirror: false });
-  }
+  // A script cannot delete the cookie, so a sign-out that failed is repeated. The time of its end identifies a session.
+  const isLeft = until === storage.get("left");
+  if (isLeft && !link.get()) void closeSession(until); // A link replaces the cookie, which a late response would delete.
+  if (isLeft || (!party && !subject)) return before.phase === "in" ? end() : session.set({ phase: "out", signIn, isMirror: false });
+  if (tab.get("session") !== until) ownErasure.set("");
+  tab.set("session", until);
   const who = { party, roles, subject, until, consoleUntil, staff: told.staff };
   // A role's pages need the power to read, so other staff get the public ones.
   session.set({ phase: "in", signIn, who: may(who, "read") ? who : { ...who, roles: [] } });
-  if (until) timer = setTimeout(end, Math.max(Date.parse(until) - Date.now(), 0)) as unknown as number;
+  for (const resume of waiting.splice(0)) resume(before.phase === "in" && before.who.party === party && before.who.subject === subject);
+  if (until) timer = window.setTimeout(end, Math.max(Date.parse(until) - Date.now(), 0));
 }
 
-function end(): void {
+/** `asksAgain` opens the dialog even if it was dismissed. */
+function end(asksAgain = false): void {
   const now = session.get();
-  if (now.phase === "in") session.set({ ...now, phase: "ended" });
+  if (now.phase === "in" && (asksAgain || !now.isEnded)) session.set({ ...now, isEnded: true });
 }
 
 /** Asks the server who this browser is signed in as. */
-export async function askSession(): Promise<void> {
+export async function askSession(hasFailed = false): Promise<void> {
   const before = session.get();
   try {
     const told = (await (await send("console-api/session")).json()) as Told;
     // A sign-in can overtake this request, and the stale response would end the new session.
-    if (session.get() === before) take(told);
+    if (session.get() === before) (hasFailed ? disown : take)(told);
   } catch (error) {
     const isKnown = session.get().phase !== "asking";
     if (!isKnown) session.set({ phase: "out", signIn: null, isMirror: !(error instanceof Refusal) || error.status !== 0 });
@@ -97,18 +110,21 @@ export async function signInBy(path: string, body: object | string): Promise<voi
   take((await (await send(path, { method: "POST", body })).json()) as Told);
 }
 
-export async function signOut(): Promise<void> {
-  const now = session.get();
-  await send("console-api/sign-out", { method: "POST" }).catch((error: unknown) => {
-    if (!(error instanceof Refusal) || error.code !== ENDED) throw error;
+async function closeSession(until: string): Promise<void> {
+  await send("console-api/sign-out", { method: "POST" }).catch(() => {
+    const now = session.get();
+    if (now.phase === "out" && Date.parse(until) > Date.now()) session.set({ ...now, lingers: until });
   });
-  leave(now);
 }
 
-/** Goes on without signing in again. */
-export function leave(now = session.get()): void {
+/** The pages close at once, whether or not the server responds. */
+export function signOut(): void {
+  const now = session.get();
+  if (now.phase !== "in") return;
   clearTimeout(timer);
-  if (now.phase === "in" || now.phase === "ended") session.set({ phase: "out", signIn: now.signIn, isMirror: false });
+  if (now.who.until) storage.set("left", now.who.until);
+  session.set({ phase: "out", signIn: now.signIn, isMirror: false });
+  if (!now.isEnded) void closeSession(now.who.until); // otherwise the cookie may be another tab's by now
 }
 
 /** Counts what this browser has changed or signed, so that the findings are updated at once. */
@@ -117,12 +133,16 @@ export const noteOwnChange = (): void => ownChanges.set(ownChanges.get() + 1);
 
 /** A call in somebody's name. When the session is over, every page says so. */
 export async function call(path: string, options?: Send): Promise<Response> {
+  const isDraft = path.startsWith("v1/drafts/"), since = Date.now();
   try {
     const answer = await send(path, options);
-    if (options?.method && options.method !== "GET" && !path.startsWith("v1/drafts/")) noteOwnChange();
+    if (options?.method && options.method !== "GET" && !isDraft) noteOwnChange();
     return answer;
   } catch (error) {
-    if (error instanceof Refusal && error.code === ENDED) end();
+    if (!(error instanceof Refusal) || error.code !== ENDED) throw error;
+    end(options?.resumes);
+    const waits = (options?.resumes ?? isDraft) && session.get().phase === "in";
+    if (waits && (await new Promise((resume) => waiting.push(resume))) && Date.now() - since < RESUME_MS) return call(path, options);
     throw error;
   }
 }
@@ -140,10 +160,10 @@ export interface Answer<T> {
 
 /** What calls answer, asked anew when `keys` change, when told to, and when somebody signed in again. */
 export function useCall<T>(load: () => Promise<T>, keys: readonly unknown[] = []): Answer<T> {
-  const { phase } = useSession();
+  const now = useSession();
   const [count, setCount] = useState(0);
   const [state, setState] = useState<{ value?: T; refusal?: Refusal }>({});
-  const isEnded = phase === "ended" && state.refusal?.code === ENDED;
+  const isEnded = "isEnded" in now && state.refusal?.code === ENDED;
   const key = useMemo(() => Symbol(), [...keys, count, isEnded]);
   useEffect(() => {
     if (isEnded) return;
@@ -159,7 +179,7 @@ export function useCall<T>(load: () => Promise<T>, keys: readonly unknown[] = []
 
 // ---- links that sign in
 
-const LINK = /^#\/enter\/([\w~.-]+)$/;
+const LINK = /^#\/enter\/([\w-]+)/; // Mail programs append punctuation and tracking parameters.
 const link = new Shared("");
 /** The link that this page was opened with and that did not sign in yet. */
 export const useLink = (): string => link.use();
@@ -173,14 +193,34 @@ export function takeLink(): void {
 }
 export const forgetLink = (): void => link.set("");
 
-export async function enter(token: string): Promise<void> {
-  const told = (await (await send("console-api/enter", { method: "POST", body: { link: token } })).json()) as Told;
+/** Whoever failed to sign in must not get the session that somebody else left in this browser. Returns whether there was one. */
+function disown(told: Told): boolean {
+  if (told.until) storage.set("left", told.until);
+  ownErasure.set("");
+  session.set({ phase: "out", signIn: told["sign-in"] ?? null, isMirror: false });
+  if (told.until) void closeSession(told.until);
+  return Boolean(told.until);
+}
+
+/** "ended-other": the link is not valid, and this browser's session has been ended. */
+export async function enter(token: string): Promise<"entered" | "invalid" | "ended-other"> {
+  let told: Told;
+  try {
+    told = (await (await send("console-api/enter", { method: "POST", body: { link: token } })).json()) as Told;
+    storage.set("entered", `${token} ${told.until}`); // It is spent, and so no secret.
+  } catch (error) {
+    if (refusalOf(error).status !== 404) throw error;
+    told = (await (await send("console-api/session")).json()) as Told;
+    const isOwn = storage.get("entered") === `${token} ${told.until}` && storage.get("left") !== told.until;
+    if (!isOwn) return disown(told) ? "ended-other" : "invalid";
+  }
   forgetLink(); // before the pages are drawn anew, or they would use it twice
   take(told);
+  return "entered";
 }
 
 export function followSession(): void {
-  void askSession();
+  void askSession(location.hash.startsWith("#/sign-in?failed="));
   // Somebody may have signed in, or out, in another tab.
   document.addEventListener("visibilitychange", () => {
     const now = session.get();

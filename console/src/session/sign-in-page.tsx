@@ -17,19 +17,19 @@ const CONFIGURATION = "console:\n  listen: 127.0.0.1:8490";
 function Entering({ link }: { link: string }): VNode {
   const t = useWords().t.signIn;
   const [refusal, setRefusal] = useState<Refusal>();
-  const [count, setCount] = useState(0);
-  useEffect(() => {
-    enter(link).catch((error: unknown) => setRefusal(refusalOf(error)));
-  }, [link, count]);
-  // Whoever opens it once more is signed in by it already.
-  const isUsed = refusal?.status === 404, isIn = useSession().phase === "in";
-  useEffect(() => void (isUsed && isIn && forgetLink()), [isUsed, isIn]);
-  if (!refusal) return <Busy text={t.entering} />;
-  if (refusal.status !== 404) return <RefusalPanel refusal={refusal} again={() => { setRefusal(undefined); setCount(count + 1); }} />;
+  const [result, setResult] = useState<Awaited<ReturnType<typeof enter>>>();
+  const go = (): void => {
+    setRefusal(undefined);
+    enter(link).then(setResult, (error: unknown) => setRefusal(refusalOf(error)));
+  };
+  useEffect(go, []);
+  if (refusal) return <RefusalPanel refusal={refusal} again={go} isForPerson />;
+  if (!result || result === "entered") return <Busy text={t.entering} />;
   return (
     <section class="panel bad" role="alert">
       <h2>{t.link.title}</h2>
       <p>{t.link.text}</p>
+      {result === "ended-other" && <p>{t.link.other}</p>}
       <button type="button" onClick={forgetLink}>{t.title}</button>
     </section>
   );
@@ -91,7 +91,7 @@ export default function SignInPage(): VNode {
       <h1>{t.title}</h1>
       <p class="lead">{t.lead}</p>
       {failed && <p class="verdict bad" role="alert"><b>✕ {t.failed}.</b> {failed === "openid.claim" ? t.unverified : t.failedText} <code>{plain(failed)}</code></p>}
-      {link ? <Entering link={link} /> : <Ways />}
+      {link ? <Entering key={link} link={link} /> : <Ways />}
     </>
   );
 }

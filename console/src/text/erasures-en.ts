@@ -49,6 +49,7 @@ export const erasures = {
     claim: "The trustee cannot check what they say.",
     none: "The trustee has not notified anyone else of this deletion.",
     unlisted: "An app or a recipient that is not listed here was not notified, and may still have a copy. Ask it to delete that copy.",
+    ask: "Whom to ask about remaining copies",
     again: "Check again",
     keep: "Keep this link to check later. It works without signing in, so anyone who has it can see this list. It does not show who you are.",
     save: "Save the link",

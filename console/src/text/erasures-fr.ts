@@ -53,6 +53,7 @@ export const erasures: typeof english = {
     none: "Le tiers de confiance n’a avisé aucune autre partie de cette suppression.",
     unlisted:
       "Une application ou un destinataire qui ne figure pas ici n’a pas été avisé, et peut encore détenir une copie. Demandez-lui de la supprimer.",
+    ask: "À qui s’adresser pour les copies restantes",
     again: "Vérifier à nouveau",
     keep: "Gardez ce lien pour vérifier plus tard. Il fonctionne sans connexion : quiconque le détient peut voir cette liste. Il n’indique pas qui vous êtes.",
     save: "Enregistrer le lien",

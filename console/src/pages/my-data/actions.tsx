@@ -3,36 +3,37 @@ import { useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
 import { Dialog } from "../../parts/dialog";
-import { save } from "../../parts/save";
 import { useWords } from "../../state";
+import type { Source } from "./copy";
 import { EraseDialog } from "./erase";
 import { hasFiles, type Held, toCsv, typesOf } from "./held";
 import { MissingFiles } from "./missing-files";
 import { SaveArchive } from "./save-archive";
+import { SaveCopy } from "./save-copy";
 import { useNames } from "./use-names";
 
 interface Properties {
   held: Held;
   plan: Plan;
-  /** Saves the export as JSON, which has no files. */
-  saveAll: () => void;
+  source: Source;
 }
 
-function DownloadDialog({ held, plan, saveAll, close }: Properties & { close: () => void }): VNode {
+const EMPTY = { categories: {}, records: [] };
+
+function DownloadDialog({ held, plan, source, close }: Properties & { close: () => void }): VNode {
   const { myData, dataModel, files } = useWords().t;
   const t = myData.take;
   const names = useNames();
-  const tables = (collections: Held["collections"], prefix: string, label: (name: string) => string): VNode[] =>
-    Object.entries(collections)
+  const tables = (part: "collections" | "referenced-in", prefix: string, label: (name: string) => string): VNode[] =>
+    Object.entries(held[part] ?? {})
       .filter(([, { records }]) => records.length > 0)
-      .map(([name, collection]) => (
-        <button
+      .map(([name]) => (
+        <SaveCopy
           key={prefix + name}
-          type="button"
-          onClick={() => save(`${prefix}${name}.csv`, "text/csv;charset=utf-8", toCsv(collection, typesOf(plan, name)))}
-        >
-          {label(names.collection(name))}
-        </button>
+          source={source}
+          label={label(names.collection(name))}
+          toFile={(copy) => [`${prefix}${name}.csv`, "text/csv;charset=utf-8", toCsv(copy.held[part]?.[name] ?? EMPTY, typesOf(plan, name))]}
+        />
       ));
   const isArchive = hasFiles(held, plan);
   return (
@@ -41,16 +42,14 @@ function DownloadDialog({ held, plan, saveAll, close }: Properties & { close: ()
       <MissingFiles held={held} />
       <div class="buttons save-all">
         {isArchive && <SaveArchive subject={held.subject} look="main" />}
-        <button type="button" class={isArchive ? "" : "main"} onClick={saveAll}>
-          {isArchive ? files.mine.json : t.json}
-        </button>
+        <SaveCopy source={source} look={isArchive ? "" : "main"} label={isArchive ? files.mine.json : t.json} />
       </div>
       {isArchive && <p class="soft small">{files.mine.zipText}</p>}
       <p>{t.csvText}</p>
-      <p class="buttons">
-        {tables(held.collections, "", t.csv)}
-        {tables(held["referenced-in"] ?? {}, "referenced-in-", dataModel.mine.csv)}
-      </p>
+      <div class="buttons">
+        {tables("collections", "", t.csv)}
+        {tables("referenced-in", "referenced-in-", dataModel.mine.csv)}
+      </div>
     </Dialog>
   );
 }
@@ -64,24 +63,28 @@ function goToChoices(): void {
 
 export function Actions(properties: Properties): VNode {
   const { mySummary, myData } = useWords().t;
-  const { held, plan, saveAll } = properties;
+  const { held, plan, source } = properties;
   const [open, setOpen] = useState<"download" | "erase">();
+  const show = (dialog: typeof open): void => {
+    source.refresh();
+    setOpen(dialog);
+  };
   const close = (): void => setOpen(undefined);
   return (
     <>
       <p class="rights">
-        <button type="button" class="main" aria-haspopup="dialog" onClick={() => setOpen("download")}>
+        <button type="button" class="main" aria-haspopup="dialog" onClick={() => show("download")}>
           {mySummary.actions.download}
         </button>
         <button type="button" onClick={goToChoices}>
           {mySummary.actions.choices}
         </button>
-        <button type="button" class="danger" aria-haspopup="dialog" aria-label={myData.erase.open} onClick={() => setOpen("erase")}>
+        <button type="button" class="danger" aria-haspopup="dialog" aria-label={myData.erase.open} onClick={() => show("erase")}>
           {mySummary.actions.erase}
         </button>
       </p>
       {open === "download" && <DownloadDialog {...properties} close={close} />}
-      {open === "erase" && <EraseDialog held={held} hasFiles={hasFiles(held, plan)} saveAll={saveAll} close={close} />}
+      {open === "erase" && <EraseDialog held={held} hasFiles={hasFiles(held, plan)} source={source} close={close} />}
     </>
   );
 }

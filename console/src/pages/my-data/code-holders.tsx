@@ -9,7 +9,9 @@ import { Fold } from "./fold";
 export function CodeHolders({ plan: { mailSignIn, parties } }: { plan: Plan }): VNode | null {
   const { t, countries, list } = useWords();
   if (!mailSignIn) return null;
-  const holders = parties.filter(({ name }) => mailSignIn.parties.includes(name)).map((one) => `${plain(one.name)} (${countries(one.countries)})`);
+  const holders = parties
+    .filter(({ name }) => mailSignIn.parties.includes(name))
+    .map((one) => `${plain(one.legalName || one.name)} (${countries(one.countries)})`);
   return (
     <Fold title={t.mailSignIn.mine.title}>
       <p>{t.mailSignIn.mine.text(list(holders))}</p>

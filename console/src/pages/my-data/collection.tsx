@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { plain } from "../../parts/plain";
+import { ownText, plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { Words } from "../../text";
 import { CollectionNotes } from "./collection-notes";
@@ -11,12 +11,12 @@ import { useNames } from "./use-names";
 
 const SHOWN = 10;
 
-function write(value: Value | undefined, type: string | undefined, { t, day, moment, duration }: Words): string {
+function write(value: Value | undefined, type: string | undefined, { t, day, moment, duration }: Words): VNode | string {
   if (type === "duration" && typeof value === "number") return duration(value);
   const text = toText(value, t.myData.held.yes, t.myData.held.no);
-  if (["raw text", "json", "subject"].includes(type ?? "")) return plain(text);
-  if (/^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(text)) return moment(text);
-  return /^\d{4}-\d\d-\d\d$/.test(text) ? day(`${text}T12:00`) : plain(text);
+  if (text && type === "time") return moment(text);
+  if (text && type === "date") return day(`${text}T12:00`);
+  return type === "subject" ? plain(text) : <bdi class="lines">{ownText(text)}</bdi>;
 }
 
 interface Properties {

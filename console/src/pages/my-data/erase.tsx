@@ -1,21 +1,23 @@
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 
 import { ask } from "../../log/client";
-import { closeDialog, Dialog } from "../../parts/dialog";
+import { Confirm } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
-import type { Refusal } from "../../session/api";
-import { callJson, leave, refusalOf, signOut } from "../../session/session";
-import { Shared } from "../../shared";
-import { refresh, useLog, useWords } from "../../state";
+import { Busy } from "../../parts/states";
+import { callJson, ownErasure, signOut, useCall } from "../../session/session";
+import { refresh, replaceRoute, useLog, useWords } from "../../state";
+import type { Source } from "./copy";
 import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
 import { ErasureProgress } from "./erasure-receipt";
 import type { Held } from "./held";
 import { Holds } from "./holds";
 import { MissingFiles } from "./missing-files";
+import { personOf } from "./names";
 import { SaveArchive } from "./save-archive";
+import { SaveCopy } from "./save-copy";
 import { useNames } from "./use-names";
 
 /** Says that the app follows an erasure; "" if the agreement names no mirror. */
@@ -29,24 +31,43 @@ interface Done {
   /** The entry that says that the erasure is done. */
   index: number;
   token: string;
-  at: string;
   holds: Hold[];
-  keptReferences: string[];
 }
 
-/** It outlives the session of who was erased. */
-const erased = new Shared<Done | undefined>(undefined);
-export const useErased = (): Done | undefined => erased.use();
+/** It is stored before the request leaves. Only a retry with the same `key` gets the receipt again. */
+interface Erasure {
+  key: string;
+  keptReferences: string[];
+  done?: Done;
+}
+export const readErasure = (text: string): Erasure | undefined => (text ? (JSON.parse(text) as Erasure) : undefined);
 
-export function Erased({ index, token, at, holds, keptReferences }: Done): VNode {
-  const { t: { myData: { erase: t }, dataModel: { mine } }, moment, number } = useWords();
+async function erase(subject: string, keptReferences: string[] = []): Promise<void> {
+  const erasure = readErasure(ownErasure.get()) ?? { key: crypto.getRandomValues(new Uint32Array(4)).join("-"), keptReferences };
+  ownErasure.set(JSON.stringify(erasure));
+  const { done, token = "", kept = [] } = await callJson<{ done: number; token?: string; kept?: Hold[] }>(
+    `v1/subjects/${encodeURIComponent(subject)}`, { method: "DELETE", headers: { "Idempotency-Key": erasure.key } });
+  if (!ownErasure.get()) return; // Somebody else has signed in meanwhile.
+  ownErasure.set(JSON.stringify({ ...erasure, done: { index: done, token, holds: kept } }));
+  replaceRoute("my-data", { deleted: erasure.key });
+  signOut();
+}
+
+/** The records are gone, but the response was lost. */
+export function Unconfirmed({ subject }: { subject: string }): VNode {
+  const t = useWords().t.myData.erase, { refusal, again } = useCall(() => erase(subject));
+  return refusal ? <RefusalPanel refusal={refusal} again={again} /> : <Busy text={t.going} />;
+}
+
+export function Erased({ index, token, holds, keptReferences }: Done & Pick<Erasure, "keptReferences">): VNode {
+  const { t: { myData: { erase: t }, dataModel: { mine } }, number } = useWords();
   const log = useLog(), heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => { heading.current?.focus(); scrollTo(0, 0); void refresh(); }, []);
   const isThere = log.phase === "open" && log.opened.size > index;
   return (
     <section class="panel empty">
       <h1 ref={heading} tabIndex={-1}>{t.done}</h1>
-      <p>{t.doneText(moment(at))}</p>
+      <p>{t.doneText}</p>
       {holds.length > 0 && (
         <>
           <h2>{mine.erase.kept}</h2>
@@ -62,6 +83,7 @@ export function Erased({ index, token, at, holds, keptReferences }: Done): VNode
         <button type="button" disabled={!isThere} onClick={() => void ask("entries", { from: index, to: index + 1 }).then(([entry]) => entry && save(`${index}.entry`, "text/plain", entry))}>{t.saveEntry}</button>
       </p>
       <p class="soft">{t.receiptText}</p>
+      <button type="button" onClick={() => ownErasure.set("")}>{t.forget}</button>
     </section>
   );
 }
@@ -69,39 +91,24 @@ export function Erased({ index, token, at, holds, keptReferences }: Done): VNode
 interface Properties {
   held: Held;
   hasFiles: boolean;
-  /** Saves the export as JSON, which has no files. */
-  saveAll: () => void;
+  source: Source;
   close: () => void;
 }
 
-export function EraseDialog({ held, hasFiles, close, saveAll }: Properties): VNode {
+export function EraseDialog({ held, hasFiles, close, source }: Properties): VNode {
   const { t: { myData: all, workloads, files, dataModel: { mine } }, list } = useWords(), called = useNames().collection;
-  const t = all.erase, mirrorErasure = useMirrorErasure();
-  const [isUnderstood, setUnderstood] = useState(false);
-  const [isGoing, setGoing] = useState(false);
-  const [refusal, setRefusal] = useState<Refusal>();
+  const t = all.erase, mirrorErasure = useMirrorErasure(), isSent = ownErasure.use() !== "";
   const { deleted, removed, blanked, keptReferences, holds } = forecastErasure(held, Date.now());
   const log = useLog(), flows = log.phase === "open" ? log.adoptions.flatMap(({ plan }) => plan.flows) : [];
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
   const inForce = log.phase === "open" ? log.adoptions[0]?.plan : undefined, mirror = inForce?.mirror.party;
   const attached = inForce ? attachedByOthers(inForce, deleted) : [];
-  const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map(({ to }) => plain(to)))];
+  const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map((one) => plain(one["legal-name"] ?? one.to)))];
   const receivers = partiesOf(held.recipients.filter((one) => !isTold(one))), told = partiesOf(held.recipients).filter((party) => !receivers.includes(party));
-  const erase = async (): Promise<void> => {
-    setGoing(true);
-    setRefusal(undefined);
-    try {
-      const { done, token = "", kept = [] } = await callJson<{ done: number; token?: string; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
-      erased.set({ index: done, token, at: new Date().toISOString(), holds: kept, keptReferences });
-      await signOut().catch(() => leave()); // there is nobody left to be signed in
-    } catch (error) {
-      setGoing(false);
-      setRefusal(refusalOf(error));
-    }
-  };
   return (
-    <Dialog title={t.sure} close={close} isBusy={isGoing}>
+    <Confirm title={t.sure} action={t.now} act={() => erase(held.subject, keptReferences)} close={close}>
+      <p><b><bdi>{personOf(held)}</bdi></b></p>
       <p>{t.text}</p>
       <ul class="warnings">
         {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
@@ -117,14 +124,9 @@ export function EraseDialog({ held, hasFiles, close, saveAll }: Properties): VNo
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       <MissingFiles held={held} />
       {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>
-        : <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>}
-      <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isGoing} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>
-      <p class="buttons">
-        <button type="button" class="danger" disabled={!isUnderstood || isGoing} onClick={() => void erase()}>{t.now}</button>
-        <button type="button" disabled={isGoing} onClick={closeDialog}>{t.keep}</button>
-      </p>
-      {isGoing && <p role="status">{t.going}</p>}
-      {refusal && <RefusalPanel refusal={refusal} />}
-    </Dialog>
+        : <div>{t.save} <SaveCopy source={source} look="quiet" label={all.take.json} /></div>}
+      <label class="check"><input type="checkbox" required /><span>{t.understood}</span></label>
+      {isSent && <p class="soft small" role="status">{t.sent}</p>}
+    </Confirm>
   );
 }

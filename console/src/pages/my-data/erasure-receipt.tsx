@@ -2,11 +2,13 @@ import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
 import type { Outcome } from "../../log/outcomes";
+import { Identity } from "../../parts/identity";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
 import { callJson, useCall } from "../../session/session";
-import { linkTo, useWords } from "../../state";
+import { linkTo, useLog, useWords } from "../../state";
+import { useLegalName } from "./use-names";
 
 interface Recipient {
   party: string;
@@ -30,22 +32,41 @@ interface Progress {
 function RecipientRow({ party, app, finished, due, overdue, by_hand, outcome }: Recipient): VNode {
   const { t: all, day } = useWords();
   const t = all.erasures.receipt;
+  const name = useLegalName()(party);
   const waiting = by_hand ? t.byHand : t.waiting;
   const state = finished ? t.confirmed : waiting;
   return (
     <li>
-      <b>{app ? t.app(plain(party)) : plain(party)}</b>
+      <b>{app ? t.app(name) : name}</b>
       <br />
       {outcome ? t.outcomes[outcome] : state}. {due && (overdue ? t.overdue : t.due)(day(`${due}T12:00`))}
     </li>
   );
 }
 
-/** Who has finished an erasure. Without `isAlone`, the page around it says what the trustee itself did. */
+/** Those who may have a copy, those who handle people's requests, and the trustee. */
+function WhomToAsk({ recipients, unnotified = [] }: Progress): VNode[] {
+  const { t } = useWords();
+  const log = useLog();
+  const plans = log.phase === "open" ? log.adoptions.map(({ plan }) => plan) : [];
+  const responsible = plans[0]?.parties.filter(({ role }) => role === "operator" || role === "trustee").map(({ name }) => name) ?? [];
+  const names = new Set([...[...recipients, ...(plans[0]?.servedBy ?? [])].map(({ party }) => party), ...unnotified, ...responsible]);
+  return [...names]
+    .flatMap((name) => plans.flatMap(({ parties }) => parties).find((one) => one.name === name) ?? [])
+    .map(({ name, role, legalName, contact }) => (
+      <li key={name}>
+        <span class="soft">{t.roles[role]}</span>
+        <Identity legalName={legalName || name} contact={contact} />
+      </li>
+    ));
+}
+
+/** Who has finished an erasure. `isAlone`: the page was opened by the receipt's link. */
 export function ErasureProgress({ token, isAlone = false }: { token: string; isAlone?: boolean }): VNode {
   const { t: all, day } = useWords();
   const t = all.erasures.receipt;
   const { value, refusal, again } = useCall(() => callJson<Progress>(`v1/erasures/${encodeURIComponent(token)}`), [token]);
+  const legalName = useLegalName();
   const link = new URL(linkTo("my-data", { receipt: token }), location.href).href;
   const successor = isAlone && refusal?.code === "handover.moved" && refusal.where?.startsWith("https://") ? refusal.where : "";
   useEffect(() => {
@@ -56,9 +77,9 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
   if (final) return <p role="alert">{final}</p>;
   return (
     <>
-      {isAlone && value && (
+      {value && (
         <p>
-          {t.erased(day(`${value.erased}T12:00`))} {value.legal_hold && t.kept}
+          {t.erased(day(`${value.erased}T12:00`))} {isAlone && value.legal_hold && t.kept}
         </p>
       )}
       {value?.id_refused_until && <p>{t.remembered(day(`${value.id_refused_until}T12:00`))}</p>}
@@ -77,7 +98,7 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
             ))}
             {value.unnotified?.map((party) => (
               <li key={party}>
-                <b>{plain(party)}</b>
+                <b>{legalName(party)}</b>
                 <br />
                 {t.unnotified}
               </li>
@@ -86,6 +107,10 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
           <p class="soft">
             {value.recipients.length > 0 && t.claim} {value.recipients.some(({ outcome }) => outcome) && all.erasures.unsearched} {t.unlisted}
           </p>
+          <h2>{t.ask}</h2>
+          <ul class="rules">
+            <WhomToAsk {...value} />
+          </ul>
         </>
       )}
       <p>{t.keep}</p>

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
 import { Dialog } from "../../parts/dialog";
-import { plain } from "../../parts/plain";
+import { ownText, plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { saveFrom } from "../../parts/save";
 import { useWords } from "../../state";
@@ -34,7 +34,7 @@ export function FileValue({ subject, file }: { subject: string; file: HeldFile }
   const t = all.files.mine;
   const { request, isBusy, refusal } = useOwnLink(subject, file.id);
   const [shown, setShown] = useState<string>();
-  const name = plain(file.name) || t.unnamed;
+  const name = ownText(file.name) || t.unnamed;
   const medium = MEDIA.find((one) => file.type.startsWith(`${one}/`));
   const button = (action: string, then: (address: string) => void): VNode => (
     <button type="button" class="quiet" aria-label={action + all.colon + name} aria-disabled={isBusy} onClick={() => request(then)}>

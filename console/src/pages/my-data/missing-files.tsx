@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 
-import { plain } from "../../parts/plain";
+import { ownText } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { Held } from "./held";
 import { useNames } from "./use-names";
@@ -22,7 +22,7 @@ export function MissingFiles({ held }: { held: Held }): VNode | null {
       <ul>
         {files.map(({ name, collection, reason, hasCopy }, i) => (
           <li key={i}>
-            <bdi>{plain(name) || t.unnamed}</bdi> ({names.collection(collection)}). {t.missing.reasons[reason]} {hasCopy && t.missing.outdated}
+            <bdi>{ownText(name) || t.unnamed}</bdi> ({names.collection(collection)}). {t.missing.reasons[reason]} {hasCopy && t.missing.outdated}
           </li>
         ))}
       </ul>

@@ -1,11 +1,10 @@
 import type { VNode } from "preact";
 
 import { RefusalPanel } from "../../parts/refusal";
-import { save } from "../../parts/save";
 import { Busy, WithLog } from "../../parts/states";
 import { Waivers } from "../../parts/waivers";
 import { WithWho } from "../../parts/with-who";
-import { call, useCall, useSession, type Who } from "../../session/session";
+import { ownErasure, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
 import { History, otherHolders } from "../custody/history";
 import { Actions } from "./actions";
@@ -13,44 +12,35 @@ import { AppCopy } from "./app-copy";
 import { Channels } from "./channels";
 import { CodeHolders } from "./code-holders";
 import { Contacts } from "./contacts";
+import { type Copy, type Source, useCopy } from "./copy";
 import { Destinations } from "./destinations";
-import { Erased, useErased } from "./erase";
+import { Erased, readErasure, Unconfirmed } from "./erase";
 import { ErasureReceipt } from "./erasure-receipt";
 import { Fold, ShowAll } from "./fold";
-import { type Held, readHeld } from "./held";
 import { Keyholders } from "./keyholders";
 import { Kinds } from "./kinds";
 import { MissingFiles } from "./missing-files";
+import { personOf } from "./names";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { Recipients } from "./recipients";
 import { PauseExceptions, Says } from "./says";
 import { StaffDays } from "./staff-days";
 import { Summary } from "./summary";
 
-/** As the server wrote it: the evidence has the digest of these very bytes. */
-interface Copy {
-  text: string;
-  held: Held;
-}
-/** Each look is an entry in the evidence, so going to another page and back asks no second time. */
-let last: { who: Who; copy: Copy } | undefined;
-
-async function fetchCopy(who: Who): Promise<Copy> {
-  if (last?.who.subject === who.subject && last.who.until === who.until) return last.copy;
-  const text = await (await call(`v1/subjects/${encodeURIComponent(who.subject)}/export`)).text();
-  last = { who, copy: { text, held: readHeld(text) } };
-  return last.copy;
-}
-
-function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => void }): VNode {
-  const { myData: t, mySummary, custody } = useWords().t;
+function Everything({ copy, source, log }: { copy: Copy; source: Source; log: Open }): VNode {
+  const { t: { myData: t, mySummary, custody, retryIn }, moment } = useWords();
   const { held } = copy, { plan } = log.adoptions[0]!, own = useOwnEntries(held, log.opened.size);
   const { holders = [], workloads = [] } = held;
   return (
     <>
       <h1>{t.title}</h1>
+      <p>
+        <b><bdi>{personOf(held)}</bdi></b><br />
+        <span class="soft small">{t.asOf(moment(copy.at))}</span> <button type="button" class="quiet" onClick={() => source.refresh()}>{t.refresh}</button>
+      </p>
+      {source.refusal && <p class="panel off" role="status">{t.stale} {source.refusal.status === 429 && retryIn(Math.ceil(source.refusal.retryAfter / 60))}</p>}
       <Summary held={held} plans={log.adoptions.map((one) => one.plan)} />
-      <Actions held={held} plan={plan} saveAll={() => save("my-data.json", "application/json", copy.text)} />
+      <Actions held={held} plan={plan} source={source} />
       {held.restricted && <p class="panel off" role="status">{t.paused} <PauseExceptions plan={plan} /></p>}
       <ShowAll />
       <Recipients held={held} plan={plan} own={own.value} />
@@ -60,7 +50,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <Waivers waivers={held.waivers?.map((one) => ({ ...one, targets: one.for ? [one.for] : [] })) ?? []} />
       <Kinds held={held} plan={plan} />
       <MissingFiles held={held} />
-      <Says held={held} plan={plan} again={again} />
+      <Says held={held} plan={plan} saved={source.refresh} />
       <h2>{mySummary.more}</h2>
       <div class="fold-lines">
         <AppCopy workloads={workloads} isMirrored={plan.mirror.party !== ""} />
@@ -77,26 +67,19 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
 
 function Mine({ who }: { who: Who }): VNode {
   const t = useWords().t.myData;
-  const { value, refusal, again } = useCall(() => fetchCopy(who), [who.subject]);
-  if (refusal?.code === "vault.subject.unknown") {
-    return <section class="panel empty"><h1>{t.held.nothing}</h1><p>{t.held.nothingText}</p></section>;
-  }
-  const fresh = (): void => {
-    last = undefined;
-    again();
-  };
-  if (!value) return refusal ? <RefusalPanel refusal={refusal} again={fresh} /> : <Busy text={t.looking} />;
-  return (
-    <>
-      {refusal && <RefusalPanel refusal={refusal} again={fresh} />}
-      <WithLog>{(log) => <Everything copy={value} log={log} again={fresh} />}</WithLog>
-    </>
-  );
+  const source = useCopy(who), { copy, refusal } = source, erasure = readErasure(ownErasure.use());
+  const isGone = refusal?.code === "vault.subject.unknown";
+  if (erasure && !erasure.done && (isGone || refusal?.code === "subject.erased")) return <Unconfirmed subject={who.subject} />;
+  if (isGone) return <section class="panel empty"><h1>{t.held.nothing}</h1><p>{t.held.nothingText}</p></section>;
+  if (!copy) return refusal ? <RefusalPanel refusal={refusal} again={() => source.refresh()} /> : <Busy text={t.looking} />;
+  return <WithLog>{(log) => <Everything copy={copy} source={source} log={log} />}</WithLog>;
 }
 
 export default function MyData(): VNode {
-  const erased = useErased(), session = useSession(), token = useRoute().get("receipt");
+  const erasure = readErasure(ownErasure.use()), route = useRoute();
+  const token = /^[\w-]+(\.[\w-]+)*/.exec(route.get("receipt"))?.[0]; // without what a mail program appends
   if (token) return <ErasureReceipt token={token} />;
-  if (erased && session.phase === "out") return <Erased {...erased} />;
+  // Only the address that the deletion led to shows it, and not the one by which the next person comes.
+  if (erasure?.done && route.get("deleted") === erasure.key) return <Erased {...erasure.done} keptReferences={erasure.keptReferences} />;
   return <WithWho isFor={({ subject }) => subject !== ""}>{(who) => <Mine who={who} />}</WithWho>;
 }

@@ -1,7 +1,8 @@
 // What a person sees instead of the names of collections and fields.
 import type { Collection, DisplayName } from "../../agreement/collections";
-import { capital, plain } from "../../parts/plain";
+import { capital, ownText, plain } from "../../parts/plain";
 import type { Words } from "../../text";
+import type { Held } from "./held";
 
 const INITIALISMS = new Set("api dns gpg gps html http iban id ip json nsfw otp pdf sms ssh totp uid uri url utc uuid vat".split(" "));
 /** These categories fit too many kinds of field to name one. */
@@ -13,6 +14,16 @@ export function spellOut(name: string): string {
   const spaced = name.replaceAll(/[-_]+/g, " ").trim();
   const joined = spaced.replaceAll(/\b(?:[a-z] ?\d+(?: ?[a-z])?|2 ?fa)\b/g, (letters) => letters.replaceAll(" ", "").toUpperCase());
   return plain(capital(joined.replaceAll(/[a-z]+/g, (word) => (INITIALISMS.has(word) ? word.toUpperCase() : word))));
+}
+
+/** Names the person by their id, and by what their own profile says. A keyed record could be about somebody else, such as a contact. */
+export function personOf({ subject, collections }: Held): string {
+  const valueOf = (category: string): unknown[] =>
+    Object.values(collections).flatMap(({ categories, records }) =>
+      records.flatMap(({ key, fields }) => Object.keys(fields).flatMap((name) => (!key && categories[name] === category ? [fields[name]] : []))),
+    );
+  const name = ["user.name", "user.account.username", "user.contact.email"].flatMap(valueOf).find((one) => one && typeof one === "string");
+  return typeof name === "string" && name !== subject ? `${ownText(name.slice(0, 80))} (${plain(subject)})` : plain(subject);
 }
 
 export interface Names {

@@ -10,6 +10,7 @@ import { save } from "../../parts/save";
 import { Busy, TroublePanel } from "../../parts/states";
 import { linkTo, refresh, troubleOf, useLog, useWords } from "../../state";
 import { givenBy, type Held, type Received } from "./held";
+import { Tickets } from "./tickets";
 import { useNames } from "./use-names";
 
 const SHOWN = 20;
@@ -40,7 +41,7 @@ interface Properties {
 }
 
 /** The newest first, as they are found; each is a place in the log and its time. */
-function useTimes({ held, received, own }: Properties): { found: { index: number; at: string }[]; isDone: boolean; trouble?: Trouble } {
+function useTimes({ held, received, own }: Properties): { found: { index: number; at: string; ticket: number | undefined }[]; isDone: boolean; trouble?: Trouble } {
   const [state, setState] = useState<ReturnType<typeof useTimes>>({ found: [], isDone: false });
   const log = useLog(), adoptions = log.phase === "open" ? log.adoptions : [];
   useEffect(() => {
@@ -48,13 +49,13 @@ function useTimes({ held, received, own }: Properties): { found: { index: number
     const stop = new AbortController();
     const kind = received.flow ? "released" : received.channel === "link" ? "session.opened" : "subject.exported";
     const filter = { ...(received.channel === "sign-in-mail" ? { kind: "sign-in.mailed" as const, party: "" } : { kind, party: received.to }), flow: received.flow ?? "", subject: held.pseudonym ?? "" };
-    const found = own.entries.filter(({ entry }) => isOf(received, entry, adoptions)).map(({ index, entry }) => ({ index, at: entry.at }));
+    const found = own.entries.filter(({ entry }) => isOf(received, entry, adoptions)).map(({ index, entry }) => ({ index, at: entry.at, ticket: entry.ticket }));
     const show = (isDone: boolean): void => setState({ found: found.toSorted((a, b) => b.index - a.index), isDone });
     const take = async (indexes: number[]): Promise<void> => {
       for (const index of indexes) {
         const [line] = await ask("entries", { from: index, to: index + 1 });
         const entry = line ? (JSON.parse(line) as Entry) : undefined;
-        if (entry && isOf(received, entry, adoptions)) found.push({ index, at: entry.at });
+        if (entry && isOf(received, entry, adoptions)) found.push({ index, at: entry.at, ticket: entry.ticket });
       }
       if (found.length >= received.times) stop.abort(); // there are no more, and the log may be long
       show(found.length >= received.times);
@@ -84,6 +85,7 @@ function Times(properties: Properties): VNode {
   if (isDone && found.length === 0) return <p class="verdict bad" role="alert">{t.got.none}</p>;
   return (
     <>
+      {found.some(({ ticket }) => ticket) && <Tickets {...properties.received} isMeant={({ ticket }) => found.some((one) => one.ticket === ticket)} />}
       <ul class="times">
         {found.slice(0, count).map(({ index, at }) => (
           <li key={index}>

@@ -3,107 +3,110 @@ import { useState } from "preact/hooks";
 
 import { hasEnded, lastDayOf } from "../../agreement/ends";
 import type { Plan } from "../../agreement/plan";
-import { closeDialog, Dialog } from "../../parts/dialog";
-import { capital, plain } from "../../parts/plain";
+import { Confirm } from "../../parts/confirm";
+import { capital } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
-import type { Refusal } from "../../session/api";
+import type { Refusal, Send } from "../../session/api";
 import { call, refusalOf } from "../../session/session";
 import { useWords } from "../../state";
+import { type Source, withChoice } from "./copy";
 import { Fold } from "./fold";
 import type { Choice, Held } from "./held";
-import { useNames } from "./use-names";
+import { useLegalName, useNames } from "./use-names";
 import { type Use, usesOf } from "./uses";
 
-/** Runs one change at a time, and has the page fetched anew after it. */
-export function useChange(again: () => void): { isBusy: boolean; refusal: Refusal | undefined; change: (act: () => Promise<unknown>) => void } {
+/** A change replaces its button with the opposite one, which the second half of a double click or tap must not press. */
+const SETTLE_MS = 1000;
+
+interface Changes {
+  isBusy: boolean;
+  failed: { path: string; refusal: Refusal } | undefined;
+  /** `path` is beneath the person's own, and `result` is their state once the server has confirmed the change. */
+  change: (path: string, request: Send, result: Partial<Held>) => void;
+}
+
+/** Runs one change at a time. */
+function useChanges(subject: string, saved: Source["refresh"]): Changes {
   const [isBusy, setBusy] = useState(false);
-  const [refusal, setRefusal] = useState<Refusal>();
-  const change = (act: () => Promise<unknown>): void => {
+  const [failed, setFailed] = useState<Changes["failed"]>();
+  const change: Changes["change"] = (path, request, result) => {
     setBusy(true);
-    setRefusal(undefined);
-    act().then(again, (error: unknown) => setRefusal(refusalOf(error))).finally(() => setBusy(false));
+    setFailed(undefined);
+    void call(`v1/subjects/${encodeURIComponent(subject)}/${path}`, { ...request, resumes: true })
+      .then(() => saved(result), (error: unknown) => setFailed({ path, refusal: refusalOf(error) }))
+      .then(() => setTimeout(setBusy, SETTLE_MS, false));
   };
-  return { isBusy, refusal, change };
+  return { isBusy, failed, change };
 }
 
-/** Before somebody shuts out the app that they use. */
-function Sure({ of, object, close }: { of: Use; object: () => void; close: () => void }): VNode {
-  const { t: { myData: { say: t } }, term, list } = useWords();
-  return (
-    <Dialog title={t.sure(term(of.use))} close={close}>
-      <p>{t.sureText(list(of.shutsOut.map(plain)))}</p>
-      <p class="buttons">
-        <button type="button" class="danger" onClick={(event) => { object(); closeDialog(event); }}>{t.sureNo}</button>
-        <button type="button" onClick={closeDialog}>{t.leave}</button>
-      </p>
-    </Dialog>
-  );
-}
-
-function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: Held; again: () => void }): VNode {
-  const { t: { myData: { say: t }, mySummary: { choices } }, term, day, list } = useWords();
-  const { isBusy, refusal, change } = useChange(again);
+function UseRow({ of, held: { restricted, choices: made = [] }, isBusy, failed, change }: Changes & { of: Use; held: Held }): VNode {
+  const { t: { myData: { say: t }, mySummary: { choices } }, term, day, list } = useWords(), legalName = useLegalName();
+  const named = (parties: string[]): string => list(parties.map((party) => legalName(party)));
   const [isAsked, setAsked] = useState(false);
-  const path = `v1/subjects/${encodeURIComponent(subject)}/choices/${encodeURIComponent(of.use)}`;
-  const choose = (choice: Choice["choice"]): void => change(() => call(path, { method: "PUT", body: { choice } }));
+  const path = `choices/${encodeURIComponent(of.use)}`;
+  const choose = (choice?: Choice["choice"]): void =>
+    change(path, choice ? { method: "PUT", body: { choice } } : { method: "DELETE" }, { choices: withChoice(made, of.use, choice) });
   const held = of.own ?? of.inherited, isNo = held?.choice === "objected";
   const state = held?.choice ?? (of.asksAlways ? "off" : of.asks ? "partly" : of.mayEnd ? "on" : "required");
   // What was said yes to goes by that; and a pause stops all.
   const stays = restricted || (held && !isNo) || !of.mayEnd || of.asksAlways ? [] : of.stays;
   return (
     <Fold title={capital(term(of.use))} note={choices.states[state]}>
-      {of.parties.length > 0 && <p class="place">{t.who(list(of.parties.map(plain)))}</p>}
+      {of.parties.length > 0 && <p class="place">{t.who(named(of.parties))}</p>}
       <p>
         {held ? (isNo ? t.saidNo : t.saidYes)(day(held.since)) : of.asksAlways ? t.ask : of.mayEnd ? t.go : t.need}
         {!held && of.asks && !of.asksAlways && ` ${t.askSome}`}
         {of.inherited && ` ${t.above(term(of.inherited.use))}`}
         {isNo && ` ${stays.length ? t.fewer : t.nobody}`}
       </p>
-      {!held && !restricted && of.asks && of.unasked.length > 0 && <p>{t.unasked(list(of.unasked.map(plain)))}</p>}
-      {!held && !restricted && of.otherwise.length > 0 && <p>{t.otherwise(list(of.otherwise.map(plain)))}</p>}
+      {!held && !restricted && of.asks && of.unasked.length > 0 && <p>{t.unasked(named(of.unasked))}</p>}
+      {!held && !restricted && of.otherwise.length > 0 && <p>{t.otherwise(named(of.otherwise))}</p>}
       {of.hasStatistics && <p>{choices.statistics}</p>}
       {of.hasJobs && <p>{choices.models}</p>}
-      {stays.map(({ why, parties }) => <p key={why}>{t.stays[why](list(parties.map(plain)))}</p>)}
+      {stays.map(({ why, parties }) => <p key={why}>{t.stays[why](named(parties))}</p>)}
       <p class="buttons">
-        {of.own && <button type="button" disabled={isBusy} onClick={() => (of.isCoveredTwice ? choose("objected") : change(() => call(path, { method: "DELETE" })))}>{t.back}</button>}
+        {of.own && <button type="button" disabled={isBusy} onClick={() => choose(of.isCoveredTwice ? "objected" : undefined)}>{t.back}</button>}
         {!of.own && of.asks && held?.choice !== "consented" && <button type="button" disabled={isBusy} onClick={() => choose("consented")}>{t.yes}</button>}
         {!of.own && of.mayEnd && !(of.asksAlways && !held) && !isNo && (
           <button type="button" disabled={isBusy} onClick={() => (of.shutsOut.length ? setAsked(true) : choose("objected"))}>{t.no}{of.shutsOut.length > 0 && " …"}</button>
         )}
       </p>
-      {isAsked && <Sure of={of} object={() => choose("objected")} close={() => setAsked(false)} />}
-      {refusal && <RefusalPanel refusal={refusal} />}
+      {isAsked && (
+        <Confirm title={t.sure(term(of.use))} action={t.sureNo} act={() => Promise.resolve(choose("objected"))} close={() => setAsked(false)}>
+          <p>{t.sureText(named(of.shutsOut))}</p>
+        </Confirm>
+      )}
+      {failed?.path === path && <RefusalPanel refusal={failed.refusal} />}
     </Fold>
   );
 }
 
 /** Belongs in each paragraph that says what a pause does. */
 export function PauseExceptions({ plan }: { plan: Plan }): VNode | null {
-  const { t: { dataModel: { mine } }, list } = useWords(), called = useNames().collection;
+  const { t: { dataModel: { mine } }, list } = useWords(), called = useNames().collection, legalName = useLegalName();
   const unpaused = plan.flows.filter((flow) => flow.readsHolds && !hasEnded(lastDayOf(plan, flow), Date.now()));
-  const parties = new Set(unpaused.map(({ to }) => plain(to))), collections = new Set(unpaused.flatMap(({ fields }) => fields.map(({ collection }) => called(collection))));
+  const parties = new Set(unpaused.map(({ to }) => legalName(to))), collections = new Set(unpaused.flatMap(({ fields }) => fields.map(({ collection }) => called(collection))));
   return unpaused.length > 0 ? <span>{mine.pause(list([...parties]), list([...collections]))}</span> : null;
 }
 
-export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () => void }): VNode {
+export function Says({ held, plan, saved }: { held: Held; plan: Plan; saved: Source["refresh"] }): VNode {
   const { myData: t, mySummary, workloads } = useWords().t;
-  const pause = useChange(again);
-  const path = `v1/subjects/${encodeURIComponent(held.subject)}/restriction`;
+  const changes = useChanges(held.subject, saved), { isBusy, failed, change } = changes;
   return (
     <>
       <h2 id="choices" tabIndex={-1}>{t.say.title}</h2>
       <p class="soft">{t.say.text} {(held.workloads || plan.mirror.party) && workloads.mine.choices}</p>
       <ul class="fold-lines">
-        {usesOf(plan, held.choices ?? []).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} again={again} /></li>)}
+        {usesOf(plan, held.choices ?? []).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} {...changes} /></li>)}
         <li>
           <Fold title={t.pause.title} note={held.restricted ? mySummary.choices.paused : ""}>
             <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text} <PauseExceptions plan={plan} /></p>
             <p>
-              <button type="button" disabled={pause.isBusy} onClick={() => pause.change(() => call(path, { method: held.restricted ? "DELETE" : "PUT" }))}>
+              <button type="button" disabled={isBusy} onClick={() => change("restriction", { method: held.restricted ? "DELETE" : "PUT" }, { restricted: !held.restricted })}>
                 {held.restricted ? t.pause.end : t.pause.start}
               </button>
             </p>
-            {pause.refusal && <RefusalPanel refusal={pause.refusal} />}
+            {failed?.path === "restriction" && <RefusalPanel refusal={failed.refusal} />}
           </Fold>
         </li>
       </ul>
