@@ -4270,6 +4270,15 @@ paths:
       responses:
         '200': {description: The same console page as at `/`., content: {text/html: {schema: {type: string}}}}
         '404': {$ref: '#/components/responses/NotFound'}
+  /log/:
+    get:
+      tags: [evidence]
+      operationId: logFolder
+      security: []
+      summary: Open the log's URL, with a final slash, in a browser
+      responses:
+        '302': {description: 'To the console page, if the Accept header explicitly lists `text/html`.', content: {text/plain: {schema: {type: string}}}}
+        '404': {$ref: '#/components/responses/NotFound'}
   /console/{file}:
     parameters:
       - {name: file, in: path, required: true, description: The file name that the console page refers to, schema: {type: string}, example: icon.svg}

@@ -70,6 +70,14 @@ Task<void> page(Service& /*service*/, Exchange& exchange) {
   co_return give(console_files().front().name, "no-cache", exchange);
 }
 
+/// The page names its files relative to itself, so it cannot be given out one folder deeper.
+Task<void> to_page(Service& /*service*/, Exchange& exchange) {
+  if (!accepts(exchange.field(http::field::accept), "text/html")) co_return no_path();
+  exchange.set_field("Location", "../");
+  exchange.answer(302, "text/plain", "");
+  co_return Result<void>{};
+}
+
 Task<void> asset(Service& /*service*/, Exchange& exchange) {
   if (exchange.parameter(0) == console_files().front().name) co_return no_path();  // it belongs to "/"
   co_return give(exchange.parameter(0), "public, max-age=31536000, immutable", exchange);
@@ -84,6 +92,7 @@ std::vector<Operation> console_routes() {
        Discloses::nothing(),
        Audience::anyone_plain,
        page},  // the evidence's address, as the server prints it
+      {{"GET", "/log/"}, Discloses::nothing(), Audience::anyone_plain, to_page},
       {{"GET", "/console/{file}"}, Discloses::nothing(), Audience::anyone_plain, asset},
       {{"GET", "/console-api/changes/{before}/{after}"}, Discloses::nothing(), Audience::anyone_plain, show_changes},
       {{"GET", "/console-api/log-size"}, Discloses::nothing(), Audience::anyone_plain, follow_log_size, true},

@@ -143,7 +143,7 @@ Result<void> check_handover(Service& service, const Route& route, Door door) {
   if (succession.may_serve()) return {};
   const std::string_view path = route.path;
   // The console's static files hold no data, and they show a browser where the service has moved.
-  if (path == "/" || path == "/log" || path.starts_with("/console/")) return {};
+  if (path == "/" || path == "/log" || path == "/log/" || path.starts_with("/console/")) return {};
   if (path.ends_with("/snapshots/{snapshot}/deletion")) return {};
   const bool reads_log = route.method == "GET" && (path.starts_with("/log/") || path.starts_with("/v1/escrow/"));
   Result<void> served = succession.may_serve(reads_log || path.starts_with("/v1/handover") || path == "/healthz");

@@ -636,7 +636,7 @@ def read_document(search, party):
 
 
 # ---- the console's files
-@route("console", "logAddress")
+@route("console", "logAddress", "logFolder")
 def open_page(search, party):
     yield Request({}, None, {"Accept": "text/html"})
 

@@ -23,12 +23,13 @@ def test_a_browser_gets_the_page_on_both_ports(shared):
         assert page.headers["Cache-Control"] == "no-cache" and page.headers["X-Content-Type-Options"] == "nosniff"
         assert client.call("HEAD", "/", headers=BROWSER).body == b""
         assert client.call("GET", "/log", headers=BROWSER).body == page.body  # the evidence's address, as the server prints it
+        assert client.call("GET", "/log/", headers=BROWSER).headers["Location"] == "../"
 
 
 def test_programs_get_what_they_always_got(shared):
     for client in clients(shared):
         for headers in ({}, {"Accept": "*/*"}, {"Accept": "application/json"}):
-            for path in ("/", "/log"):
+            for path in ("/", "/log", "/log/"):
                 answer = client.call("GET", path, headers=headers)
                 assert answer.status == 404 and answer.code == "request.path"
         assert client.call("GET", "/log/checkpoint", headers=BROWSER).headers["Content-Type"] == "text/plain; charset=utf-8"

@@ -275,7 +275,8 @@ def exercise(call, one, app, oracle, operator, nobody):
         call(nobody, "GET", path)
     page = call(nobody, "GET", "/", None, {"Accept": "text/html"})
     call(nobody, "GET", "/log", None, {"Accept": "text/html"})
-    for path in ("/", "/log", re.search(r"/console/[^\"]+\.js", page.body.decode())[0], "/console/none"):
+    call(nobody, "GET", "/log/", None, {"Accept": "text/html"})
+    for path in ("/", "/log", "/log/", re.search(r"/console/[^\"]+\.js", page.body.decode())[0], "/console/none"):
         call(nobody, "GET", path)
     exercise_proposals(call, one, app, operator, nobody)
     exercise_modules(call, one, app, operator, nobody)

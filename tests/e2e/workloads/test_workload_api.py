@@ -33,7 +33,7 @@ FOR_WORKLOADS = {
     # Public routes that only read.
     "tickets", "orders", "checkpoint", "datedCheckpoint",
     "lineage", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
-    "openapi", "console", "logAddress", "consoleFile"}
+    "openapi", "console", "logAddress", "logFolder", "consoleFile"}
 LOG_READ = json.dumps({"digest": "ab" * 32, "size_bytes": 918273645})
 
 
