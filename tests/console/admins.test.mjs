@@ -129,7 +129,7 @@ check(
     await section.getByText(given.markup).first().waitFor();
     assert.match(
       await section.innerText(),
-      /support-ie\s+Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+not now.*but no ticket/s,
+      /support-ie\s+Engineer: .*Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+not now.*but no ticket/s,
     );
     assert.match(
       await page.locator(".possible-transfers").innerText(),
@@ -146,7 +146,7 @@ check(
 );
 
 check("the public sees the ticket without the name", { path: "#/report" }, async (page) => {
-  await page.getByText("Only auditors see the name").first().waitFor();
+  await page.getByText("shown only to auditors and the trustee").first().waitFor();
   assert.ok(!(await page.locator("main").innerText()).includes(given.markup));
 });
 

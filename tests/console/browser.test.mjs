@@ -78,7 +78,7 @@ test("what an agreement says stays text", () => visit(async (page) => {
 
 test("the border shows releases and refusals, and leads to their entries", () => visit(async (page) => {
   await page.getByRole("link", { name: "support 3 releases, bytedance" }).getByText("3 releases").click();
-  await page.getByText("3 found").waitFor();
+  await page.getByText("3 entries found").waitFor();
   assert.equal(await page.locator(".row").count(), 3);
   await page.goto(`${given.honest}#/border`);
   await page.getByText("1: the flow belongs to another party").waitFor();
@@ -95,7 +95,7 @@ fullTest("the browser's way back leads to the time that was shown before", () =>
 
 test("entries are found by what they are, and chosen by the keyboard", () => visit(async (page) => {
   await page.getByRole("combobox", { name: "Event" }).selectOption("agreement.adopted");
-  await page.getByText("1 found").waitFor();
+  await page.getByText("1 entry found").waitFor();
   await page.getByRole("listbox").focus();
   await page.keyboard.press("Home");
   await page.locator(".detail").getByText("came into force").waitFor();

@@ -63,9 +63,12 @@ export interface Adoption {
   signedBy: string[];
 }
 
+export const NO_FLOW = "-";
 export interface Filter {
+  /** "refused" finds what counts as a refusal, and "condition" the entries of findings' conditions. */
   kind: string;
   party: string;
+  /** NO_FLOW finds the entries that name none. */
   flow: string;
   /** A pseudonym. */
   subject?: string;
@@ -92,8 +95,10 @@ export interface Passage {
   forms: string[];
   /** The fields that went in the clear, sorted: "profile.email". */
   clear: string[];
-  /** Refusals by their reason. */
+  /** Refused requests by their operation and reason: "export caller.serves". */
   refused: Record<string, number>;
+  /** Runs of a sealed module that released no output. */
+  failed?: number;
   /** Releases in each of TREND equal parts of the time. */
   trend: number[];
 }

@@ -5,6 +5,7 @@ import type { Share } from "./countries";
 import { disclosedBy, handoverOf, isMailedToNobody, keyOf, placeOf } from "./disclosed";
 import type { Entry } from "./entry";
 import { isWithheld } from "./private";
+import { refusalOf } from "./tally";
 
 interface Open extends Passage {
   met: Set<string>;
@@ -26,6 +27,11 @@ export class Passages {
   ) {}
 
   add(entry: Entry): void {
+    const refusal = refusalOf(entry);
+    if (refusal) {
+      const { refused } = this.of(entry, entry.flow, entry.party), key = `${refusal.operation} ${refusal.reason}`;
+      refused[key] = (refused[key] ?? 0) + refusal.requests;
+    }
     switch (entry.kind) {
       case "released":
       case "aggregate.released":
@@ -60,14 +66,10 @@ export class Passages {
       case "workload.log-read":
         if (entry.ticket !== undefined) this.addLogRead(entry);
         return;
-      case "refused":
-        if (entry.operation === "disclose" || entry.flow) this.refuse(entry, entry.reason ?? "", entry.count ?? 1);
-        return;
-      case "run.failed":
-        this.refuse(entry, `run.${entry.ending ?? ""}`, 1);
-        return;
-      case "lookup.missed":
-        this.refuse(entry, "vault.find.none", 1);
+      case "run.failed": {
+        const passage = this.of(entry, entry.flow, this.planOf(entry)?.flows.find(({ name }) => name === entry.flow)?.to ?? entry.party);
+        passage.failed = (passage.failed ?? 0) + 1;
+      }
     }
   }
 
@@ -116,11 +118,6 @@ export class Passages {
     if (isWithheld(entry)) passage.isPartial = true;
     passage.connections = (passage.connections ?? 0) + 1;
     passage.bytes += entry.size ?? 0;
-  }
-
-  private refuse(entry: Entry, reason: string, count: number): void {
-    const { refused } = this.of(entry, entry.flow, entry.party);
-    refused[reason] = (refused[reason] ?? 0) + count;
   }
 
   private planOf({ agreement }: Entry): Plan | undefined {

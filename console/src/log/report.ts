@@ -9,7 +9,7 @@ import { hexOfHash as hex, toHex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
 import { rehearserOf } from "./custody-rules";
 import { handoverOf, keyOf, type Learned, learnedBy, learnedByLinks, placeOf } from "./disclosed";
-import { type Entry, isCondition, isRestore } from "./entry";
+import { type Entry, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
 import type { Log } from "./log";
 import { Passages } from "./passages";
@@ -17,7 +17,8 @@ import { isAboutPerson, isWithheld } from "./private";
 import { partyOfStaff } from "./staff";
 import { findUncountedAdministrators, type RightsCheck, type StaffAccess, StaffReport, type UncountedAdministrators } from "./staff-report";
 import { replacedKeys } from "./replaced-keys";
-import { answersTicket, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
+import { isRelease, refusalOf } from "./tally";
+import { answersTicket, type Engineers, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
 
 /**
  * What the entries say of a period, in the members of `holdfast report --json` (docs/oversee/report.md). How far limits were spent
@@ -320,12 +321,10 @@ export class Reporter {
     this.follow(index, entry);
     const handover = handoverOf(entry);
     if (handover) this.disclose(index, entry, handover, `${handover}:${entry.to ?? party}@${entry.agreement}`);
+    const refusal = refusalOf(entry);
+    if (refusal) return this.refuse(index, entry, refusal.operation, refusal.reason, refusal.requests);
+    if (isRelease(entry)) return this.release(this.flowOf(entry, entry.flow ?? "", entry.to ?? "", JSON.stringify(entry.gives ?? {})), index, entry);
     switch (kind) {
-      case "released":
-      case "aggregate.released": {
-        const flow = this.flowOf(entry, entry.flow ?? "", entry.to ?? "", JSON.stringify(entry.gives ?? {}));
-        return this.release(flow, index, entry);
-      }
       case "run.failed":
       case "query.answered": {
         const declared = this.planOf(entry.agreement)?.flows.find(({ name }) => name === entry.flow);
@@ -335,11 +334,6 @@ export class Reporter {
         if (kind === "run.failed") return flow.contained.add(index);
         return this.discloseByFlow(index, entry, entry.result === "count" ? "count" : "empty-query", flow);
       }
-      case "refused":
-        if (isCondition(entry)) return;
-        return this.refuse(index, entry, entry.operation ?? "", entry.reason ?? "", entry.count ?? 1);
-      case "lookup.missed":
-        return this.refuse(index, entry, "find", "vault.find.none", 1);
       case "session.opened":
         return this.signIns[isAboutPerson(entry) ? "subject" : "party"].add(index);
       case "deposited":
@@ -427,7 +421,7 @@ export class Reporter {
     this.tickets.follow(index, entry);
     const isOpen = (one: EmergencyTold): boolean => one.until > at;
     const end = (some: EmergencyTold[]): void => some.filter(isOpen).forEach((one) => { one.until = at; });
-    if (kind === "released" || kind === "aggregate.released") this.emergencies.filter((one) => one.flow === flow && isOpen(one)).forEach((one) => one.releases++);
+    if (isRelease(entry)) this.emergencies.filter((one) => one.flow === flow && isOpen(one)).forEach((one) => one.releases++);
     else if (kind === "agreement.adopted") end(this.emergencies);
     else if (kind === "emergency.ended") end(this.emergencies.filter((one) => one.order === hex(document)));
     if (kind !== "order.given") return;
@@ -635,7 +629,12 @@ export class Reporter {
 export interface Made {
   /** The checkpoint that was counted. The log can have grown since. */
   evidence: { origin: string; size: number; root: string; key: string };
+  /** When it was counted, and the time of the log's last entry then. */
+  made: { at: string; evidence_until: string };
+  /** False if the log ends before the period, or begins after it. */
+  covered: boolean;
   told: Told;
+  engineers: Engineers;
   /** Entries that are not as signed, and were left out. */
   forged: number[];
   /** Entries whose private part is missing or forged. */
@@ -656,6 +655,25 @@ async function holdersNamedBy(log: Log, index: number, entry: Entry, adoptions: 
     ? [trusteeOf((await log.adoption(index, entry)).plan)]
     : (adoptions.find((one) => one.index < index)?.plan.parties.filter(({ name }) => name === rehearserOf(entry.order)) ?? []);
   return parties.map(({ name, countries }) => ({ party: name, countries }));
+}
+
+/** Follows the ticket that the entry `index` asks for, up to its end. */
+export async function findTicket(log: Log, index: number, giveWay: () => Promise<void>): Promise<{ ticket: TicketTold; engineers: Engineers } | undefined> {
+  const asked = await log.entry(index), adoptions = await log.adoptions();
+  if (asked?.kind !== "ticket.asked") return undefined;
+  const number = asked.ticket ?? index, tickets = new Tickets(Date.parse(asked.at) + 1);
+  const reporter = new Reporter(adoptions, tickets), staff = new StaffReport(adoptions.map(({ plan }) => plan), 0, 0);
+  for await (const { first, entries } of log.bundles(index, log.size)) {
+    for (const [i, line] of entries.entries()) {
+      if (line === null || first + i < index) continue;
+      reporter.follow(first + i, JSON.parse(line) as Entry);
+      staff.add(first + i, line);
+    }
+    if (tickets.hasEnded(number)) break;
+    await giveWay();
+  }
+  const ticket = staff.describe(await tickets.after(0, (order) => log.reasonOf(order)), Date.parse((await log.newest())?.at ?? "")).find((one) => one.ticket === number);
+  return ticket && { ticket, engineers: tickets.engineers };
 }
 
 /** Of [since, until), in ms. */
@@ -714,5 +732,6 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const { origin, root } = log.tree.checkpoint;
   return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), ...ofStaff }, forged, restores, gaps, holders,
            staffAccess: staff.access(uncounted, now), evidence: { origin, size: log.size, root: toHex(root), key: log.key.text },
+           made: { at: new Date().toISOString(), evidence_until: newest?.at ?? "" }, covered: from < log.size && to > 0, engineers: tickets.engineers,
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

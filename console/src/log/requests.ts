@@ -1,5 +1,7 @@
 import type { Adoption, Checked, Counted, Filter, Opened, OwnEntries, Receipt, Restore, Seen, Source, Trouble } from "./api";
 import type { Made } from "./report";
+import type { Tally } from "./tally";
+import type { Engineers, TicketTold } from "./tickets";
 
 /** The messages between the page and the worker. */
 export interface Requests {
@@ -11,12 +13,14 @@ export interface Requests {
   indexAt: { ask: { time: number }; answer: number };
   adoptions: { ask: Record<string, never>; answer: Adoption[] };
   /** Newest first, [from, to). Progress: what was found since, and how far back it looked. */
-  search: { ask: { filter: Filter; from: number; to: number }; answer: null; progress: { found: number[]; at: string } };
+  search: { ask: { filter: Filter; from: number; to: number }; answer: null; progress: Tally & { found: number[]; at: string } };
   /** What crossed the border in [since, until), in ms; on the way there what was counted so far, the newest first. */
   passages: { ask: { since: number; until: number }; answer: Counted; progress: Counted };
   check: { ask: { keys: string[] }; answer: Checked; progress: { done: number } };
   /** What the entries say of [since, until), in ms. */
   report: { ask: { since: number; until: number }; answer: Made; progress: { done: number; all: number } };
+  /** The ticket that an entry asks for, as it stands now. */
+  ticket: { ask: { index: number }; answer: { ticket: TicketTold; engineers: Engineers } | undefined; progress: null };
   /** Checks the private parts of a person's export against the leaves. */
   own: { ask: { parts: { index: number; private: string }[]; pseudonym: string }; answer: OwnEntries };
   /** The restores in [from, to). */

@@ -41,6 +41,9 @@ export interface TicketTold {
   staff?: StaffTold;
 }
 
+/** By ticket, where the private part is known. */
+export type Engineers = Record<number, string>;
+
 interface Followed {
   told: Omit<TicketTold, "reason" | "subjects" | "releases"> & { releases: number };
   /** A release of its flow, while it was open, may have used it. */
@@ -57,6 +60,7 @@ export const answersTicket = ({ order = "" }: Entry): boolean => /^(approve|refu
 
 /** Follows the tickets that were asked for before `until` (ms) through the entries, as src/ledger/governance/tickets.cc does. */
 export class Tickets {
+  readonly engineers: Engineers = {};
   private readonly all = new Map<number, Followed>();
   /** No ticket lasts beyond this. */
   private last = "";
@@ -69,6 +73,10 @@ export class Tickets {
     return this.last > this.now;
   }
 
+  hasEnded(number: number): boolean {
+    return (this.all.get(number)?.told.until ?? "") <= this.now;
+  }
+
   follow(index: number, entry: Entry): void {
     const { kind, at, party, flow = "", purpose = "", subject = "", subjects = 0, minutes = 0, ticket = -1 } = entry;
     this.now = at;
@@ -78,6 +86,7 @@ export class Tickets {
       const until = later(at, WAITS_HOURS * 60), atMost = later(until, minutes);
       if (atMost > this.last) this.last = atMost;
       const number = ticket < 0 ? index : ticket; // a restored log states the number
+      if (entry.engineer) this.engineers[number] = entry.engineer;
       this.all.set(number, { people: new Set(), answer: "",
                              told: { ticket: number, flow, party, purpose, state: "waiting", asked: at, until, signed_by: [], subjects_at_most: subjects, releases: 0,
                                      ...(subjects === 0 && { workload: flow, ...(!entry.staff && { reads: 0 }), ...(entry.code && { code: true as const }) }) } });

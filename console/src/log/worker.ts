@@ -1,7 +1,7 @@
-import type { Counted, Filter, OwnEntries, Restore } from "./api";
+import { type Counted, type Filter, NO_FLOW, type OwnEntries, type Restore } from "./api";
 import { utf8 } from "./bytes";
 import { Checker } from "./check";
-import { type Entry, isRestore } from "./entry";
+import { type Entry, isCondition, isRestore } from "./entry";
 import { sumByCountry } from "./countries";
 import { Fault } from "./fault";
 import { formerKeys } from "./lineage";
@@ -9,9 +9,10 @@ import { type Line, Log } from "./log";
 import { parseKey } from "./note";
 import { Passages } from "./passages";
 import { reveal } from "./private";
-import { makeReport } from "./report";
+import { findTicket, makeReport } from "./report";
 import { checkReceipt, checkReceiptIn, parseProof } from "./receipt";
 import type { FromWorker, Name, Progress, Requests, ToWorker } from "./requests";
+import { isRelease, refusalOf } from "./tally";
 import { WIDTH } from "./tiles";
 import { judgeWitnesses } from "./witnesses";
 
@@ -41,12 +42,14 @@ function opened(): Log {
   return log;
 }
 
-function fits(line: string, { kind, party, flow, subject = "", workload = "" }: Filter): boolean {
+function fitting(line: string, { kind, party, flow, subject = "", workload = "" }: Filter): Entry | undefined {
   // Most lines are passed over without being read: what is looked for must stand in them as a JSON string.
-  if (![kind, party, flow, subject].every((value) => !value || line.includes(JSON.stringify(value)))) return false;
+  const has = (value: string): boolean => !value || line.includes(JSON.stringify(value));
+  if (!(kind === "refused" ? has(kind) || has("lookup.missed") : has(kind === "condition" ? "refused" : kind)) || ![party, flow === NO_FLOW ? "" : flow, subject].every(has)) return undefined;
   const entry = JSON.parse(line) as Entry;
-  return (!kind || entry.kind === kind) && (!party || entry.party === party || entry.to === party) && (!flow || entry.flow === flow) && (!subject || entry.subject === subject)
-    && (!workload || entry.workload === workload);
+  const isKind = !kind || (kind === "refused" ? refusalOf(entry) : kind === "condition" ? isCondition(entry) : entry.kind === kind);
+  return isKind && (!party || entry.party === party || entry.to === party) && (!flow || (entry.flow || NO_FLOW) === flow) && (!subject || entry.subject === subject)
+    && (!workload || entry.workload === workload) ? entry : undefined;
 }
 
 type Handlers = { [N in Name]: (ask: Requests[N]["ask"], tell: (progress: Progress<N>) => Promise<void>) => Promise<Requests[N]["answer"]> };
@@ -64,13 +67,15 @@ const handlers: Handlers = {
   adoptions: () => opened().adoptions(),
   async search({ filter, from, to }, tell) {
     for await (const { first, entries } of opened().bundles(from, to, true)) {
-      const found: number[] = [];
+      const found: number[] = [], tally = { releases: 0, refused: 0 };
       for (let i = entries.length - 1; i >= 0; i--) {
-        const index = first + i;
-        const line = entries[i];
-        if (line && index >= from && index < to && fits(line, filter)) found.push(index);
+        const index = first + i, line = entries[i], entry = line && index >= from && index < to && fitting(line, filter);
+        if (!entry) continue;
+        found.push(index);
+        tally.releases += Number(isRelease(entry));
+        tally.refused += refusalOf(entry)?.requests ?? 0;
       }
-      await tell({ found, at: (JSON.parse(entries.find((line) => line !== null) ?? "{}") as Partial<Entry>).at ?? "" });
+      await tell({ found, ...tally, at: (JSON.parse(entries.find((line) => line !== null) ?? "{}") as Partial<Entry>).at ?? "" });
     }
     return null;
   },
@@ -99,6 +104,7 @@ const handlers: Handlers = {
   },
   check: ({ keys }, tell) => new Checker(opened(), keys).run((done) => tell({ done })),
   report: ({ since, until }, tell) => makeReport(opened(), since, until, tell),
+  ticket: ({ index }, tell) => findTicket(opened(), index, () => tell(null)),
   async own({ parts, pseudonym }) {
     const all = opened(), out: OwnEntries = { entries: [], wrong: [], pending: 0 };
     let bundle: { number: number; leaves: Line[] } | undefined;

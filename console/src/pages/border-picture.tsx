@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import type { Plan } from "../agreement/plan";
+import { HANDOVER_MARK } from "../log/api";
 import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { useWidth } from "../parts/width";
@@ -106,7 +107,7 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
     }
     if (isHeld(lane) && !passage.releases) return [t.orders.mark];
     return [
-      ...(passage.releases || !refused ? [t.border.releases(passage.releases, number(passage.releases))] : []),
+      ...(passage.releases || !refused ? [t.border[lane.flow.startsWith(HANDOVER_MARK) ? "times" : "releases"](passage.releases, number(passage.releases))] : []),
       ...(refused ? [t.border.refused(refused, number(refused))] : []),
       ...(isHeld(lane) ? [t.orders.mark] : []),
     ];
@@ -136,7 +137,7 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
           <text class="zone" x="10" y="20" aria-hidden="true">{t.border.home(home(plan))}</text>
           {layout.bands.map((band) => {
             const { lane } = band;
-            const name = channel(lane.flow) || t.border.undeclared;
+            const name = channel(lane.flow);
             const start = end + 8, afterMarks = start + (lane.marks.length && lane.marks.length * MARK + 3);
             // On a phone the name needs the whole line, and the marks stand in the next one.
             const text = isNarrow ? start : afterMarks;

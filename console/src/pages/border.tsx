@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import type { Plan } from "../agreement/plan";
-import { type Counted, HANDOVER_MARK, type Trouble } from "../log/api";
+import { type Counted, HANDOVER_MARK, NO_FLOW, type Trouble } from "../log/api";
 import { ask } from "../log/client";
 import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
 import { CountryTotals } from "../parts/country-totals";
@@ -31,13 +31,13 @@ interface Period {
   until: number;
 }
 
-function PeriodChoice({ period, newest, children }: { period: Period; newest: number; children: ComponentChildren }): VNode {
+function PeriodChoice({ period, now, children }: { period: Period; now: number; children: ComponentChildren }): VNode {
   const { t, span } = useWords();
   const isLive = useLive(), country = useCountry();
   const { unit, since, until } = period;
   const go = (to: Unit, time: number): void => { location.hash = linkTo("border", { unit: to, at: time, country }); }; // the browser's way back leads to what was shown
   // Another unit shows what was shown, or its newest part.
-  const within = Math.min(until - 1, newest);
+  const within = Math.min(until - 1, now);
   return (
     <div class="period">
       <fieldset class="segments">
@@ -51,20 +51,23 @@ function PeriodChoice({ period, newest, children }: { period: Period; newest: nu
       </fieldset>
       <button type="button" aria-label={t.border.before} title={t.border.before} onClick={() => go(unit, startOf(unit, since, -1))}>‹</button>
       <strong aria-live="polite">{span(unit, since, until)}</strong>
-      <button type="button" aria-label={t.border.after} title={t.border.after} disabled={until > newest} onClick={() => go(unit, until)}>›</button>
-      {isLive && until > newest && <span class="live">{t.border.live}</span>}
+      <button type="button" aria-label={t.border.after} title={t.border.after} disabled={until > now} onClick={() => go(unit, until)}>›</button>
+      {isLive && since <= now && now < until && <span class="live">{t.border.live}</span>}
       {children}
     </div>
   );
 }
 
 function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: number; recipients: Recipient[]; link: (lane: Lane) => string; isHeld: (lane: Lane) => boolean }): VNode | null {
-  const { t, number, limit: limitOf, party: nameOf, reason, channel, countries, duration } = useWords();
+  const { t, number, limit: limitOf, party: nameOf, reason, operation, channel, countries, duration } = useWords();
   const { columns } = t.border;
   // Several codes can say the same to whoever reads it.
-  const reasonsOf = (refused: Record<string, number>): [string, number][] => {
+  const reasonsOf = ({ flow, passage }: Lane): [string, number][] => {
     const out = new Map<string, number>();
-    for (const [code, count] of Object.entries(refused)) out.set(reason(code), (out.get(reason(code)) ?? 0) + count);
+    for (const [key, count] of Object.entries(passage.refused)) {
+      const [asked = "", code = ""] = key.split(" "), text = flow ? reason(code) : `${reason(code)} (${operation(asked)})`;
+      out.set(text, (out.get(text) ?? 0) + count);
+    }
     return [...out];
   };
   // Entries about totals name nobody, so there is nothing to count.
@@ -90,7 +93,7 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
             const lastDay = isInForce && declared && lastDayOf(plan, declared);
             return (
               <tr key={lane.key}>
-                <th scope="row"><a href={link(lane)}>{channel(flow) || t.border.undeclared}</a></th>
+                <th scope="row"><a href={link(lane)}>{channel(flow)}</a></th>
                 <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}
                   {declared?.links && <small>{t.files.links.short(duration(declared.links.seconds))}</small>}</td>
                 <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}
@@ -99,10 +102,11 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
                 <td data-label={columns.people} class="n">{counted(lane, passage.people)}</td>
                 <td data-label={columns.records} class="n">{isHandover ? "–" : counted(lane, passage.records)}</td>
                 <td data-label={columns.refused} class={refused ? "refused" : ""}>
-                  {refused ? reasonsOf(passage.refused).map(([reason, count]) => <div key={reason}>{number(count)}{t.colon}{reason}</div>) : isHandover ? "–" : "0"}
+                  {refused ? reasonsOf(lane).map(([reason, count]) => <div key={reason}>{number(count)}{t.colon}{reason}</div>) : isHandover ? "–" : "0"}
+                  {passage.failed && <small>{t.report.contained(passage.failed, number(passage.failed))}</small>}
                 </td>
                 <td data-label={t.border.limit} class="limit">
-                  {!isInForce && (lane.isEarlier ? t.border.earlier : isHandover ? "–" : declared ? t.border.dropped : t.border.undeclared)}
+                  {!isInForce && (lane.isEarlier ? t.border.earlier : isHandover || !flow ? "–" : declared ? t.border.dropped : t.border.undeclared)}
                   {isInForce && isHeld(lane) && <div class="refused">{t.orders.mark}</div>}
                   {isInForce && declared?.by && <div>{t.agreement.because.alone[declared.by]}</div>}
                   {isInForce && (declared?.limits.length ? declared.limits.map((limit) => <div key={limit}>{limitOf(limit)}</div>) : !isHeld(lane) && !declared?.by && !lastDay && "–")}
@@ -115,6 +119,18 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
         </tbody>
       </table>
     </div>
+  );
+}
+
+function Totals({ lanes }: { lanes: Lane[] }): VNode {
+  const { t, number } = useWords();
+  const tile = (name: string, figure: (lane: Lane) => number): VNode => <div><dt>{name}</dt><dd>{number(lanes.reduce((sum, lane) => sum + figure(lane), 0))}</dd></div>;
+  return (
+    <dl class="tiles panel">
+      {tile(t.report.tiles.releases, ({ flow, passage }) => (flow.startsWith(HANDOVER_MARK) ? 0 : passage.releases))}
+      {tile(t.parties.countries.handovers, ({ flow, passage }) => (flow.startsWith(HANDOVER_MARK) ? passage.releases : 0))}
+      {tile(t.report.tiles.refused, ({ refused }) => refused)}
+    </dl>
   );
 }
 
@@ -142,9 +158,15 @@ function Crossing({ log }: { log: Open }): VNode {
   const route = useRoute(), country = useCountry();
   const session = useSession(), hasServer = session.phase !== "asking" && !(session.phase === "out" && session.isMirror);
   useEffect(() => (hasServer ? followSize() : undefined), [hasServer]);
-  const newest = Date.parse(log.opened.newest);
+  // A page that stays open moves on to the next hour or day, also where no entry comes.
+  const [, setHour] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setHour(startOf("hour", Date.now())), 10_000);
+    return () => clearInterval(timer);
+  }, []);
+  const newest = Date.parse(log.opened.newest), now = Math.max(Date.now(), newest);
   const unit = UNITS.find((one) => one === route.get("unit")) ?? "day";
-  const since = startOf(unit, Number(route.time("at")) || newest), until = startOf(unit, since, 1);
+  const since = startOf(unit, Number(route.time("at")) || now), until = startOf(unit, since, 1);
   const { counted, trouble, again } = useCounted(since, until, log.opened.size, log.opened.isAudited);
   // The agreement that was in force at the end of the period; before the first there is nothing to show.
   const [plan = log.adoptions.at(-1)!.plan, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
@@ -154,12 +176,12 @@ function Crossing({ log }: { log: Open }): VNode {
       : { kind: endpoint?.kind === "logs" ? "workload.log-read" : "workload.connected", party, since, until })
     : flow.startsWith(HANDOVER_MARK)
     ? linkTo("evidence", { ...(flow.endsWith("mail") ? { kind: "sign-in.mailed" } : { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party }), since, until })
-    : linkTo("evidence", { kind: isInForce || passage.releases ? "" : "refused", flow, party, since, until }));
+    : linkTo("evidence", { kind: isInForce || passage.releases || passage.failed ? "" : "refused", flow: flow || NO_FLOW, party, since, until }));
   const plans: [Plan, ...Plan[]] = [plan, ...earlier];
   const linkFor = (code: string): string => linkTo("border", { unit: route.get("unit"), at: route.time("at"), country: code });
   const recipients = counted && lanesOf(plans, counted.passages).filter(({ countries }) => countsTowards(country, countries));
   // What is stopped is so now, whatever time is shown.
-  const orders = useStanding(log), isNow = until > newest;
+  const orders = useStanding(log), isNow = until > now;
   const isHeld = ({ declared, endpoint, isInForce }: Lane): boolean =>
     isNow && isInForce && (endpoint ? closedBy(orders.standing, plan, endpoint) === "suspended" : declared !== undefined && isStopped(orders.standing, plan, declared));
   return (
@@ -168,7 +190,7 @@ function Crossing({ log }: { log: Open }): VNode {
       <p class="lead">{t.border.lead(home(plan))}{plan.workloads.length > 0 && ` ${t.workloads.borderLead}`}</p>
       <Stopped log={log} {...orders} />
       <MirrorNotice plan={plan} />
-      <PeriodChoice period={{ unit, since, until }} newest={newest}>
+      <PeriodChoice period={{ unit, since, until }} now={now}>
         <CountryFilter plans={plans} choose={(code) => { location.hash = linkFor(code); }} />
       </PeriodChoice>
       <CountryNotice plans={plans} />
@@ -181,10 +203,11 @@ function Crossing({ log }: { log: Open }): VNode {
         </div>
       )}
       {counted?.done === counted?.all && counted?.passages.length === 0 && (
-        <p class="panel">{t.border.nothing} <a href={linkTo("border", { unit, country })}>{t.border.newest}</a></p>
+        <p class="panel">{t.border.nothing} {(newest < since || newest >= until) && <a href={linkTo("border", { unit, at: newest, country })}>{t.border.newest}</a>}</p>
       )}
       {recipients && (
         <>
+          <Totals lanes={recipients.flatMap(({ lanes }) => lanes)} />
           {counted.done === counted.all && counted.passages.length > 0 && <ClearAbroad recipients={recipients} link={link} plan={plan} />}
           <CountryTotals totals={counted.countries} plans={plans} link={linkFor} />
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />

@@ -2,6 +2,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 
 import type { Filter, Trouble } from "../log/api";
 import { ask } from "../log/client";
+import type { Tally } from "../log/tally";
 import { tellForged, troubleOf } from "../state";
 
 /** So many are asked for at once, aligned, and no faster than this while the list moves. */
@@ -49,6 +50,8 @@ export interface Shown {
   indexAt: (place: number) => number;
   /** -1 for one that is not shown. */
   placeOf: (index: number) => number;
+  /** What the entries that were found stand for. */
+  tally?: Tally;
   /** How far back it was searched, while it is. */
   searchedTo?: string;
   /** Why the search broke off: more may fit than was found. */
@@ -57,21 +60,23 @@ export interface Shown {
 
 export function useShown(filter: Filter, from: number, to: number): Shown {
   const isFiltered = Boolean(filter.kind || filter.party || filter.flow);
-  const [search, setSearch] = useState<{ found: number[]; at: string; done: boolean; trouble?: Trouble }>({ found: [], at: "", done: false });
+  const [search, setSearch] = useState<{ found: number[]; tally?: Tally; at: string; done: boolean; trouble?: Trouble }>({ found: [], at: "", done: false });
   useEffect(() => {
     if (!isFiltered) return;
     const stop = new AbortController();
-    const found: number[] = [];
+    const found: number[] = [], tally = { releases: 0, refused: 0 };
     let drawn = 0;
     setSearch({ found, at: "", done: false });
-    const progress = ({ found: more, at }: { found: number[]; at: string }): void => {
+    const progress = ({ found: more, at, releases, refused }: Tally & { found: number[]; at: string }): void => {
+      tally.releases += releases;
+      tally.refused += refused;
       for (const index of more) found.push(index);
       if (performance.now() - drawn < 100) return; // a drawing for each bundle would be slower than the search
       drawn = performance.now();
       setSearch({ found, at, done: false });
     };
     ask("search", { filter, from, to }, progress, stop.signal).then(
-      () => setSearch({ found, at: "", done: true }),
+      () => setSearch({ found, tally, at: "", done: true }),
       (error: unknown) => stop.signal.aborted || setSearch({ found, at: "", done: true, trouble: troubleOf(error) }),
     );
     return () => stop.abort();
@@ -82,6 +87,6 @@ export function useShown(filter: Filter, from: number, to: number): Shown {
   }
   return {
     count: search.found.length, indexAt: (place) => search.found[place] ?? 0, placeOf: (index) => search.found.indexOf(index),
-    ...(!search.done && { searchedTo: search.at }), ...(search.trouble && { trouble: search.trouble }),
+    ...(search.tally && { tally: search.tally }), ...(!search.done && { searchedTo: search.at }), ...(search.trouble && { trouble: search.trouble }),
   };
 }

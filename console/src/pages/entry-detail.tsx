@@ -1,19 +1,35 @@
 import type { ComponentChildren, VNode } from "preact";
 
 import type { Plan } from "../agreement/plan";
+import { ask } from "../log/client";
 import { disclosedBy, indexedFieldsOf } from "../log/disclosed";
 import type { Entry } from "../log/entry";
 import { isWithheld, privateMembersOf } from "../log/private";
 import { Gives } from "../parts/gives";
 import { plain } from "../parts/plain";
-import { linkTo, useWords } from "../state";
-import { sentence } from "./sentence";
+import { linkTo, useAnswer, useWords } from "../state";
+import { sentence, ticketOf } from "./sentence";
+import { accessOfTicket, Decision, Engineer, useEngineers } from "./ticket-told";
+
+/** The ticket that the entry `index` asks for, as it stands in a log of this size. */
+function TicketNow({ index, size, plan }: { index: number; plan: Plan; size: number }): VNode | null {
+  const words = useWords(), { t } = words;
+  const { value } = useAnswer((signal) => ask("ticket", { index }, undefined, signal), [index, size]);
+  const engineers = useEngineers(plan, value ? [value.ticket] : [], value?.engineers ?? {});
+  if (!value) return null;
+  const { ticket } = value;
+  const rows: [string, ComponentChildren][] = [
+    [t.admins.report.who, <>{plain(ticket.party)}<Engineer ticket={ticket} of={engineers} /></>], [t.admins.report.why, plain(ticket.purpose)],
+    [t.admins.report.access, accessOfTicket(ticket, words)], [t.admins.report.decision, <Decision ticket={ticket} now={Date.now()} />],
+  ];
+  return <><h3>{t.tickets.name(ticket.ticket)}</h3><dl class="facts ticket-told">{rows.map(([name, fact]) => <div key={name}><dt>{name}</dt><dd>{fact}</dd></div>)}</dl></>;
+}
 
 /** What an entry says, in words and as it stands in the log. */
-export function EntryDetail({ index, raw, plans, close }: { index: number; raw: string; plans: Plan[]; close: () => void }): VNode {
+export function EntryDetail({ index, size, raw, plans, close }: { index: number; size: number; raw: string; plans: Plan[]; close: () => void }): VNode {
   const words = useWords();
   const { t, number, moment, party, reason, duration } = words;
-  const entry = JSON.parse(raw) as Entry;
+  const entry = JSON.parse(raw) as Entry, ticket = ticketOf(entry), asked = entry.kind === "ticket.asked" ? index : ticket;
   const members = Object.entries(entry), isPrivate = ([name]: [string, unknown]): boolean => entry.salt !== undefined && privateMembersOf(entry).includes(name);
   const asJson = (some: typeof members): string => JSON.stringify(Object.fromEntries(some), null, 1).split("\n").map(plain).join("\n");
   const facts = t.evidence.facts, own = t.dataModel.entries, isHold = entry.kind === "hold.placed";
@@ -23,8 +39,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [facts.who, party(entry.party)],
     [facts.to, plain(entry.to ?? "")],
     [entry.kind === "ticket.asked" && entry.subjects === 0 ? t.workloads.one : facts.flow, entry.flow && plain(entry.flow)],
-    [t.workloads.logs.engineer, entry.engineer && plain(entry.engineer)],
-    [t.tickets.one, entry.ticket !== undefined && <a href={linkTo("evidence", { entry: entry.ticket })}>{entry.ticket}</a>],
+    [t.tickets.one, ticket !== undefined && <a href={linkTo("evidence", { entry: ticket })}>{ticket}</a>],
     [t.dataModel.indexes.index, entry.query && plain(entry.query)],
     [t.files.entries.file, entry.file && plain(entry.file)],
     [t.files.links.label, entry.linked && words.list(entry.linked.map(plain))],
@@ -46,6 +61,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
       <dl class="facts">
         {rows.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
       </dl>
+      {asked !== undefined && <TicketNow index={asked} size={size} plan={plans[0]!} />}
       {entry.gives && (
         <>
           <h3>{facts.gave}</h3>

@@ -2,10 +2,12 @@ import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 
 import type { Plan } from "../agreement/plan";
+import { NO_FLOW } from "../log/api";
 import { ask } from "../log/client";
 import { type Entry, isKind } from "../log/entry";
+import { DayField } from "../parts/day-field";
 import { LongList } from "../parts/long-list";
-import { startOf } from "../parts/period";
+import { isoDay, startOf } from "../parts/period";
 import { plain } from "../parts/plain";
 import { Restores } from "../parts/restores";
 import { TroublePanel, WithLog } from "../parts/states";
@@ -16,7 +18,7 @@ import { useEntries, useShown } from "./entries";
 import { EntryDetail } from "./entry-detail";
 import { FlowPanel } from "./flow-panel";
 import { ReceiptPanel } from "./receipt-panel";
-import { kindOf, sentence } from "./sentence";
+import { kindOf, sentence, ticketOf } from "./sentence";
 
 const ROW = 56;
 /** In a narrow list a sentence takes up to three lines. */
@@ -24,12 +26,6 @@ const HIGH_ROW = 98;
 const NARROW = 620;
 /** Of a longer log only the newest entries are searched for restores, so that it is not fetched whole. The check finds all. */
 const SHORT_LOG = 4096, NEWEST = 128;
-
-/** "2026-12-21" by the reader's clock, as a date field has it. */
-function dayText(time: number): string {
-  const date = new Date(time);
-  return [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part, i) => String(part).padStart(i ? 2 : 4, "0")).join("-");
-}
 
 interface Values {
   kind: string;
@@ -62,14 +58,11 @@ function Filters({ log, values, go }: { log: Open; values: Values; go: (change: 
   const isFiltered = Object.values(values).some(Boolean);
   return (
     <form class="filters" aria-label={t.evidence.filters} onSubmit={(event) => { event.preventDefault(); if (receipt && !isMissing) go({ kind: "", party: "", flow: "", since: "", until: "", entry: receipt }); }}>
-      {choice("kind", t.evidence.kind, Object.keys(t.kinds).filter(isKind).map((kind) => [kind, kindOf({ kind }, words, plansOf(log))]))}
+      {choice("kind", t.evidence.kind, [...Object.keys(t.kinds).filter(isKind).map((kind): [string, string] => [kind, kindOf({ kind }, words, plansOf(log))]), ["condition", t.findings.condition]])}
       {choice("party", t.evidence.party, parties.map((name) => [name, party(name)]))}
-      {choice("flow", t.evidence.flow, flows.map((name) => [name, plain(name)]))}
+      {choice("flow", t.evidence.flow, [...flows.map((name): [string, string] => [name, plain(name)]), [NO_FLOW, t.evidence.noFlow]])}
       <label>{t.evidence.day}
-        <input type="date" value={values.until && dayText(Number(values.until) - 1)} onChange={(event) => {
-          const [year = 0, month = 1, day = 1] = event.currentTarget.value.split("-").map(Number);
-          go({ since: "", until: event.currentTarget.value && String(startOf("day", new Date(year, month - 1, day).getTime(), 1)) });
-        }} />
+        <DayField value={values.until && isoDay(Number(values.until) - 1)} change={(day) => go({ since: "", until: day && String(startOf("day", Date.parse(day), 1)) })} />
       </label>
       <label class="receipt-number">{t.evidence.receipt}
         <span>
@@ -85,16 +78,21 @@ function Filters({ log, values, go }: { log: Open; values: Values; go: (change: 
   );
 }
 
+function TicketSentence({ entry, ticket, plans }: { entry: Entry; ticket: number; plans: Plan[] }): VNode {
+  const { value: [asked] = [] } = useAnswer(() => ask("entries", { from: ticket, to: ticket + 1 }), [ticket]);
+  return <>{sentence(entry, useWords(), plans, asked ? (JSON.parse(asked) as Entry) : undefined)}</>;
+}
+
 function Row({ index, raw, plans }: { index: number; plans: Plan[]; raw: string | null | undefined }): VNode {
   const words = useWords();
   const { t, number, moment } = words;
   if (raw === undefined) return <><span class="what waiting" /><span class="when">{number(index)}</span></>;
   if (raw === null) return <><span class="what refused">✕ {t.check.findings["forged"]}</span><span class="when">{number(index)}</span></>;
-  const entry = JSON.parse(raw) as Entry;
+  const entry = JSON.parse(raw) as Entry, ticket = ticketOf(entry);
   const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked" || entry.result === "failed";
   return (
     <>
-      <span class="what">{sentence(entry, words, plans)}</span>
+      <span class={ticket !== undefined || entry.kind === "ticket.asked" || entry.kind === "refused" ? "what wordy" : "what"}>{ticket === undefined ? sentence(entry, words, plans) : <TicketSentence entry={entry} ticket={ticket} plans={plans} />}</span>
       <span class="when"><span class={isBad ? "tag refused" : "tag"}>{kindOf(entry, words, plans)}</span> {number(index)} · {moment(entry.at)}</span>
     </>
   );
@@ -134,6 +132,8 @@ function Entries({ log }: { log: Open }): VNode {
   const [list, width] = useWidth<HTMLElement>();
   const isNarrow = width > 0 && width < NARROW;
   const { value: restores = [] } = useAnswer(() => ask("restores", { from: size <= SHORT_LOG ? 0 : size - NEWEST, to: size }), [size]);
+  const { releases = 0, refused = 0 } = shown.tally ?? {};
+  const tally = [releases && t.border.releases(releases, number(releases)), refused && t.evidence.refused(refused, number(refused))].filter(Boolean);
   const fresh = log.opened.size - size;
   return (
     <div class="columns">
@@ -147,6 +147,7 @@ function Entries({ log }: { log: Open }): VNode {
         {shown.searchedTo !== undefined
           ? t.evidence.searching(number(shown.count), shown.searchedTo && moment(shown.searchedTo))
           : t.evidence.found(number(shown.count))}
+        {tally.length > 0 && <b class="tally">{tally.join(", ")}</b>}
         {fresh > 0 && <button type="button" class="quiet" onClick={() => setSize(log.opened.size)}>{t.evidence.fresh(fresh, number(fresh))}</button>}
       </p>
         {shown.count === 0 && bounds && shown.searchedTo === undefined && !shown.trouble
@@ -157,7 +158,7 @@ function Entries({ log }: { log: Open }): VNode {
       </section>
       <div class="side">
         {values.flow && values.party && <FlowPanel log={log} flow={values.flow} party={values.party} since={Number(values.since)} until={Number(values.until)} />}
-        {raw && <EntryDetail plans={plansOf(log)} index={index} raw={raw} close={() => go({ entry: "" })} />}
+        {raw && <EntryDetail size={size} plans={plansOf(log)} index={index} raw={raw} close={() => go({ entry: "" })} />}
         <CheckPanel log={log} />
         <ReceiptPanel />
       </div>

@@ -13,7 +13,7 @@ import type { Words } from "../text";
 const staffLabel = (key: string, name: string | undefined): string => plain(name ? `${name} (${shortKey(key)})` : shortKey(key));
 
 /** What an order did, by all who signed it. */
-function ordered(entry: Entry, { t, list, duration, number }: Words): string {
+function ordered(entry: Entry, { t, list, duration, number, moment }: Words): string {
   const { order = "", party, signed_by: keys = [] } = entry, names = namesIn(entry), change = readStaffOrder(order);
   if (change) {
     const whom = staffLabel(change.key, names[0]), powers = list(change.powers.map((power) => t.staff.powers[power] ?? plain(power)));
@@ -36,7 +36,7 @@ function ordered(entry: Entry, { t, list, duration, number }: Words): string {
     case "resume":
       return t.says.resumed(count, by);
     case "approve":
-      return t.says.approved(count, by, plain(name));
+      return t.says.approved(count, by, plain(name), moment(Date.parse(entry.at) + minutesOf(lasts) * 60_000));
     case "refuse":
       return t.says.declined(count, by, plain(name));
     default:
@@ -105,15 +105,29 @@ function ofDataModel({ kind, party, to = party, flow = "", query, reference, fil
   return (kind === "released" ? says.queried : result === "count" ? says.counted : says.empty)(plain(to), plain(query), plain(flow));
 }
 
-/** An entry in one plain sentence. `plans`: the versions of the agreement. */
-export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string {
-  const text = ofKind(entry, words, plans);
-  return entry.linked ? words.t.files.entries.withLinks(text) : text;
+/** The ticket that an entry decides, ends or uses. */
+export function ticketOf({ kind, ticket, order = "" }: Entry): number | undefined {
+  const [, answered] = /^(?:approve|refuse) ticket (\d+) /.exec(order) ?? [];
+  return answered ? Number(answered) : kind === "ticket.asked" ? undefined : ticket;
+}
+
+/** Which access a ticket is for. */
+export function accessOf({ flow = "", staff, code, subjects }: { flow?: string; staff?: unknown; code?: unknown; subjects?: number }, { t, number }: Words): string {
+  if (staff) return t.admins.access[staff === "port" ? "port" : "rights"](plain(flow));
+  return subjects ? t.says.access(subjects, number(subjects), plain(flow)) : t.workloads[code ? "code" : "logs"].of(plain(flow));
+}
+
+/** An entry in one plain sentence. `plans`: the versions of the agreement. `asked`: the entry whose index is its ticket's number. */
+export function sentence(entry: Entry, words: Words, plans: Plan[] = [], asked?: Entry): string {
+  const { t } = words, own = ofKind(entry, words, plans), text = entry.linked ? t.files.entries.withLinks(own) : own;
+  // In a restored log, another request can stand at that index.
+  if (asked?.kind !== "ticket.asked" || (asked.ticket !== undefined && asked.ticket !== ticketOf(entry))) return text;
+  return t.says.withTicket(text, accessOf(asked, words), plain(asked.party), plain(asked.purpose ?? ""), plain(asked.engineer ?? ""));
 }
 
 function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
   const { t, number, list, term, party: nameOf } = words;
-  const party = entry.party === "subject" ? capital(t.somebody) : plain(entry.party);
+  const party = entry.party === "subject" || entry.party === "" ? capital(nameOf(entry.party)) : plain(entry.party);
   const flow = plain(entry.flow ?? ""), records = entry.records ?? 0;
   if (isRestore(entry)) return t.restored.entry;
   const special = ofDataModel(entry, words);
@@ -131,15 +145,15 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
     case "refused": {
       const step = isCondition(entry) && t.findings.conditionSteps[entry.operation ?? ""];
       if (step) return step(party, plain(entry.reason ?? ""));
-      const reason = words.reason(entry.reason ?? "");
-      return (entry.count ?? 1) > 1 ? t.says.refusedMany(party, number(entry.count ?? 1), reason) : t.says.refused(party, reason);
+      const { count = 1, operation = "", reason = "" } = entry;
+      return t.says.refused(party, count, number(count), words.operation(operation), flow, words.reason(reason));
     }
     case "deposited":
       return t.says.deposited(party, t.records(records, number(records)), plain(entry.collection ?? ""));
     case "lookup.missed":
       return t.says.missed(party, flow || list((entry.lookup ?? []).map(plain)));
     case "run.failed":
-      return t.says.failed(flow);
+      return t.says.failed(flow, words.reason(`run.${entry.ending ?? ""}`));
     case "agreement.adopted":
       return t.says.adopted(plain(entry.name ?? ""), entry.version ?? 0);
     case "order.given":
@@ -147,9 +161,7 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
     case "emergency.ended":
       return t.says.emergency.ended(flow);
     case "ticket.asked":
-      if (entry.staff) return t.admins.asked[entry.staff === "port" ? "port" : "rights"](party, flow, plain(entry.purpose ?? ""));
-      if (entry.subjects === 0) return t.workloads[entry.code ? "code" : "logs"].asked(party, flow, plain(entry.purpose ?? ""));
-      return t.says.asked(party, flow, entry.subjects ?? 0, number(entry.subjects ?? 0), plain(entry.purpose ?? ""));
+      return t.says.withTicket(t.says.requested(party, words.duration((entry.minutes ?? 0) * 60)), accessOf(entry, words), "", plain(entry.purpose ?? ""), plain(entry.engineer ?? ""));
     case "ticket.ended":
       return t.says.endedTicket(party, plain(String(entry.ticket)));
     case "notices.reported": {

@@ -1,24 +1,21 @@
 import type { Unit } from "../text";
 
-/** When the hour, day, week (from Monday) or year begins that `time` is in, by the reader's own clock; `steps` on from there. */
-export function startOf(unit: Unit, time: number, steps = 0): number {
+export const isoDay = (time: number): string => new Date(time).toISOString().slice(0, 10);
+
+/** When the hour, day, week (from Monday), month or year begins that `time` is in, in UTC as in the program; `steps` on from there. */
+export function startOf(unit: Unit | "month", time: number, steps = 0): number {
   const date = new Date(time);
-  const [year, month, day] = [date.getFullYear(), date.getMonth(), date.getDate()];
+  const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()];
   switch (unit) {
     case "hour":
-      return new Date(year, month, day, date.getHours() + steps).getTime();
+      return Date.UTC(year, month, day, date.getUTCHours() + steps);
     case "day":
-      return new Date(year, month, day + steps).getTime();
+      return Date.UTC(year, month, day + steps);
     case "week":
-      return new Date(year, month, day - ((date.getDay() + 6) % 7) + 7 * steps).getTime();
+      return Date.UTC(year, month, day - ((date.getUTCDay() + 6) % 7) + 7 * steps);
+    case "month":
+      return Date.UTC(year, month + steps);
     case "year":
-      return new Date(year + steps, 0).getTime();
+      return Date.UTC(year + steps, 0);
   }
-}
-
-/** The Monday and the Sunday of the last full week before `time`, in UTC. */
-export function lastWeek(time: number): [string, string] {
-  const sinceMonday = (new Date(time).getUTCDay() + 6) % 7;
-  const day = (back: number): string => new Date(time - (sinceMonday + back) * 86_400_000).toISOString().slice(0, 10);
-  return [day(7), day(1)];
 }

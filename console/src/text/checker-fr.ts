@@ -3,13 +3,13 @@ import type * as english from "./checker-en";
 export const notChecked: typeof english.notChecked = {
   title: "Non vérifié ici :",
   gaps: {
-    limits: "que les envois respectent les limites et les seuils légaux de personnes, d’appareils, d’enregistrements, de recherches et de comptages",
+    limits: "que les remises respectent les limites et les seuils légaux de personnes, d’appareils, de fiches, de recherches et de comptages",
     budgets: "que les agrégats respectent leur budget de confidentialité",
     suspensions:
       "qu’aucune partie, aucun flux et aucun module suspendu n’est utilisé, y compris par un service confiné, et qu’une partie dont tous les certificats sont révoqués ne reçoit rien",
     orders: "que chaque ordre est authentique, valide et signé par les parties requises",
     emergencies: "qu’un flux d’urgence ne sert que pendant une urgence dûment déclarée et examinée",
-    tickets: "que les tickets sont dûment demandés et approuvés, et que chaque envoi ou lecture de logs qui en exige un a un ticket ouvert",
+    tickets: "que les tickets sont dûment demandés et approuvés, et que chaque remise ou lecture de logs qui en exige un a un ticket ouvert",
     modules:
       "que les modules scellés et les services confinés sont dûment signés et autorisés, et que seuls le module et le produit en vigueur sont utilisés",
     workloads:
@@ -20,7 +20,7 @@ export const notChecked: typeof english.notChecked = {
     uses: "que chaque opposition et chaque consentement nomme un usage connu",
     language: "qu’un accord est valide dans le langage des accords et respecte ses règles de loi",
     channels:
-      "que les interdictions d’un accord valent aussi pour les clés d’enregistrement, les identifiants de personnes, les heures de dépôt, le tiers de confiance et les auditeurs",
+      "que les interdictions d’un accord valent aussi pour les clés des fiches, les identifiants de personnes, les heures de dépôt, le tiers de confiance et les auditeurs",
     encoding: "que chaque valeur d’une entrée a le bon type et le bon encodage",
     views: "que les points de contrôle détenus par d’autres appartiennent à ce même historique",
   },
@@ -48,7 +48,7 @@ export const ruleFindings: typeof english.ruleFindings = {
   prohibition: "L’accord enfreint l’une de ses propres interdictions.",
   "rule-pack": "Des règles de loi que l’accord adopte manquent ou ont été modifiées.",
   "flow-kind": "Son flux est d’un autre type : un flux donne des champs, exécute un module ou remet des agrégats.",
-  collection: "Elle porte sur des enregistrements isolés d’une collection pour laquelle cela n’a pas été convenu.",
+  collection: "Elle porte sur des fiches isolées d’une collection pour laquelle cela n’a pas été convenu.",
   lookup: "Son flux ne peut pas rechercher des personnes par ces champs.",
   query: "Son flux ne peut pas utiliser cet index de cette manière.",
   reference: "Son flux ne donne aucune collection qui ait cette référence à une autre personne.",

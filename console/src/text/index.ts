@@ -7,6 +7,9 @@ import type { Texts } from "./en";
 export const UNITS = ["hour", "day", "week", "year"] as const;
 export type Unit = (typeof UNITS)[number];
 
+/** The log, the agreement, receipts and the program all count days in UTC. With the reader's own zone, one event would have two dates. */
+const timeZone = "UTC";
+
 function once<T>(make: () => T): () => T {
   let made: T | undefined;
   return () => (made ??= make());
@@ -33,8 +36,8 @@ export class Words {
   private readonly regions = once(() => new Intl.DisplayNames(this.locale, { type: "region" }));
   private readonly lists = once(() => new Intl.ListFormat(this.locale, { type: "conjunction" }));
   private readonly moments = once(() =>
-    new Intl.DateTimeFormat(this.locale, { day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", timeZoneName: "short" }));
-  private readonly days = once(() => new Intl.DateTimeFormat(this.locale, { dateStyle: "long" }));
+    new Intl.DateTimeFormat(this.locale, { day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", timeZoneName: "short", timeZone }));
+  private readonly days = once(() => new Intl.DateTimeFormat(this.locale, { dateStyle: "long", timeZone }));
 
   /** Makes the formats that nearly every page needs, while it waits for something else. */
   prepare(): void {
@@ -56,16 +59,18 @@ export class Words {
     const { reasons } = this.t;
     return reasons[code] ?? (code.endsWith(".quorum") ? reasons["agreement.quorum"] : reasons[code.split(".")[0]!]) ?? reasons["other"]!;
   };
+  /** What a refused request asked for. */
+  operation = (name: string): string => this.t.report.operations[name] ?? plain(name);
   /** Several in one sentence: the first begins it. */
   terms = (keys: string[]): string => this.list(keys.map((key, i) => (i === 0 ? this.term(key) : lower(this.term(key)))));
-  /** Entries name no person: "subject" asked. */
-  party = (name: string): string => (name === "subject" || name === "" ? this.t.somebody : plain(name));
+  /** Entries name no person: "subject" asked. A caller outside the agreement has no name. */
+  party = (name: string): string => (name === "subject" ? this.t.somebody : plain(name) || this.t.border.outsider);
   /** With seconds and the zone. */
   moment = (at: string | number): string => this.format(this.moments(), at);
   day = (at: string | number): string => this.format(this.days(), at);
 
-  month = (at: string): string => new Intl.DateTimeFormat(this.locale, { month: "long", year: "numeric" }).format(new Date(at));
-  time = (at: number): string => new Intl.DateTimeFormat(this.locale, { timeStyle: "medium" }).format(at);
+  month = (at: string): string => new Intl.DateTimeFormat(this.locale, { month: "long", year: "numeric", timeZone }).format(new Date(at));
+  time = (at: number): string => new Intl.DateTimeFormat(this.locale, { timeStyle: "long", timeZone }).format(at);
   bytes = (count: number): string => {
     const units = ["byte", "kilobyte", "megabyte", "gigabyte", "terabyte"] as const;
     const power = Math.min(Math.floor(Math.log10(Math.max(count, 1)) / 3), units.length - 1);
@@ -120,13 +125,13 @@ export class Words {
   /** A whole hour, day, week or year. */
   span = (unit: Unit, since: number, until: number): string => {
     const parts: Record<Unit, Intl.DateTimeFormatOptions> = {
-      hour: { weekday: "short", day: "numeric", month: "long", hour: "2-digit", minute: "2-digit", timeZoneName: "short" },
+      hour: { weekday: "short", day: "numeric", month: "long", hour: "2-digit", minute: "2-digit" },
       day: { weekday: "long", day: "numeric", month: "long", year: "numeric" },
       week: { day: "numeric", month: "long", year: "numeric" },
       year: { year: "numeric" },
     };
-    const format = new Intl.DateTimeFormat(this.locale, parts[unit]);
-    return unit === "hour" || unit === "week" ? format.formatRange(since, until - (unit === "week" ? 1 : 0)) : format.format(since);
+    const format = new Intl.DateTimeFormat(this.locale, { ...parts[unit], timeZone });
+    return `${unit === "hour" || unit === "week" ? format.formatRange(since, until - (unit === "week" ? 1 : 0)) : format.format(since)} (${timeZone})`;
   };
 
   country = (code: string): string => {
@@ -139,8 +144,8 @@ export class Words {
   countries = (codes: string[]): string => this.list(codes.map(this.country));
   /** The region outside which a party is abroad. */
   home = ({ region, home }: Plan): string => this.t.regions[region] ?? this.countries(home);
-  /** A flow or a workload's endpoint by its name, or a handover in words. */
-  channel = (flow: string): string => (flow.startsWith(HANDOVER_MARK) && this.t.handovers[flow.slice(HANDOVER_MARK.length)]) || plain(flow.startsWith(ENDPOINT_MARK) ? flow.slice(ENDPOINT_MARK.length) : flow);
+  /** A flow or a workload's endpoint by its name, or a handover or the requests without a flow in words. */
+  channel = (flow: string): string => (flow === "" && this.t.border.other) || (flow.startsWith(HANDOVER_MARK) && this.t.handovers[flow.slice(HANDOVER_MARK.length)]) || plain(flow.startsWith(ENDPOINT_MARK) ? flow.slice(ENDPOINT_MARK.length) : flow);
 
   /** The words for a term, or for the nearest one above it with the rest of its key. */
   private termOf(key: string): string {
@@ -151,7 +156,7 @@ export class Words {
     return key;
   }
   private format(format: Intl.DateTimeFormat, at: string | number): string {
-    const date = new Date(at);
+    const date = new Date(typeof at === "string" && /T[\d:.]+$/.test(at) ? `${at}Z` : at); // browsers read a time without a zone as local
     return Number.isNaN(date.getTime()) ? plain(String(at)) : format.format(date);
   }
 }

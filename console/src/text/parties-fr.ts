@@ -15,7 +15,7 @@ export const parties: typeof english = {
     ties: { controlled: "contrôlé depuis ce pays", viewed: "consulté depuis ce pays", indirect: "par un propriétaire ou un exploitant" },
     counts: (count, written) => `Et ${written} ${count === 1 ? "comptage exact, qui peut" : "comptages exacts, qui peuvent"} concerner n’importe qui`,
     workloads: "S’y ajoute le trafic d’une application confinée, qui n’est pas compté ici",
-    rule: "Une partie compte en entier pour chaque pays où elle est établie, ou depuis lequel elle est contrôlée, exploitée ou consultée. La somme des lignes peut donc dépasser le total. Elles n’incluent ni ce qu’une partie transmet à d’autres, ni la garde par le tiers de confiance. Les fiches et la taille ne comptent que les envois.",
+    rule: "Une partie compte en entier pour chaque pays où elle est établie, ou depuis lequel elle est contrôlée, exploitée ou consultée. La somme des lignes peut donc dépasser le total. Elles n’incluent ni ce qu’une partie transmet à d’autres, ni la garde par le tiers de confiance. Les fiches et la taille ne comptent que les remises.",
     only: (place) => `Seules les parties qui comptent pour ${place} sont affichées.`,
     noParty: (place) => `Aucune partie de l’accord ne compte pour ${place}.`,
     custody: (trustee) => `Le tiers de confiance, ${trustee}, en fait partie et garde toutes les données.`,

@@ -2,26 +2,14 @@ import type { VNode } from "preact";
 
 import type { Told } from "../../log/report";
 import type { RightsCheck } from "../../log/staff-report";
-import type { StaffTold, TicketTold } from "../../log/tickets";
+import type { Engineers, StaffTold, TicketTold } from "../../log/tickets";
 import { plain } from "../../parts/plain";
 import { linkTo, useWords } from "../../state";
+import { Decision, Engineer, isOver } from "../ticket-told";
 
-function Decision({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
-  const { t: all, moment, list, duration } = useWords();
-  const t = all.admins.report;
-  const signers = list(ticket.signed_by.map(plain));
-  const undecided = ticket.state === "ended" ? t.undecided : t.waiting;
-  return (
-    <>
-      {staff.approved ? t.approved(signers, duration(staff.minutes * 60)) : signers ? t.refused(signers) : undecided}
-      {staff.approved && <small>{t.from(moment(staff.approved))}</small>}
-      {staff.approved && <small>{(ticket.state === "open" ? t.openUntil : t.ended)(moment(ticket.until))}</small>}
-      {ticket.reason && <small>{plain(ticket.reason)}</small>}
-    </>
-  );
-}
+type Reading = { now: number; engineers: Engineers };
 
-function Access({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
+function Access({ ticket, staff, now }: { ticket: TicketTold; staff: StaffTold; now: number }): VNode {
   const { t: all, moment, number } = useWords();
   const t = all.admins.report;
   const hadRights = staff.approved !== null && staff.access === "rights";
@@ -29,21 +17,21 @@ function Access({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VN
     <>
       {hadRights && <div>{staff.granted ? t.granted(moment(staff.granted)) : t.ungranted}</div>}
       {staff.granted && staff.rights_ended && <div>{t.rightsEnded(moment(staff.rights_ended))}</div>}
-      {hadRights && ticket.state === "ended" && !staff.rights_ended && <div class="refused">{t.unconfirmed}</div>}
+      {hadRights && isOver(ticket, now) && !staff.rights_ended && <div class="refused">{t.unconfirmed}</div>}
       {staff.last_sign_in && <div>{t.signIns(number(staff.sign_ins), moment(staff.last_sign_in))}</div>}
       {!hadRights && !staff.last_sign_in && t.unused}
     </>
   );
 }
 
-function TicketRow({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }): VNode {
+function TicketRow({ ticket, staff, now, engineers }: Reading & { ticket: TicketTold; staff: StaffTold }): VNode {
   const { t: all, moment, countries } = useWords();
   const t = all.admins.report;
   return (
     <tr>
       <th scope="row">
-        {staff.engineer === null ? <span class="soft">{t.unnamed}</span> : <bdi>{plain(staff.engineer)}</bdi>}
-        <small>{plain(ticket.party)}</small>
+        {plain(ticket.party)}
+        <Engineer ticket={ticket} of={engineers} />
         <small class={staff.abroad ? "abroad" : ""}>
           {countries(staff.countries)}
           {staff.abroad && `, ${all.agreement.abroad}`}
@@ -57,10 +45,10 @@ function TicketRow({ ticket, staff }: { ticket: TicketTold; staff: StaffTold }):
         </small>
       </td>
       <td data-label={t.decision} class="whole">
-        <Decision ticket={ticket} staff={staff} />
+        <Decision ticket={ticket} now={now} />
       </td>
       <td data-label={t.access} class="whole">
-        <Access ticket={ticket} staff={staff} />
+        <Access ticket={ticket} staff={staff} now={now} />
       </td>
     </tr>
   );
@@ -89,9 +77,11 @@ function Checks({ checks }: { checks: RightsCheck[] }): VNode {
 }
 
 /** Who could administer the apps in a report's period. `hasTerm` says whether one of its agreements has `staff`. */
-export function Administrators({ told, hasTerm }: { told: Told; hasTerm: boolean }): VNode | null {
+export function Administrators({ told, hasTerm, ...reading }: Reading & { told: Told; hasTerm: boolean }): VNode | null {
   const t = useWords().t.admins.report;
-  const rows = told.tickets.flatMap((ticket) => (ticket.staff ? [<TicketRow key={ticket.ticket} ticket={ticket} staff={ticket.staff} />] : []));
+  const rows = told.tickets.flatMap((ticket) =>
+    ticket.staff ? [<TicketRow key={ticket.ticket} ticket={ticket} staff={ticket.staff} {...reading} />] : [],
+  );
   if (!hasTerm && rows.length === 0 && !told.rights_checks) return null;
   return (
     <section class="administrators" aria-labelledby="administrators">

@@ -6,15 +6,16 @@ import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
 import type { ChangeTold, DisclosureTold, EmergencyTold, Figure, HandledTold, Made as Counted, RecipientTold, Right, Told, Trace } from "../../log/report";
-import type { TicketTold } from "../../log/tickets";
+import type { Engineers, TicketTold } from "../../log/tickets";
 import { HowTo } from "../../parts/command";
 import { CountryFilter, CountryNotice, useCountry } from "../../parts/country-filter";
 import { CountryTotals } from "../../parts/country-totals";
+import { DayField } from "../../parts/day-field";
 import { Ends } from "../../parts/ends";
 import { Identity } from "../../parts/identity";
 import { MarkSign } from "../../parts/marks";
 import { PartlyChecked } from "../../parts/partly-checked";
-import { lastWeek } from "../../parts/period";
+import { isoDay, startOf } from "../../parts/period";
 import { plain } from "../../parts/plain";
 import { ReplacedKeys } from "../../parts/replaced-keys";
 import { Gaps } from "../../parts/gaps";
@@ -22,10 +23,11 @@ import { Restores } from "../../parts/restores";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
 import { Waivers } from "../../parts/waivers";
-import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
+import { linkTo, type Open, refresh, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
 import { kindOf, sentence } from "../sentence";
 import { ErasureOutcomes } from "../erasure-outcomes";
 import { MirrorNotice } from "../mirror-notice";
+import { accessOfTicket, Decision, Engineer, useEngineers } from "../ticket-told";
 import { WorkloadTraffic } from "../workloads/endpoints";
 import { Administrators } from "./administrators";
 import { Bars } from "./bars";
@@ -34,7 +36,6 @@ import { PossibleTransfers } from "./possible-transfers";
 import { savePage } from "./save-page";
 
 const DAY = 86_400_000;
-const isoDay = (time: number): string => new Date(time).toISOString().slice(0, 10);
 /** Browsers read 31 February as a day in March. */
 const isDay = (text: string): boolean => !Number.isNaN(Date.parse(text)) && isoDay(Date.parse(text)) === text;
 
@@ -135,14 +136,14 @@ function Emergencies({ emergencies }: { emergencies: EmergencyTold[] }): VNode {
   );
 }
 
-function Tickets({ tickets }: { tickets: TicketTold[] }): VNode {
-  const { t: { report: t, tickets: own, health, partial, workloads }, moment, list, number } = useWords();
+function Tickets({ tickets, engineers, now }: { tickets: TicketTold[]; engineers: Engineers; now: number }): VNode {
+  const words = useWords(), { t: { report: t, tickets: own, admins, health, partial, workloads }, moment, number } = words;
   return (
-    <Table name={own.title} heads={[[own.one], [t.who], [t.use], [t.when], [own.state], [t.signed], [t.people, true], [t.releases, true]]}>
+    <Table name={own.title} heads={[[own.one], [t.who], [admins.report.access], [t.use], [admins.report.decision], [t.people, true], [t.releases, true]]}>
       {tickets.map((one) => (
         <tr key={one.ticket}>
-          <th scope="row"><a href={linkTo("evidence", { entry: one.ticket })}>{one.ticket}</a></th><td>{plain(one.party)}<small>{one.workload ? workloads[one.code ? "code" : "logs"].of(plain(one.flow)) : plain(one.flow)}</small></td><td>{plain(one.purpose)}</td>
-          <td class="form">{moment(one.asked)}</td><td>{own.states[one.state]}{one.reason && <small>{plain(one.reason)}</small>}</td><td>{list(one.signed_by.map(plain)) || "–"}</td>
+          <th scope="row"><a href={linkTo("evidence", { entry: one.ticket })}>{one.ticket}</a></th><td>{plain(one.party)}<Engineer ticket={one} of={engineers} /><small>{moment(one.asked)}</small></td>
+          <td>{accessOfTicket(one, words)}</td><td>{plain(one.purpose)}</td><td><Decision ticket={one} now={now} /></td>
           <td class="n">{one.workload ? workloads.logs.anybody : one.subjects === null ? partial.unknown : health.limits.of(number(one.subjects), number(one.subjects_at_most))}</td>
           <td class="n">{one.reads !== undefined ? workloads.logs.reads(number(one.reads)) : one.releases === null ? partial.unknown : number(one.releases)}</td>
         </tr>
@@ -176,9 +177,9 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 /** A party is listed once for each place in which an agreement had it. */
 const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
-  const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
-  const t = common.report, country = useCountry();
+function Whole({ evidence, made, covered, engineers: known, told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+  const { t: common, number, countries, terms, day, moment, duration, party, list, reason, operation } = useWords();
+  const t = common.report, country = useCountry(), now = Date.parse(made.at), engineers = useEngineers(log.adoptions[0]!.plan, told.tickets, known);
   const { rights } = told, erasures = rights.erasures ?? [];
   // In a period before the first agreement nobody was named yet.
   const first = log.adoptions.at(-1)!.plan, trustee = first.parties.find(({ role }) => role === "trustee")?.name ?? "";
@@ -213,10 +214,13 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
   const linkFor = (code: string): string => linkTo("report", { from: isoDay(since), to: isoDay(until - 1), country: code });
   return (
     <>
-      <h1>{isYear ? t.whole(isoDay(since).slice(0, 4)) : t.heading(day(`${isoDay(since)}T12:00`), day(`${isoDay(until - 1)}T12:00`))}</h1>
+      <h1>{isYear ? t.whole(isoDay(since).slice(0, 4)) : t.heading(day(since), day(until - 1))}</h1>
       <p class="lead">{t.lead(plain(told.trustee || trustee), countries([plan.subjectsCountry]))}</p>
+      <p class="soft">{t.utc} {t.made(moment(made.at), moment(made.evidence_until))}</p>
       {forged.length > 0 && <p class="panel bad" role="alert">{t.forged(forged.length, number(forged.length))} {list(forged.slice(0, 20).map(number))}</p>}
-      {told.entries === 0 ? <p class="panel off">{t.uncovered}</p> : <p class="good">✓ {t.proved(number(told.entries))}</p>}
+      {!covered && <p class="panel off">{t.uncovered}</p>}
+      {told.entries > 0 && <p class="good">✓ {t.proved(number(told.entries))}</p>}
+      {covered && told.entries + forged.length + gaps.length + restores.length === 0 && <p class="good">✓ {t.quiet}</p>}
       {unrevealed.length > 0 && <p class="panel bad" role="alert">{common.partial.faults(list(unrevealed.slice(0, 20).map(String)))}</p>}
       {told.withheld > 0 && <div class="panel off"><PartlyChecked count={told.withheld} /></div>}
       <Gaps gaps={gaps} />
@@ -235,7 +239,7 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
       {told.recipients.length === 0 && <p>{country ? common.parties.countries.reportNone : t.nothing}{traffic.length > 0 && ` ${common.workloads.trafficBelow}`}</p>}
       {told.recipients.map((recipient) => <Recipient key={recipient.figures[0]} of={recipient} told={told} sources={sources} />)}
       <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} country={country} />
-      <Administrators told={told} hasTerm={inPeriod.some(({ workloads }) => workloads.some(({ staff }) => staff))} />
+      <Administrators told={told} engineers={engineers} now={now} hasTerm={inPeriod.some(({ workloads }) => workloads.some(({ staff }) => staff))} />
 
       <h2>{t.refusals}</h2>
       {told.refusals.length === 0 ? <p>{t.none}</p> : (
@@ -243,7 +247,7 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
           {told.refusals.map((refusal) => (
             <tr key={refusal.from.figure}>
               <th scope="row">{party(refusal.party.name)}</th>
-              <td>{refusal.flow ? plain(refusal.flow) : t.operations[refusal.operation] ?? plain(refusal.operation)}{refusal.categories.length > 0 && <small>{terms(refusal.categories)}</small>}</td>
+              <td>{refusal.flow ? plain(refusal.flow) : operation(refusal.operation)}{refusal.categories.length > 0 && <small>{terms(refusal.categories)}</small>}</td>
               <td>{reason(refusal.reason)}<small><code>{plain(refusal.reason)}</code></small></td>
               <td class="n">{number(refusal.requests)}</td><td class="form">{day(refusal.first)}</td><td class="form">{day(refusal.last)}</td><td><Source of={refusal.from} all={sources} /></td>
             </tr>
@@ -255,7 +259,7 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
         <h2>{t.emergencies.title}</h2>
         {told.emergencies.length === 0 ? <p>{t.emergencies.none}</p> : <Emergencies emergencies={told.emergencies} />}
 
-        {tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={tickets} /></>}
+        {tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={tickets} engineers={engineers} now={now} /></>}
 
         <h2>{t.changes}</h2>
         {told.changes.length === 0 ? <p>{t.none}</p> : <Changes changes={told.changes} log={log} />}
@@ -320,6 +324,8 @@ function Whole({ evidence, told, forged, unrevealed, restores, gaps, holders, tr
 const trafficToJson = ({ flow, party, place, connections, bytes, isPartial }: Passage): object =>
   ({ endpoint: flow.slice(ENDPOINT_MARK.length), party, ...place, connections: isPartial && !connections ? null : connections, sent_bytes: isPartial ? null : bytes });
 
+const PRESETS = [["today", "day", 0], ["lastWeek", "week", -1], ["thisMonth", "month", 0], ["thisYear", "year", 0], ["lastYear", "year", -1]] as const;
+
 function Made({ log }: { log: Open }): VNode {
   const { t: { report: t }, number } = useWords();
   const route = useRoute(), country = useCountry(), page = useRef<HTMLElement>(null);
@@ -328,29 +334,30 @@ function Made({ log }: { log: Open }): VNode {
   const since = Date.parse(from), until = Date.parse(to) + DAY;
   const [done, setDone] = useState({ done: 0, all: 0 });
   const areDays = isDay(from) && isDay(to), isPeriod = areDays && since < until;
-  // The report stays as it was made while the log grows, so the log's size is not a key.
+  // The report stays as it was made while the log grows, until its reader wants the new entries.
+  const [round, setRound] = useState(0);
   const { version, isAudited } = log.opened;
-  const { value, trouble } = useAnswer((signal) => (isPeriod ? ask("report", { since, until }, setDone, signal) : Promise.resolve(undefined)), [since, until, version, isAudited]);
+  const { value, trouble } = useAnswer((signal) => (isPeriod ? ask("report", { since, until }, setDone, signal) : Promise.resolve(undefined)), [since, until, version, isAudited, round]);
+  const fresh = value ? log.opened.size - value.evidence.size : 0;
   const go = (first: string, last: string): void => replaceRoute("report", { from: first, to: last, country });
-  const show = (first: string, last: string): void => { location.hash = linkTo("report", { from: first, to: last, country }); }; // a step that the browser can take back
-  const month = isoDay(newest).slice(0, 7), monthEnd = isoDay(Date.UTC(year, new Date(newest).getUTCMonth() + 1, 0));
+  const show = (unit: (typeof PRESETS)[number][1], steps: number): void => {
+    const first = startOf(unit, Date.now(), steps);
+    location.hash = linkTo("report", { from: isoDay(first), to: isoDay(startOf(unit, first, 1) - 1), country }); // a step that the browser can take back
+  };
   const name = `${from}-${to}`;
   const saveJson = (): void => {
     if (!value) return;
-    save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: value.evidence,
+    save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: value.evidence, made: value.made, covered: value.covered,
                                                               forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, gaps: value.gaps, ...value.told,
                                                               ...(value.traffic.length > 0 && { workload_traffic: value.traffic.map(trafficToJson) }) }, null, 1));
   };
   return (
     <>
       <form class="tools making" onSubmit={(event) => event.preventDefault()}>
-        <label class="field">{t.from}<input type="date" value={from} max={to} onChange={(event) => event.currentTarget.value && go(event.currentTarget.value, to)} /></label>
-        <label class="field">{t.to}<input type="date" value={to} min={from} onChange={(event) => event.currentTarget.value && go(from, event.currentTarget.value)} /></label>
+        <label class="field">{t.from}<DayField value={from} change={(day) => day && go(day, to)} /></label>
+        <label class="field">{t.to}<DayField value={to} change={(day) => day && go(from, day)} /></label>
         <span class="buttons presets">
-          <button type="button" class="quiet" onClick={() => show(`${year}-01-01`, `${year}-12-31`)}>{t.thisYear}</button>
-          <button type="button" class="quiet" onClick={() => show(`${year - 1}-01-01`, `${year - 1}-12-31`)}>{t.lastYear}</button>
-          <button type="button" class="quiet" onClick={() => show(`${month}-01`, monthEnd)}>{t.thisMonth}</button>
-          <button type="button" class="quiet" onClick={() => show(...lastWeek(Date.now()))}>{t.lastWeek}</button>
+          {PRESETS.map(([label, unit, steps]) => <button key={label} type="button" class="quiet" onClick={() => show(unit, steps)}>{t[label]}</button>)}
         </span>
         <CountryFilter plans={log.adoptions.map(({ plan }) => plan)} choose={(code) => { location.hash = linkTo("report", { from, to, country: code }); }} />
         <span class="buttons">
@@ -359,6 +366,7 @@ function Made({ log }: { log: Open }): VNode {
           <button type="button" disabled={!value} onClick={saveJson}>{t.json}</button>
         </span>
       </form>
+      {fresh > 0 && <p class="tools panel off newer" role="status">{t.newer(fresh, number(fresh))} <button type="button" onClick={() => void refresh().then(() => setRound(round + 1))}>{t.update}</button></p>}
       {!isPeriod && <p class="verdict bad" role="alert">{areDays ? t.order : t.noDay}</p>}
       {trouble && <TroublePanel trouble={trouble} />}
       {!value && !trouble && isPeriod && <Busy text={t.counting(number(done.done), number(done.all))} />}

@@ -1,0 +1,59 @@
+/** How Evidence and Report describe a ticket of the log. */
+import type { VNode } from "preact";
+
+import type { Plan } from "../agreement/plan";
+import type { Engineers, TicketTold } from "../log/tickets";
+import { plain } from "../parts/plain";
+import { callJson, may, useCall, useSession } from "../session/session";
+import { useWords } from "../state";
+import type { Words } from "../text";
+import { accessOf } from "./sentence";
+
+export const accessOfTicket = (ticket: TicketTold, words: Words): string =>
+  accessOf({ ...ticket, staff: ticket.staff?.access, subjects: ticket.subjects_at_most }, words);
+
+/** A ticket expires without an entry, so the log alone can still have it as open. */
+export const isOver = ({ state, until }: TicketTold, now: number): boolean => state === "ended" || state === "refused" || Date.parse(until) <= now;
+
+export function Decision({ ticket, now }: { ticket: TicketTold; now: number }): VNode {
+  const { t: all, moment, list, duration } = useWords();
+  const t = all.admins.report;
+  const { staff, state, reason } = ticket;
+  const signers = list(ticket.signed_by.map(plain));
+  const isApproved = staff ? staff.approved !== null : signers !== "" && state !== "refused";
+  const undecided = isOver(ticket, now) ? t.undecided : t.waiting;
+  const untilText = isOver(ticket, now) ? t.ended : isApproved ? t.openUntil : t.expires;
+  return (
+    <>
+      {isApproved ? t.approved(signers, staff ? duration(staff.minutes * 60) : "") : signers ? t.refused(signers) : undecided}
+      {staff?.approved && <small>{t.from(moment(staff.approved))}</small>}
+      <small>{untilText(moment(ticket.until))}</small>
+      {reason && <small>{plain(reason)}</small>}
+    </>
+  );
+}
+
+type Activity = Partial<Record<"tickets" | "ended_tickets", { ticket: number; engineer: string }[]>>;
+
+/** The engineers by ticket. Auditors know them from the log, and the trustee gets them from the server. */
+export function useEngineers(plan: Plan, tickets: TicketTold[], known: Engineers): Engineers {
+  const session = useSession();
+  const isTrustee = session.phase === "in" && session.who.roles.includes("trustee") && may(session.who, "read");
+  const asked = plan.workloads.filter(({ name }) => isTrustee && tickets.some(({ ticket, workload }) => workload === name && !known[ticket]));
+  const paths = asked.map(({ name }) => `v1/workloads/${encodeURIComponent(name)}/activity`);
+  const { value = [] } = useCall(() => Promise.all(paths.map((path) => callJson<Activity>(path))), [paths.join()]);
+  const named = isTrustee ? value.flatMap((one) => [...(one.tickets ?? []), ...(one.ended_tickets ?? [])]) : [];
+  return { ...Object.fromEntries(named.map(({ ticket, engineer }) => [ticket, engineer])), ...known };
+}
+
+export function Engineer({ ticket, of }: { ticket: TicketTold; of: Engineers }): VNode | null {
+  const { t } = useWords();
+  const name = of[ticket.ticket];
+  if (!name && (!ticket.workload || ticket.code)) return null;
+  return (
+    <small>
+      {t.workloads.logs.engineer + t.colon}
+      {name ? <bdi>{plain(name)}</bdi> : t.admins.report.unnamed}
+    </small>
+  );
+}
