@@ -3091,8 +3091,44 @@ paths:
                         since: {type: string, format: date-time}
                         reported_by: {type: string}
                         values: {type: object, additionalProperties: {type: string}}
+                        revision: {type: string, description: Changes with any fact of the finding. Absent if the severity is `info`}
+                        acknowledged: {$ref: '#/components/schemas/Acknowledgement'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [governing]
+      operationId: acknowledgeFinding
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Acknowledge a finding in the caller's own status
+      description: |
+        The finding stays in `attention`, and has `acknowledged` until its revision changes. Only the caller's party gets that member.
+        Repeating a request returns the first response.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [revision, note]
+              properties:
+                revision: {type: string}
+                note: {type: string, description: One line of at most 1000 bytes}
+            example: {revision: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08, note: The operator repairs it on Monday.}
+      responses:
+        '200':
+          description: The acknowledgement was logged and stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Acknowledgement'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/jobs:
     post:
@@ -4417,6 +4453,15 @@ components:
     Traceparent: {description: 'W3C Trace Context', schema: {type: string}}
     RetryAfter: {description: Seconds to wait before a retry, schema: {type: integer}}
   schemas:
+    Acknowledgement:
+      type: object
+      required: [id, note, salt, at, receipt]
+      properties:
+        id: {type: string, description: The finding's id}
+        note: {type: string}
+        salt: {type: string, description: 'In hex. The log has the SHA-256 of these 16 bytes, the id, a line feed and the note'}
+        at: {type: string, format: date-time}
+        receipt: {type: integer}
     IdDoubt:
       description: |
         A warning that the id may not have matched the intended person. Returned to a party that sends `Holdfast-Subject-Ids: as-written`.
@@ -4834,6 +4879,10 @@ components:
             properties:
               instance: {type: integer}
               failing_ports: {type: array, items: {type: string}, description: The HTTPS ports that answer mostly with errors}
+              closed_ports:
+                description: The ports that serve nobody on this machine, each with the gateway's reason. With `policy`, the port's `closed` has the server's.
+                type: object
+                additionalProperties: {type: string, enum: [policy, no-contact, restore, load, unhealthy, handover, withdrawn, no-container, https, address]}
               containers:
                 type: array
                 items:

@@ -47,6 +47,10 @@ struct Validity {
 };
 BOOST_DESCRIBE_STRUCT(Validity, (), (start, end))
 
+/// With "policy", the server has closed the port, and knows why.
+inline constexpr std::string_view kPortClosures =
+    "policy no-contact restore load unhealthy handover withdrawn no-container https address";
+
 /// What a gateway says of its instance with each request for the policy.
 struct InstanceState {
   std::string machine{};
@@ -60,10 +64,11 @@ struct InstanceState {
   std::set<Validity> certificates{};                   ///< those in use for HTTPS, whose end the server announces
   std::map<std::string, std::uint16_t> staff_ports{};  ///< where each listens, for the links of tickets
   std::map<std::string, UnixMillis> failing_ports{};   ///< since when each has answered mostly with errors
+  std::map<std::string, std::string> closed_ports{};   ///< why each serves nobody: a word of kPortClosures
 };
 BOOST_DESCRIBE_STRUCT(InstanceState, (),
                       (machine, seen, containers, rollout, serving, outcome, unstartable, prepared, certificates,
-                       staff_ports, failing_ports))
+                       staff_ports, failing_ports, closed_ports))
 
 /// A destination or a published port, as the agreement in force defines it.
 struct EndpointRule {

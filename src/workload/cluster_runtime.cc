@@ -66,7 +66,7 @@ class ClusterRuntime final : public Runtime {
   std::string_view awaited_deployer() const override {
     const std::lock_guard lock(mutex_);
     // The gateway cannot tell that release's pods from the others.
-    if (awaits_removal_) return "the cluster still runs a withdrawn release";
+    if (awaits_removal_) return kClosedForWithdrawal;
     const Result<VolumeState> volumes = VolumeState::parse(record_.volume_state);
     return !volumes || volumes->is_restoring() ? kClosedForRestore : "";
   }

@@ -138,6 +138,12 @@ class Instance {
     for (Policy::Entry& each : policy.endpoints) {
       if (!reason.empty() && (reason != kPortsClosedForHealth || each.rule.host.empty())) each.closed = reason;
     }
+    closure_ = reason.empty()                    ? "policy"
+               : reason == kPortsClosedForHealth ? "unhealthy"
+               : reason == kClosedForHandover    ? "handover"
+               : reason == kClosedForLoad        ? "load"
+               : reason == kClosedForWithdrawal  ? "withdrawn"
+                                                 : "restore";
     if (std::exchange(was_closed_, !reason.empty()) && reason.empty() && upgrade_ == Upgrade::none)
       gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
     Result<void> applied = gateway_.apply(policy, asked + kLease);
@@ -203,7 +209,7 @@ class Instance {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
     const auto fetch = [this, &seen, outcome = observe_outcome(), unstartable = unstartable_,
                         certificates = gateway_.certificate_validities(), staff_ports = gateway_.staff_port_numbers(),
-                        failing_ports = gateway_.failing_ports()] {
+                        failing_ports = gateway_.failing_ports(), closed_ports = gateway_.closed_ports(closure_)] {
       protocol::InstanceState reported = state();
       reported.seen = seen;
       reported.outcome = outcome;
@@ -211,6 +217,7 @@ class Instance {
       reported.certificates = certificates;
       reported.staff_ports = staff_ports;
       reported.failing_ports = failing_ports;
+      reported.closed_ports = closed_ports;
       return control_.policy(std::move(reported));
     };
     const auto register_again = [this] { return log_start(); };
@@ -492,6 +499,7 @@ class Instance {
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
   std::atomic<bool> is_stop_logged_ = false;
   bool was_closed_ = false;
+  std::string_view closure_ = "policy";     ///< who or what closes ports in the last policy
   bool is_early_start_due_ = false;         ///< The server did not respond to the last one.
   Readiness outcome_ = Readiness::pending;  ///< of the started release
   Moment may_fail_at_, tried_at_;

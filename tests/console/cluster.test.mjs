@@ -57,7 +57,7 @@ check("the trustee approves the ticket, and can sign only the manifests of the s
 });
 
 check("the auditor sees engineers and findings, withdraws version 1, and verifies", { as: "party:treasury", path: "#/workloads" }, async (page) => {
-  await page.getByText("employee 4711 (mailer)").waitFor();
+  await page.locator(".ticket-facts", { hasText: "to mailer" }).getByText("employee 4711").waitFor();
   await page.getByText("a pod reached the listener").waitFor();
   await page.getByRole("link", { name: /^Review.*site, version 1$/ }).click();
   await page.getByRole("button", { name: "Withdraw …" }).click();

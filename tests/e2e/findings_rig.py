@@ -63,10 +63,10 @@ def terms(days_left=None):
     return edit
 
 
-def past_clock(folder):
+def past_clock(folder, milliseconds=3 * 24 * campaign.HOUR_MS):
     if not campaign.LIBRARY.exists():
         pytest.skip("needs the target faulty_fs, which sets the clock")
-    campaign.Control(folder / "control")[campaign.CLOCK_MS] = -3 * 24 * campaign.HOUR_MS
+    campaign.Control(folder / "control")[campaign.CLOCK_MS] = -milliseconds
     return dict(os.environ, LD_PRELOAD=f"{os.environ.get('LD_PRELOAD', '')} {campaign.LIBRARY}",
                 HOLDFAST_FAULT_CONTROL=str(folder / "control"), HOLDFAST_FAULT_DATA="/none")
 

@@ -82,7 +82,8 @@ def release_hash(workload, containers):
         for mapping in (each["environment"], each["volumes"]):
             encoded += varint(len(mapping)) + b"".join(sized(key) + sized(value) for key, value in sorted(mapping.items()))
         encoded += varint(each["memory_bytes"]) + varint(each["processes"])
-        if options := {key: each[key] for key in ("templates", "files", "healthcheck", "depends_on", "writable_root", "millicpus") if key in each}:
+        known = ("templates", "files", "healthcheck", "depends_on", "writable_root", "millicpus", "secret_commitments")
+        if options := {key: each[key] for key in known if key in each}:
             encoded += varint(2) + sized("options") + sized(option(options))
     return hashlib.sha256(encoded).hexdigest()
 
@@ -190,7 +191,7 @@ class Gateway:
 
     def state(self, **other):
         return {"machine": self.machine, "seen": "", "containers": [], "rollout": "", "serving": self.serving, "outcome": "",
-                "unstartable": None, "prepared": {}, "certificates": [], "staff_ports": {}, "failing_ports": {}, **other}
+                "unstartable": None, "prepared": {}, "certificates": [], "staff_ports": {}, "failing_ports": {}, "closed_ports": {}, **other}
 
     def endpoints(self):
         return {each["rule"]["name"]: each for each in self.policy().json()["endpoints"]}

@@ -290,6 +290,9 @@ class Site(Holdfast):
     def listed(self):
         return json.loads(self.cli("workload", "list", "--json", profile="treasury").stdout)["workloads"][0]
 
+    def closed_ports(self):
+        return self.listed()["instances"][0].get("closed_ports", {})
+
     def wait_for_attempts(self, *attempts):
         def blocked():
             return {each["attempt"] for each in self.listed()["activity"]["blocked"]}

@@ -6,8 +6,9 @@ export const findings = {
     failed: "The findings could not be loaded, so the current state is unknown.",
     stale: "This list is out of date, so the current state is unknown.",
     distrusted: "Your browser found a problem in the audit log, so do not rely on this list.",
-    unchecked: "The server reports no open findings, but your browser could not check the audit log.",
-    server: "There are no open findings, but the trustee’s server needs attention.",
+    unchecked: "The server reports no new findings, but your browser could not check the audit log.",
+    server: "There are no new findings, but the trustee’s server needs attention.",
+    acknowledged: "No new finding needs attention, but those that your party has acknowledged are not resolved.",
     partial: "None of the findings that your party can see needs attention.",
   },
   attention: (count: number, urgent: number) => {
@@ -19,6 +20,16 @@ export const findings = {
   open: "Needs attention",
   notes: "For your information",
   resolved: "Resolved",
+  acknowledge: {
+    action: "Acknowledge",
+    title: "Acknowledge this finding?",
+    text: "It leaves your party’s list until it changes or returns. Other parties, the watcher and the log’s verification still report it.",
+    changed: "The finding has changed since you opened this dialog. Cancel, and read it again.",
+    note: "Note",
+    readers: "The trustee stores the note. The server shows it only to your party. The public log gets your party’s name and a digest.",
+    list: "Acknowledged by your party",
+    done: (time: string) => `Acknowledged on ${time}`,
+  },
   actors: (parties: string) => `Who should act: ${parties}`,
   you: (party: string) => `${party} (you)`,
   stranger: "callers outside the agreement",
@@ -70,6 +81,7 @@ export const findings = {
   conditionSteps: {
     "condition-begun": (party, name) => `${party} reported the condition “${name}”`,
     "condition-ended": (party, name) => `${party} reported the end of the condition “${name}”`,
+    "condition-acknowledged": (party) => `${party} acknowledged a finding, with a private note`,
     "condition-confirmed": (party, name) =>
       /^erasures-/.test(name) ? `${party} asked the mirror for “${name}”` : `${party} confirmed the mirror’s pause “${name}”`,
   } as Record<string, (party: string, name: string) => string>,
@@ -164,7 +176,10 @@ export const findings = {
       "Erased accounts are back",
       "The app of {party} has erased people’s accounts again, as after a restore. They must be deleted, unless they are new sign-ups.",
     ],
-    "mirror.failing": ["The mirror is failing", "The mirror cannot copy the app’s data or does not report, so erasures may not reach the app."],
+    "mirror.failing": [
+      "The mirror failed",
+      "The mirror could not copy the app’s data, or did not report. Erasures may not reach the app until it works again.",
+    ],
     "mirror.paused": [
       "The mirror waits for a decision",
       "The mirror of {party} has paused a step that cannot be undone ({pause}). {trustee} can confirm it on the command line.",
@@ -191,7 +206,7 @@ export const findings = {
     ],
     "workload.blocked:outbound": [
       "A workload tried to reach something that is not agreed",
-      "The gateway blocked these attempts of “{workload}”, most recently on {last}.",
+      "The gateway blocked such attempts by “{workload}”, most recently on {last}.",
     ],
     "workload.exec": [
       "The trustee ran a command in a workload",

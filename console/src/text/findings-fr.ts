@@ -9,6 +9,7 @@ export const findings: typeof english = {
     distrusted: "Votre navigateur a trouvé un problème dans le journal : ne vous fiez pas à cette liste.",
     unchecked: "Le serveur ne signale aucun constat à traiter, mais votre navigateur n’a pas pu vérifier le journal.",
     server: "Aucun constat n’est à traiter, mais le serveur du tiers de confiance demande une intervention.",
+    acknowledged: "Aucun nouveau constat n’est à traiter, mais ceux dont votre partie a pris acte ne sont pas résolus.",
     partial: "Aucun des constats visibles par votre partie ne demande d’attention.",
   },
   attention: (count, urgent) => {
@@ -20,6 +21,17 @@ export const findings: typeof english = {
   open: "À traiter",
   notes: "Pour information",
   resolved: "Résolu",
+  acknowledge: {
+    action: "Prendre acte",
+    title: "Prendre acte de ce constat ?",
+    text: "Il quitte la liste de votre partie jusqu’à ce qu’il change ou revienne. Les autres parties, la surveillance et la vérification du journal le signalent toujours.",
+    changed: "Le constat a changé depuis l’ouverture de cette fenêtre. Annulez, puis relisez-le.",
+    note: "Note",
+    readers:
+      "Le tiers de confiance conserve la note. Le serveur ne la montre qu’à votre partie. Le journal public reçoit le nom de votre partie et une empreinte.",
+    list: "Constats dont votre partie a pris acte",
+    done: (time) => `Votre partie en a pris acte le ${time}`,
+  },
   actors: (parties) => `Qui doit agir : ${parties}`,
   you: (party) => `${party} (vous)`,
   stranger: "des appelants étrangers à l’accord",
@@ -67,6 +79,7 @@ export const findings: typeof english = {
   conditionSteps: {
     "condition-begun": (party, name) => `${party} a signalé la situation « ${name} »`,
     "condition-ended": (party, name) => `${party} a signalé la fin de la situation « ${name} »`,
+    "condition-acknowledged": (party) => `${party} a pris acte d’un constat, avec une note privée`,
     "condition-confirmed": (party, name) =>
       /^erasures-/.test(name) ? `${party} a demandé « ${name} » au miroir` : `${party} a confirmé la pause « ${name} » du miroir`,
   },
@@ -174,8 +187,8 @@ export const findings: typeof english = {
       "L’application de {party} contient de nouveau des comptes effacés. Il faut les supprimer, sauf s’il s’agit de nouvelles inscriptions.",
     ],
     "mirror.failing": [
-      "Le miroir est en échec",
-      "Le miroir ne peut pas copier les données de l’application ou ne répond pas. Les effacements risquent de ne pas atteindre l’application.",
+      "Le miroir a échoué",
+      "Le miroir n’a pas pu copier les données, ou n’a pas répondu. Les effacements risquent de ne pas atteindre l’application avant son rétablissement.",
     ],
     "mirror.paused": [
       "Le miroir attend une décision",
@@ -215,7 +228,7 @@ export const findings: typeof english = {
     ],
     "workload.blocked:outbound": [
       "Un service a tenté de joindre une destination non convenue",
-      "La passerelle a bloqué ces tentatives de « {workload} », en dernier lieu le {last}.",
+      "La passerelle a bloqué de telles tentatives de « {workload} », en dernier lieu le {last}.",
     ],
     "workload.exec": [
       "Le tiers de confiance a lancé une commande dans un service",

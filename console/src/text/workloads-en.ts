@@ -118,7 +118,7 @@ export const workloads = {
   instances: "Instances",
   noInstances: "No instance has been started.",
   states: {
-    running: "Running",
+    running: "Containers running",
     connected: "Gateway connected",
     starting: "Starting",
     degraded: "Degraded",
@@ -137,6 +137,30 @@ export const workloads = {
   },
   container: (name: string, state: string, restarts: string) => `Container ${name}: ${state}. Restarts: ${restarts}`,
   started: (version: string, time: string) => `Started ${time}, ${version}`,
+  closedPorts: {
+    title: (count: number, ports: string, machine: string) =>
+      `${count === 1 ? `The port ${ports} is` : `The ports ${ports} are`} closed${machine && ` on ${machine}`}.`,
+    causes: {
+      "workload.rights.unconfirmed":
+        "The mirror has not confirmed that administrators’ rights without an open ticket have ended. The trustee must check the mirror.",
+      "party.suspended": "A party is suspended.",
+      "agreement.ended": "The agreement has expired.",
+      "recovery.unsettled": "The server was restored from a backup, and the trustee has not settled the recovery.",
+      "evidence.log.failed": "The server cannot write the audit log.",
+      clock: "The trustee must confirm the server’s clock.",
+      policy: "The server does not allow connections at present.",
+      "no-contact": "The gateway has no current permission from the server.",
+      "no-release": "No release is in force.",
+      restore: "The workload’s data is being restored.",
+      load: "Existing data is being loaded.",
+      unhealthy: "The app has not passed its health checks on the loaded data yet.",
+      handover: "The workload is being handed over to a new trustee.",
+      withdrawn: "The cluster still runs a withdrawn release.",
+      "no-container": "The release names no container that serves there.",
+      https: "HTTPS cannot start, for example without a usable certificate. The gateway’s log has the cause.",
+      address: "The gateway cannot listen at the address. The gateway’s log has the cause.",
+    } as Record<string, string>,
+  },
   noContactText:
     "Its gateway has not called the server recently. A gateway without contact stops relaying, and closes its connections after 30 seconds.",
   stop: {
@@ -186,7 +210,6 @@ export const workloads = {
     reads: (written: string) => n(written, "read"),
     because: (workload: string, use: string) =>
       `The workload “${workload}” can hold this data and write it to its logs. They can be read under an approved ticket, for ${use}.`,
-    name: "logs",
     source: "Access to",
     engineer: "Engineer",
     engineerText: "Only auditors and the trustee see this name. Holdfast does not verify it.",
@@ -302,7 +325,7 @@ export const workloads = {
   release: {
     containers: "Containers",
     containersText:
-      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only. The public log shows names, images and volumes, and a salted hash of the rest.",
+      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name, or by a salted digest if the operator uploaded them. The trustee can supply another value under the same name. The public log shows names, images and volumes, and a salted hash of the rest.",
     outlineText: "Only the parties that sign or review releases see the settings of these containers.",
     settings: {
       image: "Image",
@@ -355,7 +378,7 @@ export const workloads = {
   },
   preparation: {
     title: "Are the machines prepared?",
-    text: "The trustee provides the images and secrets. Release only when every machine has both.",
+    text: "The trustee or the operator provides the images and secrets. Release only when every machine has both.",
     images: { present: "Has the images", importing: "Is importing images", missing: "Lacks an image", unknown: "No report on images" },
     secrets: { present: "Has the secrets", missing: "Lacks a secret", unknown: "No report on secrets" },
   },

@@ -123,7 +123,7 @@ export const workloads: typeof english.workloads = {
   instances: "Instances",
   noInstances: "Aucune instance n’a été démarrée.",
   states: {
-    running: "En marche",
+    running: "Conteneurs en marche",
     connected: "Passerelle connectée",
     starting: "En cours de démarrage",
     degraded: "Dégradée",
@@ -142,6 +142,30 @@ export const workloads: typeof english.workloads = {
   },
   container: (name, state, restarts) => `Conteneur ${name} : ${state}. Redémarrages : ${restarts}`,
   started: (version, time) => `Démarrée le ${time}, ${version}`,
+  closedPorts: {
+    title: (count, ports, machine) =>
+      `${count === 1 ? `Le port ${ports} est fermé` : `Les ports ${ports} sont fermés`}${machine && ` sur ${machine}`}.`,
+    causes: {
+      "workload.rights.unconfirmed":
+        "Le miroir n’a pas confirmé la fin des droits d’administrateur sans ticket ouvert. Le tiers de confiance doit vérifier le miroir.",
+      "party.suspended": "Une partie est suspendue.",
+      "agreement.ended": "L’accord a expiré.",
+      "recovery.unsettled": "Le serveur a été restauré depuis une sauvegarde, et le tiers de confiance n’a pas régularisé la reprise.",
+      "evidence.log.failed": "Le serveur ne peut pas écrire dans le journal.",
+      clock: "Le tiers de confiance doit confirmer l’horloge du serveur.",
+      policy: "Le serveur n’autorise pas les connexions pour le moment.",
+      "no-contact": "La passerelle n’a pas d’autorisation à jour du serveur.",
+      "no-release": "Aucune version n’est en vigueur.",
+      restore: "Les données du service sont en cours de restauration.",
+      load: "Des données existantes sont en cours de chargement.",
+      unhealthy: "L’application n’a pas encore réussi ses contrôles de santé sur les données chargées.",
+      handover: "Le service est en cours de transfert vers un nouveau tiers de confiance.",
+      withdrawn: "Le cluster exécute encore une version retirée.",
+      "no-container": "La version ne désigne aucun conteneur pour y répondre.",
+      https: "HTTPS ne peut pas démarrer, par exemple faute de certificat utilisable. Les messages de la passerelle en donnent la cause.",
+      address: "La passerelle ne peut pas écouter à cette adresse. Ses messages en donnent la cause.",
+    },
+  },
   noContactText:
     "Sa passerelle n’a pas appelé le serveur récemment. Une passerelle sans contact cesse de relayer, et ferme ses connexions après 30 secondes.",
   stop: {
@@ -191,7 +215,6 @@ export const workloads: typeof english.workloads = {
     reads: (written) => n(written, "lecture"),
     because: (workload, use) =>
       `Le service confiné « ${workload} » peut détenir ces données et les écrire dans ses logs, lisibles avec un ticket approuvé. Finalité : ${use}.`,
-    name: "logs",
     source: "Accès demandé",
     engineer: "Ingénieur",
     engineerText: "Seuls les auditeurs et le tiers de confiance voient ce nom. Holdfast ne le vérifie pas.",
@@ -310,7 +333,7 @@ export const workloads: typeof english.workloads = {
   release: {
     containers: "Conteneurs",
     containersText:
-      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé. Le journal public montre les noms, les images et les volumes, et une empreinte salée du reste.",
+      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et les secrets sont signés par leur nom, ou par une empreinte salée si l’opérateur les a envoyés. Le tiers de confiance peut fournir une autre valeur sous le même nom. Le journal public montre les noms, les images et les volumes, et une empreinte salée du reste.",
     outlineText: "Seules les parties qui signent ou examinent les versions voient les réglages de ces conteneurs.",
     settings: {
       image: "Image",
@@ -363,7 +386,7 @@ export const workloads: typeof english.workloads = {
   },
   preparation: {
     title: "Préparation des machines",
-    text: "Le tiers de confiance fournit les images et les secrets. Attendez que chaque machine les ait avant la mise en vigueur.",
+    text: "Le tiers de confiance ou l’opérateur fournit les images et les secrets. Attendez que chaque machine les ait avant la mise en vigueur.",
     images: { present: "Images présentes", importing: "Import en cours", missing: "Il manque une image", unknown: "Aucun rapport sur les images" },
     secrets: { present: "Secrets présents", missing: "Il manque un secret", unknown: "Aucun rapport sur les secrets" },
   },

@@ -59,6 +59,15 @@ Task<void> status(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> acknowledge_finding(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string request, co_await exchange.body());
+  const std::vector<findings::Expiry> due = service.metrics.certificates_due(service.trustee);
+  HF_CO_TRY(std::string body, co_await service.trustee.governance().acknowledge(exchange.caller(), due, request));
+  exchange.answer(200, kJson, std::move(body));
+  co_return Result<void>{};
+}
+
 Task<void> rotate_root_key(Service& service, Exchange& exchange) {
   const bool discards_old = exchange.field("Holdfast-Confirm") == "data-loss";
   HF_CO_TRY(const std::uint64_t count,
@@ -175,6 +184,7 @@ std::vector<Operation> governing_routes() {
       {{"GET", "/v1/agreement"}, Discloses::nothing(), Audience::certificate, show_agreement},
       {{"POST", "/v1/agreement"}, Discloses::nothing(), Audience::certificate, adopt},
       {{"GET", "/v1/status"}, Discloses::nothing(), Audience::certificate, status},
+      {{"POST", "/v1/status"}, Discloses::nothing(), Audience::certificate, acknowledge_finding},
       {{"POST", "/v1/root-key/rotation"}, Discloses::nothing(), Audience::certificate, rotate_root_key},
       {{"POST", "/v1/clock"}, Discloses::nothing(), Audience::certificate, confirm_clock},
       {{"POST", "/v1/recovery/settlement"}, Discloses::nothing(), Audience::certificate, settle_recovery},

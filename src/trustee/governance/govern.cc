@@ -11,7 +11,6 @@
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "base/priority.h"
-#include "ledger/findings/findings.h"
 #include "ledger/governance/custody_json.h"
 #include "sealed/own_jail.h"
 #include "sealed/ring/layout.h"
@@ -145,30 +144,6 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     impl_->role.leader().backups.expect();
     return Adoption{appended.index, consequences_json(consequences)};
   });
-}
-
-Task<std::string> Governance::attention(Caller caller, std::vector<findings::Expiry> certificates) {
-  const Result<std::string> proposed = co_await proposals(caller);
-  HF_CO_TRY(const auto active, impl_->active());
-  HF_CO_TRY(const auto who, impl_->party(*active, caller));
-  const agreement::Role role = active->plan->parties[who].role;
-  if (role != agreement::Role::trustee && role != agreement::Role::overseer) {
-    std::erase_if(certificates, [&](const auto& each) { return !each.name.empty() && each.name != caller.name; });
-  }
-  const UnixMillis now = impl_->clock.now();
-  auto found = impl_->state->ledger([&](const ledger::Ledger& ledger) {
-    auto listed = findings::list_for(caller.name, ledger, now);
-    const auto is_missing = [this](std::uint64_t id) { return workloads_->snapshots().is_missing(id); };
-    findings::add_lost_snapshots(listed, ledger, now, is_missing);
-    workloads_->add_failing_ports(listed, ledger, caller.name, now);
-    return listed;
-  });
-  findings::add_proposals(found, *active->plan, proposed.value_or(""), now);
-  findings::add_expiries(found, *active->plan, certificates, now);
-  json::object out;
-  out["attention"] = findings::to_json(found);
-  if (findings::is_partial_for(caller.name, *active->plan)) out["attention-partial"] = true;
-  co_return json::serialize(out);
 }
 
 Result<std::string> Trustee::status(const Caller& caller) const {

@@ -51,6 +51,9 @@ class Governance {
   Task<std::string> proposals(Caller caller);
   /// The findings that the caller may see: {"attention":[…]}, with "attention-partial" if it lacks some kinds.
   Task<std::string> attention(Caller caller, std::vector<findings::Expiry> certificates);
+  /// Logs and stores {"revision","note"} for one of those findings. Only the caller's own list shows it. Errors:
+  /// invalid finding.note; conflict finding.changed, finding.acknowledged.
+  Task<std::string> acknowledge(Caller caller, std::vector<findings::Expiry> certificates, std::string request);
   /// As it is signed so far. not_found proposal.unknown.
   Task<std::string> proposal_note(Caller caller, std::string id);
   /// Adds the signatures of parties that stand on `text`, which signs the same document. invalid
@@ -113,6 +116,7 @@ class Governance {
   Trustee::Impl* impl_;
   Workloads* workloads_;
   std::mutex proposing_;          ///< guards the stored proposals, so that a signer finds all earlier signatures
+  std::mutex acknowledging_;      ///< held until an acknowledgement is stored, so that it is logged once
   std::mutex numbering_tickets_;  ///< held until a ticket is in the log, so that the next gets another number
 };
 

@@ -87,8 +87,10 @@ Result<void> check_state(const protocol::InstanceState& state) {
     return Hash::from(from_hex(each.first).value_or("")) && is_among(each.second.images, kWords) &&
            is_among(each.second.secrets, kWords);
   };
+  const auto is_closure = [](const auto& each) { return is_among(each.second, protocol::kPortClosures); };
   if (state.containers.size() <= sealed::kContainersMax && std::ranges::all_of(state.containers, is_container) &&
       state.prepared.size() <= kProposalsPreparedMax + 2 && std::ranges::all_of(state.prepared, is_preparation) &&
+      std::ranges::all_of(state.closed_ports, is_closure) &&
       (state.rollout.empty() || is_among(state.rollout, kRolloutWords)) &&
       (state.outcome.empty() || is_among(state.outcome, "ready failed")))
     return {};

@@ -164,6 +164,14 @@ json::object describe_workload(const ledger::Ledger& ledger, const agreement::Wo
   return out;
 }
 
+/// Fails if no gateway gets a policy that opens anything.
+Result<void> require_policy_given(const Trustee::Impl& self) {
+  HF_CHECK(self.clock.known());
+  if (self.log_failure.load())
+    return fail(Code::unavailable, "evidence.log.failed", "", "the server cannot write its log");
+  return require_log_confirmed(self);
+}
+
 json::object describe_usage(const ledger::Workloads& state, const std::string& workload, const std::string& endpoint) {
   const ledger::Workloads::Usage usage = state.usage(workload, endpoint);
   return {{"name", endpoint},
@@ -292,6 +300,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
   const UnixMillis now = impl_->clock.now();
   const bool may_receive = impl_->state->ledger(
       [&](const ledger::Ledger& ledger) { return ledger.may_receive(caller.name, now).has_value(); });
+  const Result<void> may_release = require_policy_given(*impl_);
   json::array all;
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
     for (const agreement::Workload& workload : ledger.plan()->workloads) {
@@ -310,7 +319,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
             reads_manifests(*active->plan, party, workload.name))
           instances.back().as_object()["prepared"] = json::value_from(contact.value_or(Contact()).prepared);
       }
-      all.push_back(describe_workload(ledger, workload, now, require_log_confirmed(*impl_)));
+      all.push_back(describe_workload(ledger, workload, now, may_release));
       all.back().as_object()["instances"] = std::move(instances);
       all.back().as_object()["sees_comparisons"] = may_receive && sees_comparisons(*active->plan, party, workload);
     }
@@ -346,13 +355,19 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
     for (const auto& [index, instance] : ledger.workloads().instances()) {
       if (instance.workload != workload || !instance.stopped_by.empty()) continue;
       const auto contact = last_contact(index);
-      if (!contact || (contact->containers.empty() && contact->failing_ports.empty())) continue;
+      if (!contact) continue;
+      json::object closed;
+      for (const auto& [port, cause] : contact->closed_ports) {
+        if (declared->find_port(port)) closed[port] = cause;
+      }
+      if (contact->containers.empty() && contact->failing_ports.empty() && closed.empty()) continue;
       json::array failing;
       for (const auto& each : contact->failing_ports) {
         if (declared->find_port(each.first)) failing.emplace_back(each.first);
       }
       instances.push_back(json::object{{"instance", index}, {"containers", json::value_from(contact->containers)}});
       if (!failing.empty()) instances.back().as_object()["failing_ports"] = std::move(failing);
+      if (!closed.empty()) instances.back().as_object()["closed_ports"] = std::move(closed);
     }
     return out;
   }));

@@ -13,6 +13,8 @@
 namespace holdfast::workload {
 namespace {
 
+constexpr std::string_view kNoContainer = "no container serves it; the next release must name one under 'ports'";
+
 constexpr std::size_t kRelayBufferBytes = 256U << 10, kTrialAttemptsMax = 60'000;
 /// Connections leave this many descriptors to the calls to the server and to the containers.
 constexpr int kDescriptorsKept = 256;
@@ -141,8 +143,7 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
     apply_staff(*endpoint, entry);
     std::string failure = rule.is_https ? apply_https(endpoint, entry.browser) : "";
-    if (!endpoint->is_destination() && !network_.is_attached() && targets_(rule.name).empty())
-      failure = "no container serves it; the next release must name one under 'ports'";
+    if (!endpoint->is_destination() && !network_.is_attached() && targets_(rule.name).empty()) failure = kNoContainer;
     const std::string& reason = entry.closed.empty() ? failure : entry.closed;
     if (!reason.empty() || steady_now() < lease_end) set_closed(*endpoint, reason);
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
@@ -163,6 +164,20 @@ std::string Gateway::describe_closed_port() const {
     if (!endpoint->closed.empty()) return fmt::format("port '{}' is closed: {}", name, endpoint->closed);
   }
   return {};
+}
+
+std::map<std::string, std::string> Gateway::closed_ports(std::string_view of_policy) const {
+  std::map<std::string, std::string> out;
+  for (const auto& [name, port] : endpoints_) {
+    if (port->is_destination() || (is_open(*port) && port->listener.is_open())) continue;
+    const bool has_no_nginx = port->rule.is_https && (!port->https || port->closed == port->https->failure());
+    out[name] = steady_now() >= lease_end_     ? "no-contact"
+                : port->closed.empty()         ? "address"
+                : port->closed == kNoContainer ? "no-container"
+                : has_no_nginx                 ? "https"
+                                               : of_policy;
+  }
+  return out;
 }
 
 void Gateway::close_all(const std::string& reason) {

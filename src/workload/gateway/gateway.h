@@ -80,6 +80,8 @@ class Gateway {
   bool has_served() const;
   /// Names the first closed port and its reason. Empty if all are open.
   std::string describe_closed_port() const;
+  /// Why each port serves nobody, as a word of kPortClosures. `of_policy` is the word for those that the policy closes.
+  std::map<std::string, std::string> closed_ports(std::string_view of_policy) const;
 
  private:
   using ConnectionPtr = std::shared_ptr<Connection>;

@@ -102,7 +102,7 @@ std::string_view SnapshotAgent::closed_reason() const {
   const std::lock_guard lock(mutex_);
   if (state_.is_rolled_back) return kClosedForRestore;
   if (state_.is_restoring() && awaits_health_) return kPortsClosedForHealth;
-  if (state_.is_restoring() && !state_.loaded.empty()) return "existing data is being loaded";
+  if (state_.is_restoring() && !state_.loaded.empty()) return kClosedForLoad;
   return state_.is_restoring() ? kClosedForRestore : state_.is_handing_over() ? kClosedForHandover : "";
 }
 

@@ -120,6 +120,8 @@ class SnapshotAgent {
 inline constexpr std::string_view kClosedForRestore = "the volumes are being restored";
 /// Destinations are open meanwhile, because a health check may need them.
 inline constexpr std::string_view kPortsClosedForHealth = "the app is not healthy on the loaded data yet";
+inline constexpr std::string_view kClosedForLoad = "existing data is being loaded";
+inline constexpr std::string_view kClosedForWithdrawal = "the cluster still runs a withdrawn release";
 inline constexpr std::string_view kClosedForHandover = "the workload is being handed over";
 
 inline bool is_handover(std::optional<SnapshotDemand> demand) {

@@ -418,6 +418,11 @@ def settle_recovery(search, party):
     yield Request({})
 
 
+@route("acknowledgeFinding")
+def acknowledge_finding(search, party):
+    yield Request({}, json.dumps({"revision": "00", "note": "seen"}), JSON)
+
+
 @route("confirmClock")
 def confirm_clock(search, party):
     yield Request({}, json.dumps({"time": search.machine_time()}), JSON)

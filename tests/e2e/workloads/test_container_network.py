@@ -113,6 +113,7 @@ def test_a_port_needs_a_container_also_if_a_later_agreement_adds_it(tmp_path):
         site.adopt(2)
         printed = site.launch(options=("--publish", "admin=127.0.0.1:0")).printed()
         assert "port 'admin' is closed: no container serves it" in printed and "port 'web' is closed" not in printed
+        wait_until(lambda: site.closed_ports() == {"admin": "no-container"}, site.closed_ports)
 
 
 @pytest.mark.full

@@ -326,9 +326,10 @@ def test_a_port_opens_when_its_certificate_arrives_and_reaches_an_app_on_ipv6(tm
         site.release(Image())
         instance = site.launch()
         wait_until(lambda: "is closed: it has no usable certificate" in instance.printed(), instance.printed)
+        wait_until(lambda: site.closed_ports() == {"web": "https"}, site.closed_ports)
         (folder := instance.state / "workloads/site/https").mkdir()
         (files := Certificates(folder)).issue(HOST)
-        wait_until(lambda: "is open again" in instance.printed(), instance.printed)
+        wait_until(lambda: "is open again" in instance.printed() and not site.closed_ports(), instance.printed)
         connection = files.connect(instance.published()[1])
         assert (fetch(connection).status, fetch(connection, headers={"Host": "www.example"}).status) == (502, 421)
         with App(instance.socket(family=socket.AF_INET6), ("::1", APP_PORT)):

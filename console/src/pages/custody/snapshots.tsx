@@ -71,18 +71,19 @@ function Gaps({ gaps }: { gaps: string[] }): VNode {
   );
 }
 
-export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode {
+export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode | null {
   const {
     t: { custody, none },
     moment,
   } = useWords();
   const t = custody.snapshots;
   const when = (time: string | undefined): string => (time ? moment(time) : none);
+  if (rows.length === 0) return null;
   return (
     <>
       <h3>{t.title}</h3>
-      <div class="scroll" tabIndex={0} role="region" aria-label={t.title}>
-        <table>
+      <div class="scroll" tabIndex={0} role="region" aria-label={[t.title, ...rows.map((row) => plain(row.workload))].join(" ")}>
+        <table class="stacked">
           <thead>
             <tr>
               {t.heads.map((head) => (
@@ -96,19 +97,19 @@ export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode {
             {rows.map((row) => (
               <tr key={row.workload}>
                 <th scope="row">{plain(row.workload)}</th>
-                <td>
+                <td data-label={t.heads[1]}>
                   {(row.overdue || row.expired || row.lost) && (
                     <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>
                   )}
                   {when(row.saved)}
                   <Gaps gaps={row.gaps ?? []} />
                 </td>
-                <td>
+                <td data-label={t.heads[2]}>
                   <Proven row={row} />
                 </td>
-                <td>{row.failing ? <b class="refused">⚠ {when(row.failed)}</b> : when(row.failed)}</td>
-                <td>{when(row.restored)}</td>
-                <td>
+                <td data-label={t.heads[3]}>{row.failing ? <b class="refused">⚠ {when(row.failed)}</b> : when(row.failed)}</td>
+                <td data-label={t.heads[4]}>{when(row.restored)}</td>
+                <td data-label={t.heads[5]}>
                   {row["test-overdue"] && <b class="refused">⚠ {custody.overdue} </b>}
                   {row.test ? <TestResult {...row.test} /> : none}
                 </td>

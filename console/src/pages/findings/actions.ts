@@ -41,7 +41,7 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
   if (kind === "erasure.unfinished" || kind === "certificate.expiring" || kind === "backup.overdue") return [t.health, linkTo("health")];
   if (kind === "staff.admitted") return [t.tickets, linkTo("border")];
   if (kind === "staff.unticketed") return [t.rights, linkTo("evidence", { kind: "workload.rights" })];
-  if (kind === "staff.unconfirmed" || kind === "staff.unwatched") return [t.workload, linkTo("workloads")];
+  if (kind === "staff.unconfirmed" || kind === "staff.unwatched" || kind === "mirror.failing") return [t.workload, linkTo("workloads")];
   if (kind === "agreement.undecided") return [t.border, linkTo("agreement")];
   switch (kind.split(".")[0]) {
     case "emergency":

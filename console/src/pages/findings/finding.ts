@@ -12,6 +12,9 @@ export interface Finding {
   /** "gateway", "mirror" or "trustee" if the finding rests on its own report, and otherwise "". */
   reported_by: string;
   values: Partial<Record<string, string>>;
+  /** Names the finding's present state, which a party can acknowledge. Mere information has none. */
+  revision?: string;
+  acknowledged?: { note: string; at: string; receipt: number };
 }
 
 export const needsAttention = ({ severity }: Finding): boolean => severity !== "info";

@@ -62,7 +62,7 @@ function Shown({ who }: { who: Who }): VNode {
   const problems = last && pagesOf(session).includes("health") ? problemsOf({ status: last.status, consoleUntil: who.consoleUntil }, last.at) : [];
   const hasServerProblem = problems.some(({ level }) => level !== "note");
   const summary = summarise({ findings, isStale, isPartial, log: verdictOn(log), hasServerProblem });
-  const open = findings?.filter(needsAttention) ?? [];
+  const open = findings?.filter((one) => needsAttention(one) && !one.acknowledged) ?? [];
   const urgent = open.filter(({ severity }) => severity === "critical").length;
   return (
     <>
@@ -93,6 +93,7 @@ function Shown({ who }: { who: Who }): VNode {
       {log.phase === "failed" && <TroublePanel trouble={log.trouble} />}
       {order && log.phase === "open" && log.adoptions.length > 0 && <KeptOrder log={log} />}
       <FindingList title={t.open} findings={open} who={who} />
+      <FindingList title={t.acknowledge.list} findings={findings?.filter((one) => one.acknowledged) ?? []} who={who} />
       <FindingList title={t.notes} findings={findings?.filter((one) => !needsAttention(one)) ?? []} who={who} />
     </>
   );

@@ -5,7 +5,10 @@ import { useServerText } from "../../parts/command";
 import { plain } from "../../parts/plain";
 import { pagesOf } from "../../roles";
 import { useSession, type Who } from "../../session/session";
-import { linkTo, useLog, useWords } from "../../state";
+import { linkTo, type Open, useLog, useWords } from "../../state";
+import { TicketFacts, useTickets } from "../tickets/facts";
+import type { Ticket } from "../tickets/ticket";
+import { Acknowledge } from "./acknowledge";
 import { actionsOf } from "./actions";
 import { describe } from "./describe";
 import { type Finding, isResolved } from "./finding";
@@ -22,7 +25,7 @@ export function Level({ level }: { level: keyof typeof SIGNS }): VNode {
   );
 }
 
-function Row({ finding, who }: { finding: Finding; who: Who }): VNode {
+function Row({ finding, who, ticket }: { finding: Finding; who: Who; ticket: Ticket | undefined }): VNode {
   const words = useWords();
   const { findings: t, evidence } = words.t;
   const serverText = useServerText();
@@ -31,11 +34,12 @@ function Row({ finding, who }: { finding: Finding; who: Who }): VNode {
   const plan = log.phase === "open" ? log.adoptions[0]?.plan : undefined;
   const pages = pagesOf(useSession()).map((page) => linkTo(page));
   const actions = plan ? actionsOf(t.actions, finding, plan, who, pages) : [];
-  const { kind, severity, parties, entries, since, reported_by: reporter } = finding;
+  const { kind, severity, parties, entries, since, reported_by: reporter, revision, acknowledged } = finding;
   const described = describe(words, finding);
+  const mayAcknowledge = revision !== undefined && !acknowledged && !who.staff;
   const actors = words.list(parties.map((party) => (party === who.party ? t.you(plain(party)) : plain(party))));
   return (
-    <li class={`panel finding ${LEVELS[severity]}`} data-kind={kind}>
+    <li class={`panel finding ${acknowledged ? "note" : LEVELS[severity]}`} data-kind={kind}>
       {isResolved(finding) ? <p class="kicker">✓ {t.resolved}</p> : <Level level={LEVELS[severity]} />}
       {described ? (
         <>
@@ -47,6 +51,7 @@ function Row({ finding, who }: { finding: Finding; who: Who }): VNode {
           {serverText(finding.text)}
         </h3>
       )}
+      {ticket && <TicketFacts one={ticket} />}
       {reporter && (
         <p class="self-reported small">
           <b>{t.selfReported}</b> {t.reporters[reporter] ?? plain(reporter)}
@@ -61,29 +66,41 @@ function Row({ finding, who }: { finding: Finding; who: Who }): VNode {
           </a>
         ))}
       </p>
-      {actions.length > 0 && (
-        <p class="buttons">
+      {acknowledged && (
+        <p>
+          <a href={linkTo("evidence", { entry: acknowledged.receipt })}>{t.acknowledge.done(words.moment(acknowledged.at))}</a>
+          {words.t.colon}
+          <bdi>{plain(acknowledged.note)}</bdi>
+        </p>
+      )}
+      {(actions.length > 0 || mayAcknowledge) && (
+        <div class="buttons">
           {actions.map(([label, link]) => (
             <a key={label} class="button" href={link} rel="noreferrer" aria-describedby={id}>
               {label}
             </a>
           ))}
-        </p>
+          {mayAcknowledge && <Acknowledge revision={revision} about={described?.text ?? serverText(finding.text)} />}
+        </div>
       )}
     </li>
   );
 }
 
+type Rows = (tickets?: Ticket[]) => VNode[];
+const WithTickets = ({ log, rows }: { log: Open; rows: Rows }): VNode => <>{rows(useTickets(log).value)}</>;
+
 export function FindingList({ title, findings, who }: { title: string; findings: Finding[]; who: Who }): VNode | null {
+  const log = useLog();
   if (findings.length === 0) return null;
+  const rows: Rows = (tickets) =>
+    findings.map((one) => (
+      <Row key={one.id} finding={one} who={who} ticket={tickets?.find(({ ticket }) => String(ticket) === one.values["ticket"])} />
+    ));
   return (
     <>
       <h2>{title}</h2>
-      <ul class="findings">
-        {findings.map((finding) => (
-          <Row key={finding.id} finding={finding} who={who} />
-        ))}
-      </ul>
+      <ul class="findings">{log.phase === "open" && log.adoptions.length > 0 ? <WithTickets log={log} rows={rows} /> : rows()}</ul>
     </>
   );
 }

@@ -1,4 +1,5 @@
 import type { Limit } from "../../session/limits";
+import type { LastSnapshots } from "../custody/snapshots";
 import type { Finding } from "../findings/finding";
 import { type Figure, sumOf } from "./metrics";
 
@@ -15,6 +16,7 @@ export interface Status {
   clock: Record<string, string>;
   attention?: Finding[];
   "attention-partial"?: boolean;
+  snapshots?: LastSnapshots[];
   witnesses?: { witness: string; "behind-since"?: string; problem?: string }[];
   servers?: { id: number | string; name: string; state: string }[];
   dropped?: { collection: string; "held-until": string }[];

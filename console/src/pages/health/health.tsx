@@ -10,8 +10,9 @@ import { Busy } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import type { Refusal } from "../../session/api";
 import { limitedFlow } from "../../session/limits";
-import { call, callJson, refusalOf, useSession, type Who } from "../../session/session";
+import { call, callJson, ownChanges, refusalOf, useSession, type Who } from "../../session/session";
 import { useLog, useWords } from "../../state";
+import { Snapshots } from "../custody/snapshots";
 import { needsAttention } from "../findings/finding";
 import { FindingList, Level } from "../findings/list";
 import { type Problem, problemsOf, type Status } from "./checks";
@@ -42,7 +43,7 @@ async function fetchFigures(): Promise<Figure[] | undefined> {
 /** Samples as long as the page is in sight; the first stays, to count from. */
 function useSamples(): { first?: Sample; last?: Sample; rates: Rate[]; refusal?: Refusal; again: () => void } {
   const [state, setState] = useState<{ first?: Sample; last?: Sample; rates: Rate[]; refusal?: Refusal }>({ rates: [] });
-  const { phase } = useSession();
+  const { phase } = useSession(), changes = ownChanges.use();
   const go = useRef<() => Promise<void>>(async () => undefined);
   go.current = async () => {
     try {
@@ -62,7 +63,7 @@ function useSamples(): { first?: Sample; last?: Sample; rates: Rate[]; refusal?:
     void go.current();
     const timer = setInterval(() => void (document.visibilityState === "visible" && go.current()), EVERY_MS);
     return () => clearInterval(timer);
-  }, [phase]);
+  }, [phase, changes]);
   return { ...state, again: () => void go.current() };
 }
 
@@ -272,7 +273,7 @@ function Tables({ status, figures }: { status: Status; figures: Figure[] }): VNo
 }
 
 function Shown({ who }: { who: Who }): VNode {
-  const { t: { health: t, pages }, moment } = useWords();
+  const { t: { health: t, pages, findings: { acknowledge } }, moment } = useWords();
   const log = useLog();
   const { first, last, rates, refusal, again } = useSamples();
   const backup = useNewest("backup.taken");
@@ -300,7 +301,8 @@ function Shown({ who }: { who: Who }): VNode {
           <ul class="findings">{problems.map((problem) => <ProblemRow key={keyOf(problem)} problem={problem} clock={status.clock} isTrustee={!who.staff && who.roles.includes("trustee")} again={again} />)}</ul>
         </>
       )}
-      <FindingList title={pages.findings} findings={findings} who={who} />
+      <FindingList title={pages.findings} findings={findings.filter(({ acknowledged }) => !acknowledged)} who={who} />
+      <FindingList title={acknowledge.list} findings={findings.filter(({ acknowledged }) => acknowledged)} who={who} />
       <h2>{t.now.title}</h2>
       <Now first={first} last={last} rates={rates} />
       <div class="trio">
@@ -308,6 +310,7 @@ function Shown({ who }: { who: Who }): VNode {
         <Dates status={status} consoleUntil={who.consoleUntil} now={last.at} />
         <Care status={status} backup={backup} jobs={jobs} />
       </div>
+      <Snapshots rows={status.snapshots ?? []} />
       <Tables status={status} figures={last.figures ?? []} />
     </>
   );

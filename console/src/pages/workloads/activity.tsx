@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
 import { callJson } from "../../session/session";
-import { linkTo, useWords } from "../../state";
+import { useWords } from "../../state";
 
 interface Usage {
   name: string;
@@ -24,13 +24,12 @@ export interface ContainerState {
 /** The response of `GET /v1/workloads/{name}/activity`. */
 export interface WorkloadActivity {
   workload: string;
-  instances: { instance: number; containers: ContainerState[]; failing_ports?: string[] }[];
+  instances: { instance: number; containers: ContainerState[]; failing_ports?: string[]; closed_ports?: Record<string, string> }[];
   /** Of the release in force, if it has failed its rehearsal. */
   failed_step?: string;
   destinations: Usage[];
   ports: Usage[];
   blocked: { attempt: string; count: number; first: string; last: string }[];
-  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open"; staff?: true; code?: true; account?: string }[];
 }
 
 export const fetchActivity = (workload: string): Promise<WorkloadActivity> => callJson(`v1/workloads/${encodeURIComponent(workload)}/activity`);
@@ -128,26 +127,11 @@ function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
   );
 }
 
-/** A workload's engineers, byte counts and blocked attempts. Only auditors and the trustee get them. */
+/** A workload's byte counts and blocked attempts. Only auditors and the trustee get them. */
 export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
-  const { workloads: t, tickets, admins, colon } = useWords().t;
+  const t = useWords().t.workloads;
   return (
     <>
-      {activity.tickets.length > 0 && (
-        <>
-          <h3>{tickets.title}</h3>
-          <ul class="rules">
-            {activity.tickets.map(({ ticket, party, engineer, state, staff, code, account }) => (
-              <li key={ticket}>
-                <a href={linkTo("border")}>{tickets.name(ticket)}</a>
-                {colon}
-                {plain(engineer)} ({plain(party)}) ·{" "}
-                {account ? admins.ofAccount(plain(account)) : staff ? admins.administers : code ? t.code.name : t.logs.name} · {tickets.states[state]}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
       <h3>{t.blocked}</h3>
       <p class="soft">{activity.blocked.length > 0 ? t.blockedText : t.noneBlocked}</p>
       {activity.blocked.length > 0 && <Blocked activity={activity} />}

@@ -8,28 +8,31 @@ import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { callJson, useCall, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
+import { Snapshots } from "../custody/snapshots";
+import { polled } from "../findings/store";
 import { Cards, fetchModules, isHash, One } from "../modules/modules";
 import type { Module } from "../modules/shown";
 import { useStanding } from "../orders/standing";
-import { Activity, fetchActivity, type WorkloadActivity } from "./activity";
+import { TicketFacts, useTickets } from "../tickets/facts";
+import { isOver, type Ticket } from "../tickets/ticket";
+import { Activity, fetchActivity } from "./activity";
+import { ClosedPorts, type PortsState } from "./closed-ports";
 import { ClusterStatus } from "./cluster-status";
 import { Endpoints } from "./endpoints";
-import { type Instance, Instances, type Runtime } from "./instances";
+import { Instances, type Runtime } from "./instances";
 
 const REFRESH_MS = 5000;
 
-interface Status {
+interface Status extends PortsState {
   workload: string;
   release?: { version: number; released: string };
   /** What a gateway may start. It is an earlier release while the one in force is held. */
   serving?: { version: number };
   held?: "pending" | "failed";
-  instances: Instance[];
   runs_on: Runtime;
   release_status: boolean;
   rollout: { status: string } | undefined;
   releases: Module[];
-  activity: WorkloadActivity | undefined;
 }
 
 async function fetchStatus(): Promise<Status[]> {
@@ -61,6 +64,25 @@ function Held({ version, held, step = "" }: { version: number; held: "pending" |
   );
 }
 
+/** An ended ticket stays while its rights do, because those close the ports. */
+function Tickets({ tickets }: { tickets: Ticket[] }): VNode | null {
+  const { title } = useWords().t.tickets;
+  const current = tickets.filter((one) => !isOver(one) || one.rights === "ending");
+  if (current.length === 0) return null;
+  return (
+    <>
+      <h3>{title}</h3>
+      <ul class="rules">
+        {current.map((one) => (
+          <li key={one.ticket}>
+            <TicketFacts one={one} />
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
 function List({ log, who }: { log: Open; who: Who }): VNode {
   const {
     t: { workloads: t },
@@ -68,6 +90,8 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
   } = useWords();
   const { value, refusal, again } = useCall(fetchStatus);
   const { standing } = useStanding(log);
+  const tickets = useTickets(log);
+  const snapshots = polled.use().last?.status.snapshots ?? [];
   // The next request follows the last response, so that a slow server still gets to answer.
   useEffect(() => {
     const timer = setTimeout(again, REFRESH_MS);
@@ -78,12 +102,14 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
       <h1>{t.title}</h1>
       <p class="lead">{t.lead}</p>
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
+      {!refusal && tickets.refusal && <RefusalPanel refusal={tickets.refusal} again={tickets.again} />}
       {!value && !refusal && <Busy text="…" />}
       {value?.length === 0 && <p class="panel">{t.none}</p>}
-      {value?.map(({ workload, release, serving, held, instances, releases, activity, rollout, runs_on: runtime }) => (
+      {value?.map(({ workload, release, serving, held, ports, instances, releases, activity, rollout, runs_on: runtime }) => (
         <section key={workload} class="workload" aria-label={plain(workload)}>
           <h2>{plain(workload)}</h2>
-          {release && !held && <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p>}
+          <ClosedPorts ports={ports} instances={instances} activity={activity} hasRelease={Boolean(serving ?? release)} />
+          {release && !held && <p>{t.review.running(release.version, moment(release.released))}</p>}
           {serving && serving.version !== release?.version && <p>{t.rehearsal.stays(serving.version)}</p>}
           {!serving && !release && <p>{t.unreleased}</p>}
           {release && held && <Held version={release.version} held={held} step={activity?.failed_step} />}
@@ -100,6 +126,8 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
             mayStop={!who.staff && who.roles.includes("trustee")}
             again={again}
           />
+          <Tickets tickets={tickets.value?.filter((one) => one.workload === workload) ?? []} />
+          <Snapshots rows={snapshots.filter((row) => row.workload === workload)} />
           <h3>{t.releases}</h3>
           {releases.length > 0 ? (
             <Cards modules={releases} Heading="h4" />

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/json_access.h"
+#include "base/json_strict.h"
 #include "cli/commands/data/mirror_remote.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
@@ -48,10 +49,18 @@ void print_outcomes(const json::array& rows) {
 void print_attention(const json::object& status) {
   const std::string fault = json_text(status, "mirror-fault");
   if (!fault.empty()) print_line("ATTENTION: " + mirror_fault_text(fault));
-  std::vector<std::string> lines = findings::to_lines(json_items(status, "attention"));
+  json::array open, acknowledged;
+  for (const json::value& each : json_items(status, "attention"))
+    (json_member(each, "acknowledged").is_object() ? acknowledged : open).push_back(each);
+  std::vector<std::string> lines = findings::to_lines(open);
   // Without findings, the heading is an all-clear.
-  if (!fault.empty() && findings::summary(json_items(status, "attention")).empty()) lines.erase(lines.begin());
+  if ((!fault.empty() || !acknowledged.empty()) && findings::summary(open).empty()) lines.erase(lines.begin());
   for (const std::string& line : lines) print_line(line);
+  if (!acknowledged.empty()) print_line("Acknowledged by this party, and not resolved:");
+  for (const json::value& each : acknowledged) {
+    print_line(fmt::format("  {} [{}] Note: {}", json_text(each, "text"), json_text(each, "kind"),
+                           json_text(json_member(each, "acknowledged"), "note")));
+  }
   if (status.contains("attention-partial"))
     print_line("This party does not get all findings about limits and erasures; an auditor does.");
   print_line("");
@@ -86,8 +95,37 @@ void print_status(const json::object& status) {
   }
 }
 
-Result<int> status(const ClientOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options));
+struct StatusOptions {
+  ClientOptions client;
+  std::string finding, note;
+};
+
+Result<int> acknowledge_finding(Client& client, const json::value& status, const StatusOptions& options, bool as_json) {
+  std::vector<const json::value*> meant;
+  std::string choices;
+  for (const json::value& each : json_items(status, "attention")) {
+    const bool is_open = !json_member(each, "acknowledged").is_object();
+    if (json_string(each, "revision").empty()) continue;
+    if (json_string(each, "id") == options.finding || (is_open && json_string(each, "kind") == options.finding))
+      meant.push_back(&each);
+    if (is_open) choices += fmt::format("\n  {}  {}", json_text(each, "id"), json_text(each, "text"));
+  }
+  if (meant.size() != 1) {
+    return fail(Code::invalid, "cli.status.finding", options.finding,
+                choices.empty() ? "no finding needs attention" : "give the id of one open finding:" + choices);
+  }
+  const json::object request{{"revision", json_string(*meant.front(), "revision")}, {"note", options.note}};
+  HF_TRY(const auto answer, client.call("POST", "/v1/status", json::serialize(request),
+                                        {{"Content-Type", "application/json"}}));
+  const json::value stored = parse_shallow_json(answer.body).value_or(nullptr);
+  as_json ? print_json(stored)
+          : print_line(fmt::format("Acknowledged in entry {}: {}", json_count(stored, "receipt"),
+                                   json_text(*meant.front(), "text")));
+  return exit_ok;
+}
+
+Result<int> status(const StatusOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const auto answer, client.call("GET", "/v1/status"));
   boost::system::error_code wrong;
   const json::value parsed = json::parse(answer.body, wrong);
@@ -95,6 +133,7 @@ Result<int> status(const ClientOptions& options, bool as_json) {
     return fail(Code::corrupt, "cli.status.answer", client.server(),
                 "the response is not JSON; is this a Holdfast server?");
   }
+  if (!options.finding.empty()) return acknowledge_finding(client, parsed, options, as_json);
   as_json ? print_json(parsed) : print_status(parsed.get_object());
   return exit_ok;
 }
@@ -102,13 +141,18 @@ Result<int> status(const ClientOptions& options, bool as_json) {
 }  // namespace
 
 void add_status(CLI::App& program, Session& session) {
-  const auto options = std::make_shared<ClientOptions>();
+  const auto options = std::make_shared<StatusOptions>();
   CLI::App* command =
       add_command(program, session, "status", "Show the server's status: agreement, limits, log and storage",
                   "  holdfast status --as oracle\n"
                   "  holdfast status --as treasury --json | jq .limits",
                   [&session, options] { return status(*options, session.json); });
-  add_client_options(*command, *options);
+  CLI::Option* finding = command->add_option("--acknowledge", options->finding,
+                                             "Clear a finding from this party's list, by its kind or id");
+  CLI::Option* note = command->add_option("--note", options->note, "Your party's private note on that finding");
+  finding->type_name("FINDING")->needs(note);
+  note->type_name("TEXT")->needs(finding);
+  add_client_options(*command, options->client);
 }
 
 }  // namespace holdfast::cli

@@ -110,6 +110,9 @@ void print_instance(const boost::json::value& instance) {
   }
   print_line(fmt::format("  instance     {}: {}, version {}, started {}", json_text(instance, "machine"), state,
                          json_number(instance, "version"), json_text(instance, "started")));
+  for (const auto& [port, cause] : json_object(instance, "closed_ports"))
+    print_line(
+        to_plain(fmt::format("               port {}: CLOSED ({})", std::string_view(port), json_string(cause))));
   for (const boost::json::value& each : containers) {
     const std::uint64_t restarts = json_number(each, "restarts");
     print_line(fmt::format("               container {}: {}{}", json_text(each, "name"), json_text(each, "state"),
@@ -269,6 +272,8 @@ void add_container_states(boost::json::object& workload) {
       instance.get_object()["containers"] = containers;
       if (const boost::json::array& ports = json_items(reported, "failing_ports"); !ports.empty())
         instance.get_object()["failing_ports"] = ports;
+      if (const boost::json::object& ports = json_object(reported, "closed_ports"); !ports.empty())
+        instance.get_object()["closed_ports"] = ports;
       if (count_failing(containers) > 0 || !json_items(reported, "failing_ports").empty()) {
         instance.get_object()["state"] = "degraded";
       } else if (count_containers(containers, "waiting") + count_containers(containers, "starting") > 0) {
