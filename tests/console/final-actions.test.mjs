@@ -63,7 +63,7 @@ test("an approval that was cut stays cut after signing in again, and the ticket 
     { as: "party:oracle", path: "#/border", ...PHONE },
   ));
 
-check("Cancel holds while the key is still signing", { as: "party:oracle", path: "#/border" }, async (page) => {
+check("orders ask first, and Cancel holds while the key is still signing", { as: "party:oracle", path: "#/border" }, async (page) => {
   await button(page, "Suspend …").click();
   await dialog(page).getByLabel("Target").selectOption("flow support");
   await chooseKey(dialog(page), "oracle");
@@ -85,6 +85,9 @@ check("Cancel holds while the key is still signing", { as: "party:oracle", path:
   assert.equal(suspended.map(({ name }) => name).join(), "history");
   await page.keyboard.press("Escape");
   await asksFirst(page, "Resume … history", "cannot be taken back", "resume");
+  await button(page, "Suspend …").click();
+  await dialog(page).getByText("Open the order file").locator("input").setInputFiles(`${given.folder}/whole.order`);
+  await asksFirst(page, "Submit the signed order …", "Flows, exports and listings to mailer are refused", "submit");
 });
 
 check("the first signer of an emergency sees Done after its review", { as: "party:treasury", path: "#/border" }, async (page) => {

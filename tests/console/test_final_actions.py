@@ -74,6 +74,7 @@ def test_final_actions(server):
     ask(server, "slow pages")
     ask(server, "outlives the agreement", is_approved=True)
     must(server.client("mailer").call("DELETE", f"/v1/tickets/{ask(server, 'by mistake')}"))
+    order(server, "oracle", "suspend", "mailer", "-o", server.folder / "whole.order")
     proposed = Release(server, 2)
     must(proposed.submit())
     key = run("key", "new", "staff@treasury", "-o", server.folder / "staff.key").stdout.strip()

@@ -15,7 +15,7 @@ interface Properties {
   act?: () => Promise<unknown>;
   /** False while a field is missing. */
   isReady?: boolean;
-  /** The class of the button. */
+  /** The class of the button that opens the dialog. With "main", the action is not marked as dangerous in the dialog either. */
   look?: string;
   close: () => void;
   /** The consequence, and any field that the action needs. */
@@ -26,7 +26,7 @@ interface Properties {
 export const SetBusy = createContext<(isBusy: boolean) => void>(() => undefined);
 
 /** The one way to confirm what cannot be undone. */
-export function Confirm({ title, action, act, isReady = true, look = "danger", close, children }: Properties): VNode {
+export function Confirm({ title, action, act, isReady = true, look, close, children }: Properties): VNode {
   const { t } = useWords();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
@@ -47,7 +47,7 @@ export function Confirm({ title, action, act, isReady = true, look = "danger", c
         {refusal && <RefusalPanel refusal={refusal} />}
         <div class="buttons apart">
           {act && (
-            <button type="submit" class={look} disabled={isBusy || !isReady}>
+            <button type="submit" class={look === "main" ? look : "danger"} disabled={isBusy || !isReady}>
               {action}
             </button>
           )}
