@@ -32,6 +32,7 @@ async function reopen(page, hash) {
   await page.locator(".matrix").first().waitFor();
   await go(page, hash);
 }
+const poll = (page) => page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
 const card = (page, kind) => page.locator(`.finding[data-kind="${kind}"]`).first();
 const listUnder = (page, title) => page.locator(`h2:text-is("${title}") + .findings`);
 
@@ -47,6 +48,9 @@ check(
     await page.getByText(/The ports (web and desk|desk and web) are closed\. The mirror has not confirmed/).waitFor();
     await page.locator(".ticket-facts", { hasText: "monthly figures" }).getByText("The staff port of “site” for support-ie").waitFor();
     assert.doesNotMatch(await page.locator("main").innerText(), /employee/);
+    await page.getByRole("combobox", { name: "Language" }).selectOption("fr");
+    await page.getByText(/sont fermés\. Le miroir n’a pas confirmé/).waitFor();
+    await picture(page, "workloads-fr");
   },
 );
 
@@ -98,7 +102,12 @@ check("the trustee acknowledges a finding, and sees it again when it gets worse"
   const blocked = () =>
     callAs(given.gateway.profile, `${given.gateway.path}/reports`, "POST", given.gateway.headers, '{"traffic":{},"blocked":{"dns a.example":1}}');
   await blocked();
-  await page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
+  await poll(page);
+  await card(open, "workload.blocked").getByRole("button", { name: "Acknowledge" }).click();
+  await blocked();
+  await poll(page);
+  await dialog.getByText("The finding has changed").waitFor();
+  await dialog.getByRole("button", { name: "Cancel" }).click();
   for (const kind of ["mirror.failing", "workload.blocked"]) {
     await card(open, kind).getByRole("button", { name: "Acknowledge" }).click();
     await dialog.getByLabel(/^Note/).fill(given.note.replace(" ", "\n"));
@@ -128,10 +137,14 @@ check(
   async (page) => {
     await card(listUnder(page, "Needs attention"), "mirror.failing").waitFor();
     assert.doesNotMatch(await page.locator("main").innerText(), /Müller/);
-    const status = await callAs("treasury", "/v1/status", "GET");
-    for (const { revision } of status.attention.filter((one) => one.revision))
-      await callAs("treasury", "/v1/status", "POST", JSON_TYPE, JSON.stringify({ revision, note: "seen" }));
-    await page.reload();
-    await page.locator("[data-summary=acknowledged], [data-summary=server]").waitFor();
+    // The mirror's silence can raise one more finding meanwhile.
+    do {
+      const { attention } = await callAs("treasury", "/v1/status", "GET");
+      for (const { revision } of attention.filter((one) => one.revision))
+        await callAs("treasury", "/v1/status", "POST", JSON_TYPE, JSON.stringify({ revision, note: "seen" }));
+      await page.reload();
+      await page.locator("[data-summary]:not([data-summary=loading])").waitFor();
+    } while (await page.locator("[data-summary=attention]").count());
+    assert.match(await page.locator("[data-summary]").getAttribute("data-summary"), /acknowledged|server/);
   },
 );

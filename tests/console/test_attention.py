@@ -98,6 +98,7 @@ def test_an_acknowledgement_is_private_lasts_and_changes_no_verdict(server):
     def again(note, revision=first["revision"]):
         return server.client("oracle").call("POST", "/v1/status", json.dumps({"revision": revision, "note": note}), JSON)
     assert again(NOTE).json() == stored
+    assert server.subject_client("12").call("POST", "/v1/status", "{}", JSON).status == 403
     assert [again(note).code for note in ("another", " ", "a\nb", "x" * 1001)] == ["finding.acknowledged"] + ["finding.note"] * 3
     assert "ticket.waiting:" in status(server, "oracle", "--acknowledge", "nothing", "--note", "x").stderr
 

@@ -49,7 +49,7 @@ check("the operator sees what runs, but no activity; the page is also in French"
   await page.getByRole("heading", { name: "No modules" }).waitFor();
   await page.getByRole("link", { name: "Workloads" }).click();
   await page.getByText("Only auditors and the trustee see byte counts").waitFor();
-  await page.getByText("machine-1").waitFor();
+  await page.getByText("machine-1", { exact: true }).waitFor();
   assert.equal(await page.getByRole("button", { name: /^Stop/ }).count(), 0);
   await page.getByLabel("Language").selectOption("fr");
   await row(page, "pay.example.ie:443").getByText("10 MiB par jour").waitFor();

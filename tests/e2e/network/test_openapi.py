@@ -260,8 +260,10 @@ def exercise(call, one, app, oracle, operator, nobody):
     call(oracle, "POST", "/v1/status", json.dumps({"revision": "00", "note": "seen"}), JSON)
     revision = next(each["revision"] for each in oracle.call("GET", "/v1/status").json()["attention"] if "revision" in each)
     seen = json.dumps({"revision": revision, "note": "seen"})
-    for client, body, headers in ((oracle, seen, JSON), (nobody, seen, JSON), (oracle, "{", JSON), (oracle, None, JSON | LARGE), (oracle, seen, NDJSON)):
-        call(client, "POST", "/v1/status", body, headers)
+    for body, headers in ((seen, JSON), ("{", JSON), (None, JSON | LARGE), (seen, NDJSON)):
+        call(oracle, "POST", "/v1/status", body, headers)
+    for client in (nobody, one.subject_client("p3")):
+        call(client, "POST", "/v1/status", seen, JSON)
     call(oracle, "GET", "/v1/status")
     time = json.dumps({"time": oracle.call("GET", "/v1/status").json()["clock"]["machine"]})
     call(oracle, "POST", "/v1/clock", json.dumps({"time": "2020-01-01T00:00:00Z"}), JSON)

@@ -21,7 +21,14 @@ export function Acknowledge({ revision, about }: { revision: string; about: stri
         {t.action} …
       </button>
       {seen && (
-        <Confirm title={t.title} action={t.action} act={act} look="main" isReady={note.trim() !== ""} close={() => setSeen(undefined)}>
+        <Confirm
+          title={t.title}
+          action={t.action}
+          act={act}
+          look="main"
+          isReady={note.trim() !== "" && seen.revision === revision}
+          close={() => setSeen(undefined)}
+        >
           <p>{seen.about}</p>
           <p>{t.text}</p>
           {seen.revision !== revision && <p class="refused">{t.changed}</p>}

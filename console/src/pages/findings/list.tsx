@@ -12,6 +12,7 @@ import { Acknowledge } from "./acknowledge";
 import { actionsOf } from "./actions";
 import { describe } from "./describe";
 import { type Finding, isResolved } from "./finding";
+import "./list.css";
 
 const LEVELS = { critical: "bad", warning: "soon", info: "note" } as const;
 const SIGNS = { bad: "✕", soon: "▲", note: "●" };
