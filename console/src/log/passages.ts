@@ -57,8 +57,7 @@ export class Passages {
         return;
       }
       case "query.answered":
-        if (entry.result === "count") this.addCount(entry);
-        return;
+        return this.addCount(entry);
       case "workload.connected":
       case "workload.reserved":
       case "workload.traffic":
@@ -98,7 +97,7 @@ export class Passages {
     const place = placeOf(this.planOf(entry), entry.party), key = `${entry.party}\n${keyOf(place)}`;
     const share = this.counts.get(key) ?? { party: entry.party, countries: place?.countries ?? [], counts: 0 };
     this.counts.set(key, share);
-    share.counts++;
+    if (entry.result === "count") share.counts++; // an empty query makes its party a recipient too
   }
 
   /** An outbound connection counts by its own entry. Bytes and inbound connections count by the gateway's totals. */
