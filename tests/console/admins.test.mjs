@@ -129,7 +129,7 @@ check(
     await section.getByText(given.markup).first().waitFor();
     assert.match(
       await section.innerText(),
-      /support-ie\s+Engineer: .*Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+not now.*but no ticket/s,
+      /support-ie\s+Engineer: .*Ireland, abroad\s+spam wave.*Approved by oracle for 1 hr.*Rights granted.*Rights ended.*Refused by oracle\s+\d.* UTC\s+not now.*but no ticket/s,
     );
     assert.match(
       await page.locator(".possible-transfers").innerText(),

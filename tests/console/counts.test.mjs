@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 
+import { IS_FULL } from "./level.mjs";
 import { publish } from "./long-log.mjs";
 import { seededLog } from "./seeded-log.mjs";
-import { disclose, given, server, visit } from "./visitor.mjs";
+import { disclose, given, visit } from "./visitor.mjs";
 
 const DAY = 86_400_000;
 const SHOTS = process.env.HOLDFAST_SHOTS;
@@ -59,7 +60,7 @@ async function onSeeded(seed, timezoneId, check) {
   }
 }
 
-for (const [seed, zone] of ["Europe/Paris", "Pacific/Kiritimati", "America/St_Johns"].entries()) {
+for (const [seed, zone] of ["Europe/Paris", "America/St_Johns", ...(IS_FULL ? ["Pacific/Kiritimati"] : [])].entries()) {
   test(`the three pages have the program's figures in ${zone}`, () =>
     onSeeded(seed, zone, async (page, report) => {
       for (const [unit, from, days] of [

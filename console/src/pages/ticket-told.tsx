@@ -27,7 +27,7 @@ export function Decision({ ticket, now }: { ticket: TicketTold; now: number }): 
     <>
       {isApproved ? t.approved(signers, staff ? duration(staff.minutes * 60) : "") : signers ? t.refused(signers) : undecided}
       {staff?.approved && <small>{t.from(moment(staff.approved))}</small>}
-      <small>{untilText(moment(ticket.until))}</small>
+      <small>{state === "refused" && !isApproved ? moment(ticket.until) : untilText(moment(ticket.until))}</small>
       {reason && <small>{plain(reason)}</small>}
     </>
   );
