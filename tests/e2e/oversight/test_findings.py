@@ -16,7 +16,9 @@ import findings_stage  # noqa: E402
 
 
 def attention(server, party):
-    return server.client(party).call("GET", "/v1/status").json()["attention"]
+    """Without the revisions, which only a status has."""
+    listed = server.client(party).call("GET", "/v1/status").json()["attention"]
+    return [{name: value for name, value in each.items() if name != "revision"} for each in listed]
 
 
 def check_outputs(stage):
@@ -48,7 +50,7 @@ def check_operator(server):
 
     status, public = server.client("bytedance").call("GET", "/v1/status").json(), json.loads(server.verify("--json").stdout)["attention"]
     assert status["attention-partial"] and "unknown.private" in [each["kind"] for each in public]
-    assert without(status["attention"], "erasure.overdue", "proposal.") == without(public, "unknown.private")
+    assert without(attention(server, "bytedance"), "erasure.overdue", "proposal.") == without(public, "unknown.private")
     assert [each["entries"] for each in status["attention"] if each["kind"] == "erasure.overdue"] == [[]]
     assert {"proposal.waiting", "agreement.ending"} <= {each["kind"] for each in status["attention"] if "bytedance" in each["parties"]}
 
