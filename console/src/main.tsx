@@ -8,7 +8,7 @@ import { lazily } from "./parts/lazily";
 import { plain } from "./parts/plain";
 import { Account, EndedSession } from "./session/account";
 import { followSession } from "./session/session";
-import { followLog, prepareWords, refresh, useLog, useWords } from "./state";
+import { followLog, prepareWords, refresh, useLog, useRoute, useWords } from "./state";
 
 /** What everybody can open next: it is fetched as soon as the first page stands there. */
 const next = {
@@ -33,9 +33,10 @@ const NEXT_MS = 1500;
 
 function Foot(): VNode {
   const { t } = useWords();
-  const log = useLog();
-  const trustee = log.phase === "open" ? log.adoptions[0]?.plan.parties.find(({ role }) => role === "trustee")?.name : undefined;
-  return <>{t.footer(plain(trustee ?? ""))} <HowTo page="oversee/verify" line={`holdfast verify ${new URL("./log", document.baseURI).href} --party KEY …`} /></>;
+  const log = useLog(), { page } = useRoute();
+  const trustee = log.phase === "open" ? log.adoptions[0]?.plan.parties.find(({ role }) => role === "trustee") : undefined;
+  if (page === "my-data") return <>{t.footer(plain(trustee?.legalName || (trustee?.name ?? "")))}</>;
+  return <>{t.footer(plain(trustee?.name ?? ""))} <HowTo page="oversee/verify" line={`holdfast verify ${new URL("./log", document.baseURI).href} --party KEY …`} /></>;
 }
 
 void refresh();

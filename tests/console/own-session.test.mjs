@@ -68,7 +68,7 @@ check("a person reads their own text, legal names, and what a ticket was for", "
   for (const text of [given.note, "2027-02-31", "1 April 1990"]) assert.ok(profile.includes(text), profile);
   await page.getByText(/^Example Support Ltd: access to the app’s staff pages, until \d.*Reason given: a wave of spam$/).waitFor();
   await fold(page, "Customer support").getByText("Recipients: Example Video Ltd").waitFor();
-  assert.doesNotMatch(await page.locator("main").innerText(), /4711/);
+  assert.doesNotMatch(await page.locator("body").innerText(), /4711|docs\//);
   await picture(page, "details", true);
 
   const problem = { code: "store.failed", detail: "RocksDB: IO error" };

@@ -56,6 +56,7 @@ async function erase(subject: string, keptReferences: string[] = []): Promise<vo
 /** The records are gone, but the response was lost. */
 export function Unconfirmed({ subject }: { subject: string }): VNode {
   const t = useWords().t.myData.erase, { refusal, again } = useCall(() => erase(subject));
+  useEffect(() => void (refusal?.status === 404 && ownErasure.set("")), [refusal]); // Another request deleted them.
   return refusal ? <RefusalPanel refusal={refusal} again={again} /> : <Busy text={t.going} />;
 }
 
@@ -123,8 +124,7 @@ export function EraseDialog({ held, hasFiles, close, source }: Properties): VNod
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       <MissingFiles held={held} />
-      {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>
-        : <div>{t.save} <SaveCopy source={source} look="quiet" label={all.take.json} /></div>}
+      <div class="save-all">{t.save} {hasFiles ? <>{files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></> : <SaveCopy source={source} look="quiet" label={all.take.json} />}</div>
       <label class="check"><input type="checkbox" required /><span>{t.understood}</span></label>
       {isSent && <p class="soft small" role="status">{t.sent}</p>}
     </Confirm>
