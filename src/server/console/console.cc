@@ -87,7 +87,8 @@ Task<void> asset(Service& /*service*/, Exchange& exchange) {
 
 std::vector<Operation> console_routes() {
   return {
-      {{"GET", "/"}, Discloses::nothing(), Audience::anyone_plain, page},
+      // The page ignores a query, which mail programs add to links.
+      {{"GET", "/", false, true}, Discloses::nothing(), Audience::anyone_plain, page},
       {{"GET", "/log"},
        Discloses::nothing(),
        Audience::anyone_plain,

@@ -67,7 +67,7 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
   const t = all.erasures.receipt;
   const { value, refusal, again } = useCall(() => callJson<Progress>(`v1/erasures/${encodeURIComponent(token)}`), [token]);
   const legalName = useLegalName();
-  const link = new URL(linkTo("my-data", { receipt: token }), location.href).href;
+  const link = new URL(`./${linkTo("my-data", { receipt: token })}`, location.href).href;
   const successor = isAlone && refusal?.code === "handover.moved" && refusal.where?.startsWith("https://") ? refusal.where : "";
   useEffect(() => {
     // A successor that has taken this address over answers here itself.
