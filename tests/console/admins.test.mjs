@@ -77,7 +77,7 @@ check(
     await dialog.getByRole("button", { name: "Sign and refuse as oracle" }).click();
     await page.getByText(/You refused ticket/).waitFor();
     await go(page, "#/workloads");
-    await page.getByText("administrator’s rights for account 12").waitFor();
+    await page.locator(".ticket-facts", { hasText: "Administrator’s rights" }).getByText("Account: 12").waitFor();
     await picture(page, "workloads");
   },
 );
