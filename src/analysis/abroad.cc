@@ -12,11 +12,6 @@
 namespace holdfast::analysis {
 namespace {
 
-/// These channels carry no stored values of a person. A new kind counts as one that does.
-constexpr std::string_view kLesserChannels[] = {
-    "aggregate",      "count",   "audit",         "change-feed", "choices",    "flow-errors",     "listing",
-    "missing-parent", "notices", "parent-status", "receipts",    "references", "request-results", "workload-status"};
-
 Exposure::Names onward_countries(const agreement::Plan& plan, const agreement::Spread& spread,
                                  agreement::PartyIndex from) {
   Exposure::Names out;
@@ -48,14 +43,16 @@ void Exposure::add(const agreement::Plan& plan) {
     const agreement::PartyIndex to = *channel.to;
     const agreement::Party& party = plan.parties[to];
     if (!plan.is_abroad(to) && further[to].empty()) continue;
+    Names foreign = further[to];
+    for (const std::string& country : party.countries) {
+      if (!plan.is_home(country)) foreign.insert(country);
+    }
     if (agreement::is_logged_per_subject(channel.kind)) {
-      release_countries.insert(further[to].begin(), further[to].end());
-      for (const std::string& country : party.countries) {
-        if (!plan.is_home(country)) release_countries.insert(country);
-      }
+      release_countries.merge(foreign);
       continue;
     }
     const bool is_lesser = std::ranges::count(kLesserChannels, to_string(channel.kind)) > 0;
+    if (!is_lesser) standing_countries[{party.name, to_string(channel.kind)}].merge(foreign);
     Names& list = channel.kind == Kind::custody && plan.is_abroad(to) ? custodians : is_lesser ? lesser : standing;
     list.insert(fmt::format("{} ({}{}{}) {}", party.name, fmt::join(party.countries, ", "),
                             further[to].empty() ? "" : "; may pass data on to ", fmt::join(further[to], ", "),

@@ -8,6 +8,7 @@
 
 #include "agreement/form.h"
 #include "analysis/compare.h"
+#include "analysis/matrix.h"
 #include "analysis/preview.h"
 #include "analysis/question.h"
 
@@ -83,6 +84,7 @@ std::string draft_json(const agreement::Checked& draft, const agreement::PlanPtr
     for (const auto& [name, value] : members.as_object()) out[name] = value;
     json::object sections;
     for (const PreviewSection& each : preview(reach, changes)) sections[each.kind] = json::value_from(each.lines);
+    out["analysis"] = analysis_json(reach);
     out["preview"] = std::move(sections);
   }
   return json::serialize(out);

@@ -29,10 +29,12 @@ for (const { folder, from = "2026-01-01", to = "2026-12-31" } of JSON.parse(proc
   const made = await makeReport(log, since, until, async () => undefined);
   const adoptions = (await log.adoptions()).filter(({ at }) => Date.parse(at) < until);
   const plans = adoptions.slice(0, adoptions.filter(({ at }) => Date.parse(at) >= since).length + 1).map(({ plan }) => plan);
-  const { ways } = findUncounted(made, plans);
+  const saved = JSON.parse(/id="analyses">(.*?)<\/script>/.exec(readFileSync(join(folder, "../saved.html"), "utf8"))[1]);
+  const analyses = plans.map((_, i) => saved[adoptions[i].document]);
+  const { ways } = findUncounted(made, plans, analyses);
   // A person's export lists the same standing channels.
   const channels = ways.map(({ party, countries }) => ({ channel: "workload-staff", to: party, countries }));
-  const abroad = judgeAbroad({ recipients: [], channels, "staff-access": made.staffAccess }, plans);
+  const abroad = judgeAbroad({ recipients: [], channels, "staff-access": made.staffAccess }, plans, analyses);
   const reasons = [
     abroad.administrators && (abroad.administrators.lastDay ? "former administrators" : "administrators"),
     abroad.hasOpenPort && "pages",

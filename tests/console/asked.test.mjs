@@ -53,7 +53,8 @@ test("a no says who goes on getting data, and why, and whether it shuts out the 
   ] };
   const said = (choices = []) => Object.fromEntries(usesOf(plan, choices).map((use) => [use.use, use]));
   const { "essential.service": service, "marketing.mail": mail, marketing } = said();
-  assert.deepEqual(service.stays, [{ why: "contract", parties: ["bank"] }, { why: "legal obligation", parties: ["tax"] }, { why: "emergency", parties: ["clinic"] }]);
+  assert.deepEqual(service.stays, [{ why: "contract", parties: ["bank"] }, { why: "legal obligation", parties: ["tax"] }, { why: "emergency", parties: ["clinic"] },
+    { why: "own", parties: ["app"] }]);
   assert.deepEqual([mail.unasked, service.unasked.includes("app")], [[], true]);
   assert.deepEqual([service.shutsOut, mail.shutsOut, marketing.stays, mail.asksAlways], [["app"], [], [], true]);
   // Who objects to all and then asks for one gets the one.
@@ -65,7 +66,7 @@ test("a flow is not among a person's uses after its last day", async () => {
   const { usesOf } = await load("/src/pages/my-data/uses.ts");
   const flow = (use, to, until) => ({ kind: "gives", toSubject: false, by: "", basis: "", use, to, until });
   const plan = { until: "", servedBy: [], flows: [flow("analytics", "lab", "2020-01-31"), flow("marketing", "shop", "2020-01-31"), flow("marketing", "app", "")] };
-  const usesOn = (day) => usesOf(plan, [], Date.parse(day)).map(({ use, parties }) => [use, parties]);
+  const usesOn = (day) => usesOf(plan, [], false, Date.parse(day)).map(({ use, parties }) => [use, parties]);
   assert.deepEqual(usesOn("2020-01-31"), [["analytics", ["lab"]], ["marketing", ["shop", "app"]]]);
   assert.deepEqual(usesOn("2020-02-01"), [["marketing", ["app"]]]);
 });
@@ -84,18 +85,18 @@ test("statistics, jobs and a flow to the person that needs consent each offer a 
 
 test("whether data went abroad covers control, onward sharing and the channels without an entry for each person", async () => {
   const [{ judgeAbroad }, { readPlan }] = await Promise.all([load("/src/pages/my-data/abroad.ts"), load("/src/agreement/plan.ts")]);
-  const plan = ({ trustee = "", app = "", port = "" } = {}) => readPlan(`{
+  const plan = ({ trustee = "", port = "" } = {}) => readPlan(`{
     ${port && `workloads: {site: {party: app, staff: {rights: none}, ports: {web: {to: subjects, ${port}}}}},`} subjects: {country: DE, region: EU}, parties: {
-    keeper: {role: trustee, country: FR, ${trustee}}, app: {role: recipient, country: DE, ${app}}, maker: {role: operator, country: CN}}}`);
+    keeper: {role: trustee, country: FR, ${trustee}}, app: {role: recipient, country: DE}, maker: {role: operator, country: CN}}}`);
   const app = { to: "app", countries: ["DE"], abroad: false }, maker = { to: "maker", countries: ["CN"], abroad: true };
   const by = (channel) => ({ channels: [{ ...maker, channel }] });
-  for (const [expected, held, plans = [plan()]] of [
+  for (const [expected, held, plans = [plan()], onward = {}] of [
     ["unrecorded", { recipients: [app], channels: [{ channel: "log" }, { channel: "file-link" }] }],
     ["yes, released CN", { recipients: [app, maker], ...by("flow-errors") }],
     ["yes, released US", { recipients: [{ ...app, countries: ["DE", "US"], abroad: true }] }],
     ["yes, released IE", { recipients: [{ ...app, countries: ["IE"], abroad: true }] }],
     ["yes, held US", {}, [plan({ trustee: "controlled-by: [US]" })]],
-    ["possible, reachable CN", { recipients: [app] }, [plan(), plan({ app: "shares-with: [maker]" })]],
+    ["possible, reachable CN", { recipients: [app] }, [plan()], { app: ["CN"] }],
     ["possible, reachable CN", { holders: [maker] }],
     ["possible", { recipients: [{ ...app, linked: ["posts.video"] }] }],
     ...["destination", "workload-logs", "mirror", "escrow", "module-log", "a-new-kind"].map((channel) => ["possible, reachable CN", by(channel)]),
@@ -110,7 +111,7 @@ test("whether data went abroad covers control, onward sharing and the channels w
     ["unrecorded, statistics CN", by("aggregate")],
     ["unrecorded, facts CN", by("audit")],
   ]) {
-    const { verdict, ways } = judgeAbroad({ recipients: [], ...held }, plans);
+    const { verdict, ways } = judgeAbroad({ recipients: [], ...held }, plans, [{ onward, lesser_channels: ["aggregate", "audit", "flow-errors"] }]);
     assert.equal([verdict, ...ways.map(({ way, countries }) => `${way} ${countries}`)].join(", "), expected, JSON.stringify(held));
   }
 });
@@ -119,14 +120,15 @@ test("a report names standing channels, holders, links and lost entries", async 
   const [{ findUncounted }, { readPlan }] = await Promise.all([load("/src/pages/report/uncounted.ts"), load("/src/agreement/plan.ts")]);
   const plan = readPlan(`{subjects: {country: DE}, parties: {keeper: {role: trustee, country: DE},
     app: {role: recipient, country: DE, shares-with: [maker]}, maker: {role: operator, country: CN}}}`);
-  plan.flows = [{ name: "watch", kind: "gives", to: "app", links: {} }];
-  const find = (made, terms) => findUncounted({ told: { flows: [], recipients: [] }, restores: [], gaps: [], holders: [], ...made }, [{ ...plan, ...terms }]);
+  const analysis = { onward: { app: ["CN"] }, linking_flows: ["watch"], release_countries: ["CN"] };
+  const find = (made, standing = []) => findUncounted({ told: { flows: [], recipients: [] }, restores: [], gaps: [], holders: [], ...made }, [plan], [{ ...analysis, standing }]);
   assert.deepEqual(find(), { ways: [], lost: [], hasLinks: false });
   assert.deepEqual(find({ restores: [{}] }), { ways: [], lost: ["CN"], hasLinks: true });
   assert.deepEqual(find({ told: { flows: [{ flow: "watch", releases: 1 }], recipients: [{ party: { name: "app" } }] } }),
     { ways: [{ party: "app", way: "onward", countries: ["CN"] }], lost: [], hasLinks: true });
-  const { ways } = find({ holders: [{ party: "next", countries: ["US"] }] }, { escrow: { keyholders: ["keeper", "maker"] }, mirror: { party: "app" } });
-  assert.deepEqual(ways.map((one) => Object.values(one).join(" ")), ["maker escrow CN", "app mirror CN", "next custody US"]);
+  const { ways } = find({ holders: [{ party: "next", countries: ["US"] }] },
+    [["maker", "escrow"], ["app", "mirror"], ["app", "a-new-kind"]].map(([party, channel]) => ({ party, channel, countries: ["CN"] })));
+  assert.deepEqual(ways.map((one) => Object.values(one).join(" ")), ["maker escrow CN", "app mirror CN", "app other CN", "next custody US"]);
 });
 
 test("a name without a display name is spelt out", async () => {

@@ -7,29 +7,28 @@ import { createServer } from "./vite.mjs";
 
 const document = readFileSync(new URL("../e2e/agreement.yaml.in", import.meta.url), "utf8").replaceAll(/@[\w.]+@/g, "1");
 const SUPPORT = /^ {2}support:\n(?: {4}.*\n)+/m;
-let server, readPlan, lanesOf, Passages, makeSheet;
+let server, readPlan, lanesOf, Passages, cellsOf;
 
 before(async () => {
   server = await createServer({ server: { middlewareMode: true, ws: false, watch: null }, appType: "custom", logLevel: "error", optimizeDeps: { noDiscovery: true } });
   ({ readPlan } = await server.ssrLoadModule("/src/agreement/plan.ts"));
-  ({ makeSheet } = await server.ssrLoadModule("/src/agreement/sheet.ts"));
+  ({ cellsOf } = await server.ssrLoadModule("/src/agreement/analysis.ts"));
   ({ lanesOf } = await server.ssrLoadModule("/src/pages/lanes.ts"));
   ({ Passages } = await server.ssrLoadModule("/src/log/passages.ts"));
 });
 after(() => server.close());
 
 /** The lane of support to bytedance, after a release that gave this. */
-function supportAfter(plans, entry) {
+function supportAfter(plans, entry, analysis) {
   const passages = new Passages(0, 1000);
   if (entry) passages.add({ agreement: 1, at: new Date(5).toISOString(), kind: "released", party: "bytedance", to: "bytedance", flow: "support", subject: "s", records: 1, ...entry });
-  const recipient = lanesOf(plans, passages.result()).find(({ name }) => name === "bytedance");
+  const recipient = lanesOf(plans, passages.result(), analysis).find(({ name }) => name === "bytedance");
   return { abroad: recipient?.abroad, lane: recipient?.lanes.find(({ flow }) => flow === "support") };
 }
 
 test("a flow shows every form that it may give, the most revealing first", () => {
-  assert.deepEqual(supportAfter([readPlan(document)]).lane.marks, ["clear", "generalised", "token"]);
-  const redacted = document.replace("zip: first 3, language: clear", "zip: redacted, language: redacted").replace("birthdate: year", "birthdate: redacted");
-  assert.deepEqual(supportAfter([readPlan(redacted)]).lane.marks, ["token"]);
+  const analysis = { flows: { support: ["clear", "token", "generalised"] } };
+  assert.deepEqual(supportAfter([readPlan(document)], undefined, analysis).lane.marks, ["clear", "generalised", "token"]);
 });
 
 test("what went shows the form in which it went, whatever is agreed now", () => {
@@ -62,8 +61,9 @@ test("a release stays abroad when a later version's region includes its recipien
   assert.deepEqual(places.map(({ abroad, lanes }) => [abroad, lanes.find(({ flow }) => flow === "support").passage.releases]), [[false, 1], [true, 2]]);
 });
 
-test("the matrix marks the cells that only an expired flow fills", () => {
-  const plan = readPlan(document.replace("  support:\n", "$&    until: 2020-01-31\n"));
-  const expired = (at) => new Set(makeSheet(plan, Date.parse(at)).rows.flatMap(({ cells }) => cells.filter((cell) => cell?.isExpired).map(({ flow }) => flow)));
-  assert.deepEqual([expired("2020-01-31"), expired("2020-02-01")], [new Set(), new Set(["support"])]);
+test("an expired way fills only a cell that would be empty", () => {
+  const way = (category, mark, until) => ({ party: "p", category, mark, form: mark, until });
+  const cells = [way("a", "clear", "2020-01-31"), way("a", "token"), way("b", "clear", "2020-01-31")];
+  const on = (day) => [...cellsOf({ cells }, Date.parse(day)).values()].map(({ mark, isExpired }) => `${mark} ${isExpired}`);
+  assert.deepEqual([on("2020-01-31"), on("2020-02-01")], [["clear false", "clear false"], ["token false", "clear true"]]);
 });

@@ -1,4 +1,4 @@
-"""The program and the console each have the rule for "abroad". Both must give the reasons in tests/cases/abroad.yaml."""
+"""The program's report and the console, which shows the program's analysis, must both give the reasons in tests/cases/abroad.yaml."""
 import json
 import os
 import pathlib
@@ -46,6 +46,8 @@ def answers(tmp_path_factory):
         (cases / f"{number}.case").write_text(case_text(case["log"]))
         asked.append({"folder": str(logs / f"{number}/log"), **{name: str(case[name]) for name in ("from", "to") if name in case}})
     subprocess.run([WRITER, cases, logs], check=True, timeout=600)
+    for number in range(len(asked)):
+        run("console", "--save", logs / f"{number}/saved.html", "--log", logs / f"{number}/log")
     done = subprocess.run(["node", ROOT / "tests/console/abroad.mjs"], cwd=packages.install(), env=dict(os.environ, ABROAD_CASES=json.dumps(asked)),
                           capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stderr[-4000:]

@@ -51,7 +51,7 @@ def publish():
 def test_it_is_written_where_one_says(tmp_path):
     file = tmp_path / "verifier.html"
     assert "verifier.html" in run("console", "--save", file).stdout
-    assert file.read_bytes() == (ROOT / "console/dist/verifier.html").read_bytes()
+    assert file.read_bytes().replace(b'<script type="application/json" id="analyses">{}</script>', b"") == (ROOT / "console/dist/verifier.html").read_bytes()
     assert json.loads(run("console", "--save", file, "--json").stdout)["bytes"] == file.stat().st_size
     assert run("console", "--save", tmp_path, check=False).returncode != 0
     assert run("console", "--save", file, "--subject", "u-1", check=False).returncode != 0
@@ -73,7 +73,7 @@ def test_it_checks_a_log_from_disk(tmp_path, publish):
         run("log", "proof", "3", "-o", tmp_path / "3.tlog-proof", *log)
         for index in ("3", "4"):
             (tmp_path / f"{index}.entry").write_text(run("log", "entry", index, *log).stdout)
-        run("console", "--save", tmp_path / "verifier.html")
+        run("console", "--save", tmp_path / "verifier.html", "--log", mirror)
         given = {
             "chromium": CHROMIUM, "verifier": str(tmp_path / "verifier.html"), "mirror": str(mirror),
             "forged": str(forged), "forgedEntry": forge(forged),

@@ -1,13 +1,15 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
+import { type Cell, endpointOf, type Sheet, sheetOf } from "../agreement/analysis";
 import { categoryOf } from "../agreement/data-model";
-import { endsOf, lastDayOf } from "../agreement/ends";
+import { endsOf } from "../agreement/ends";
 import { linkedFiles } from "../agreement/files";
 import type { Party, Plan, Prohibition, Quorum } from "../agreement/plan";
 import { hasExternalLinks } from "../agreement/workloads";
-import { type Cell, isAbroad, makeSheet, type Sheet } from "../agreement/sheet";
+import { isAbroad } from "../agreement/sheet";
 import type { Adoption } from "../log/api";
+import { Claim, WithAnalyses } from "../parts/analysis";
 import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
 import { Ends, LastDay } from "../parts/ends";
 import { lazily } from "../parts/lazily";
@@ -34,6 +36,9 @@ interface Chosen {
   cell: Cell;
 }
 
+const SIGN_IN: Record<string, "mail" | "code"> = { "sign-in-mail": "mail", "mailed-code": "code" };
+const accessOf = ({ channel }: Cell): "query" | "count" => (channel === "count" ? "count" : "query");
+
 /** Why a category arrives, and the line that says so. */
 function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; show: (line: number) => void; close: () => void }): VNode {
   const { t, term, number, duration } = useWords();
@@ -41,40 +46,40 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [chosen]);
   const { because } = t.agreement;
-  const flow = plan.flows.find(({ name }) => name === cell.flow), lastDay = cell.log || cell.endpoint ? plan.until : flow && lastDayOf(plan, flow);
-  const { use = "", request, eraseHours = 0 } = flow ?? {};
+  const flow = plan.flows.find(({ name }) => name === cell.flow), signIn = SIGN_IN[cell.channel];
+  const { request, eraseHours = 0 } = flow ?? {};
+  const workload = plain(cell.workload ?? ""), endpoint = plain(cell.endpoint ?? ""), use = term(cell.use);
   return (
     <section class="panel reason" ref={panel} tabIndex={-1} aria-label={t.agreement.cell(term(category), plain(party.name), t.marks[cell.mark]![0])}
       onKeyDown={(event) => event.key === "Escape" && close()}>
       <button type="button" class="close" aria-label={t.agreement.close} onClick={close}>×</button>
       <h3><MarkSign mark={cell.mark} /> {term(category)} → {plain(party.name)}</h3>
       <p><b>{t.marks[cell.mark]![0]}</b>{t.colon}{t.marks[cell.mark]![1]}.{" "}
-        {cell.mark === "generalised" && <>{because.form} <code>{plain(cell.form)}</code>.</>}</p>
-      {cell.signIn && <p>{t.mailSignIn.because[cell.signIn]}</p>}
-      {cell.mark === "asked" && !cell.signIn && <p>{because.asked}</p>}
-      {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
-      {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
-      {cell.endpoint?.kind === "staff" && <p>{t.admins.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
-      {cell.administers && <p>{t.waivers.means.staff(plain(cell.administers))}</p>}
-      {cell.endpoint?.kind === "origin" && <p>{t.workloads.browser.because(plain(cell.endpoint.address), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
-      {(cell.endpoint?.kind === "destination" || cell.endpoint?.kind === "port") && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
-      {lastDay && <p><LastDay until={lastDay} /></p>}
+        {cell.mark === "generalised" && <>{because.form} <code>{plain(cell.forms.join(", "))}</code>.</>}</p>
+      {signIn && <p>{t.mailSignIn.because[signIn]}</p>}
+      {cell.mark === "asked" && !signIn && <p>{because.asked}</p>}
+      {cell.flow && <p>{because.flow(plain(cell.flow), use)}{cell.by && ` ${because.opened[cell.by]}`}</p>}
+      {cell.channel === "workload-logs" && <p>{t.workloads.logs.because(workload, use)}</p>}
+      {cell.channel === "workload-staff" && <p>{t.admins.because(workload, use)}</p>}
+      {cell.channel === "administrators" && <p>{t.waivers.means.staff(workload)}</p>}
+      {cell.endpoint && <p>{(cell.channel === "browser-origin" ? t.workloads.browser : t.workloads).because(endpoint, workload, use)}</p>}
+      {cell.until && <p><LastDay until={cell.until} /></p>}
       {request && <p>{t.tickets.terms(plain(request.approver), t.tickets.extent(request.subjects, number(request.subjects), duration(request.minutes * 60)))}</p>}
       {eraseHours > 0 && <p>{t.notices.terms(duration(eraseHours * 3600))}</p>}
-      {cell.mark === "sealed" && <p>{cell.log ? because.log(plain(cell.form)) : because.sealed(plain(cell.form))}</p>}
-      {cell.finds && <p>{because.finds}</p>}
-      {cell.index && <p>{t.dataModel.indexes.because[cell.index.access](plain(cell.index.name))}</p>}
+      {cell.mark === "sealed" && <p>{because[cell.channel === "module-log" ? "log" : "sealed"](plain(cell.module ?? ""))}</p>}
+      {cell.channel === "lookup" && <p>{because.finds}</p>}
+      {cell.index && <p>{t.dataModel.indexes.because[accessOf(cell)](plain(cell.index))}</p>}
       {flow?.readsHolds && <p>{t.dataModel.holds.because}</p>}
       {plan.flows.filter((one) => one.to === party.name && linkedFiles(plan, one).some((file) => categoryOf(plan, file) === category))
         .map((one) => <LinkTerms key={one.name} plan={plan} flow={one} />)}
-      {cell.passedOn && <p>{because.passed(plain(cell.passedOn), plain(party.name))}</p>}
+      {cell.through && <p>{because.passed(plain(cell.through), plain(party.name))}</p>}
       <button type="button" onClick={() => show(cell.line)}>{t.agreement.showLine(cell.line)}</button>
     </section>
   );
 }
 
 function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; choose: (chosen: Chosen, button: HTMLElement) => void; chosen: Chosen | undefined }): VNode {
-  const { t, term, countries, form } = useWords();
+  const { t, term, countries, form, list } = useWords();
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.agreement.matrix}>
       <table class="matrix">
@@ -100,12 +105,12 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
                   <td key={party.name}>
                     <button type="button" aria-pressed={chosen?.cell === cell} onClick={(event) => choose({ category, party, cell }, event.currentTarget)}>
                       <MarkSign mark={cell.mark} /> {t.marks[cell.mark]![0]}
-                      {cell.mark === "generalised" && <small>{form(cell.form)}</small>}
-                      {cell.index && <small>{t.dataModel.indexes.cell[cell.index.access]}</small>}
+                      {cell.mark === "generalised" && <small>{list(cell.forms.map(form))}</small>}
+                      {cell.index && <small>{t.dataModel.indexes.cell[accessOf(cell)]}</small>}
                       {cell.by && <small>{t.agreement.because.alone[cell.by]}</small>}
-                      {cell.signIn && <small>{t.mailSignIn.ways[cell.signIn]}</small>}
-                      {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.kind === "origin" ? cell.endpoint.address.replace("https://", "") : cell.endpoint.name)}</small>}
-                      {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.endpoint?.name ?? cell.flow))}</small>}
+                      {cell.channel in SIGN_IN && <small>{t.mailSignIn.ways[SIGN_IN[cell.channel]!]}</small>}
+                      {cell.workload && <small>{plain(cell.workload)} → {plain(endpointOf(cell))}</small>}
+                      {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.flow ?? endpointOf(cell)))}</small>}
                     </button>
                   </td>
                 );
@@ -115,6 +120,28 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
         </tbody>
       </table>
     </div>
+  );
+}
+
+function Access({ plan, whole, show }: { plan: Plan; whole: Sheet; show: (line: number) => void }): VNode {
+  const country = useCountry();
+  const isShown = (_: unknown, column: number): boolean => countsTowards(country, whole.columns[column]!.countries);
+  const sheet = { ...whole, columns: whole.columns.filter(isShown), rows: whole.rows.map((row) => ({ ...row, cells: row.cells.filter(isShown) })) };
+  const [chosen, setChosen] = useState<Chosen>();
+  const button = useRef<HTMLElement | null>(null);
+  const close = (): void => {
+    setChosen(undefined);
+    button.current?.focus();
+  };
+  // The sheet is made anew with each drawing, so a chosen cell is known by its place.
+  const current = chosen && sheet.rows.find(({ category }) => category === chosen.category)?.cells[sheet.columns.findIndex(({ name }) => name === chosen.party.name)];
+  return (
+    <>
+      <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
+      {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
+      <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />
+      <Claim />
+    </>
   );
 }
 
@@ -151,29 +178,19 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
   const { t, moment, list } = useWords();
   const { plan } = adoption;
   const route = useRoute(), session = useSession();
-  const country = useCountry(), whole = makeSheet(plan, Date.now());
-  const isShown = (_: unknown, column: number): boolean => countsTowards(country, whole.columns[column]!.countries);
-  const sheet = { ...whole, columns: whole.columns.filter(isShown), rows: whole.rows.map((row) => ({ ...row, cells: row.cells.filter(isShown) })) };
-  const [chosen, setChosen] = useState<Chosen>();
-  const button = useRef<HTMLElement | null>(null);
-  const close = (): void => {
-    setChosen(undefined);
-    button.current?.focus();
-  };
+  const country = useCountry();
   const line = Number(route.get("line"));
   const show = (to: number): void => replaceRoute("agreement", { version: adoption.version, line: to, country });
   const isInForce = adoption === log.adoptions[0], orders = useStanding(log);
   const signersOf = ({ all, any }: Quorum): string =>
     (any ? t.agreement.anyOf(any) : list(all.map((name) => `${plain(name)} (${t.roles[plan.parties.find((party) => party.name === name)!.role]})`)));
-  // The sheet is made anew with each drawing, so a chosen cell is known by its place.
-  const current = chosen && sheet.rows.find(({ category }) => category === chosen.category)?.cells[sheet.columns.findIndex(({ name }) => name === chosen.party.name)];
   return (
     <>
       <div class="title">
         <h1>{t.agreement.title(plain(plan.name))}</h1>
         {log.adoptions.length > 1 && (
           <label>{t.agreement.version}{" "}
-            <select value={adoption.version} onChange={(event) => { setChosen(undefined); replaceRoute("agreement", { version: event.currentTarget.value, country }); }}>
+            <select value={adoption.version} onChange={(event) => replaceRoute("agreement", { version: event.currentTarget.value, country })}>
               {log.adoptions.map(({ version }) => <option key={version} value={version}>{version}</option>)}
             </select>
           </label>
@@ -189,9 +206,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       <MirrorNotice plan={plan} />
       <CountryFilter plans={[plan]} choose={(code) => replaceRoute("agreement", { version: route.get("version"), country: code })} />
       <CountryNotice plans={[plan]} />
-      <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
-      {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
-      <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />
+      <WithAnalyses plans={[plan]}>{([analysis]) => <Access key={plan.version} plan={plan} whole={sheetOf(plan, analysis!, Date.now())} show={show} />}</WithAnalyses>
       {plan.workloads.filter(({ collects }) => collects.length > 0).map(({ name, party }) => <p key={name} class="soft">{t.workloads.matrixOwn(plain(party), plain(name))}</p>)}
       {plan.workloads.length > 0 && plan.auditors.length > 0 && <p class="soft">{t.workloads.matrixAuditors(list(plan.auditors.map(plain)))}</p>}
       <AgreedWorkloads plan={plan} standing={isInForce ? orders.standing : undefined} />

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 
 import { lastDayOf } from "../agreement/ends";
 import { ask } from "../log/client";
+import { useAnalyses } from "../parts/analysis";
 import { LastDay } from "../parts/ends";
 import { LinkTerms } from "../parts/link-terms";
 import { MarkSign } from "../parts/marks";
@@ -21,8 +22,9 @@ export function FlowPanel({ log, flow, party, since, until }: { log: Open; flow:
   // The border's page has counted this time already, so it is there at once.
   const { value: counted } = useAnswer(() => (since ? ask("passages", { since, until }) : Promise.resolve(undefined)), [since, until]);
   const { value: limits = [] } = useCall(async () => (isTold ? (await callJson<{ limits?: Limit[] }>("v1/status")).limits ?? [] : []), [isTold]);
+  const [analysis] = useAnalyses([plan]).value ?? [];
   if (!declared) return null;
-  const lane = lanesOf([plan], counted?.passages ?? []).flatMap(({ lanes }) => lanes).find((one) => one.flow === flow && one.party === party && one.isInForce);
+  const lane = lanesOf([plan], counted?.passages ?? [], analysis).flatMap(({ lanes }) => lanes).find((one) => one.flow === flow && one.party === party && one.isInForce);
   const lastDay = lastDayOf(plan, declared);
   const own = limits.filter(({ limit, text }) => limitedFlow(limit) === flow && declared.limits.includes(text));
   return (

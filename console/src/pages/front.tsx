@@ -1,8 +1,10 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
+import { endpointOf, type Sheet, sheetOf } from "../agreement/analysis";
 import type { Party, Plan } from "../agreement/plan";
-import { isAbroad, makeSheet, type Mark, MARKS, type Sheet } from "../agreement/sheet";
+import { isAbroad, type Mark, MARKS } from "../agreement/sheet";
+import { Claim, WithAnalyses } from "../parts/analysis";
 import { LastDay } from "../parts/ends";
 import { Identity } from "../parts/identity";
 import { lazily } from "../parts/lazily";
@@ -41,7 +43,7 @@ function Reach({ plan, sheet, column }: { plan: Plan; sheet: Sheet; column: numb
   for (const { category, cells } of sheet.rows) {
     const cell = cells[column];
     if (!cell) continue;
-    const groups = byMark.get(cell.mark) ?? new Map<string, string[]>(), expired = cell.isExpired ? (cell.endpoint?.name ?? cell.flow) : "";
+    const groups = byMark.get(cell.mark) ?? new Map<string, string[]>(), expired = cell.isExpired ? (cell.flow ?? endpointOf(cell)) : "";
     byMark.set(cell.mark, groups.set(expired, [...(groups.get(expired) ?? []), category]));
   }
   return (
@@ -97,16 +99,16 @@ function Below({ log }: { log: Open }): VNode | null {
   }, []);
   if (!isShown) return null;
   const { plan } = log.adoptions[0]!;
-  const sheet = makeSheet(plan, Date.now());
+  const cards = (sheet: Sheet): VNode => (
+    <><ul class="cards wide">{sheet.columns.map((party, column) => <Reach key={party.name} plan={plan} sheet={sheet} column={column} />)}</ul><Claim /></>
+  );
   return (
     <>
       <Custody log={log} />
       <h2>{t.front.reaches}</h2>
       <p class="soft">{t.front.reachesText} {plan.workloads.length > 0 && `${t.workloads.matrixText} `}
         {plan.flows.some(({ links }) => links) && `${t.files.links.overview} `}<a href={linkTo("agreement")}>{t.front.matrix}</a></p>
-      <ul class="cards wide">
-        {sheet.columns.map((party, column) => <Reach key={party.name} plan={plan} sheet={sheet} column={column} />)}
-      </ul>
+      <WithAnalyses plans={[plan]}>{([analysis]) => cards(sheetOf(plan, analysis!, Date.now()))}</WithAnalyses>
       <h2>{t.front.how}</h2>
       <ol class="cards steps">
         {t.front.steps.map(([title, text]) => <li key={title} class="card"><h3>{title}</h3><p>{text}</p></li>)}

@@ -1,5 +1,4 @@
-import { countedFields, queriedFields } from "../agreement/data-model";
-import { holdingsOf } from "../agreement/holdings";
+import type { Analysis } from "../agreement/analysis";
 import type { Flow, Plan } from "../agreement/plan";
 import { type Mark, markOf, MARKS } from "../agreement/sheet";
 import { type Endpoint, labelOf } from "../agreement/workloads";
@@ -40,31 +39,28 @@ const none = (flow: string, party: string): Passage => ({
 
 export const isOfWorkload = ({ flow }: { flow: string }): boolean => flow.startsWith(ENDPOINT_MARK);
 
-function marksOf(forms: string[]): Mark[] {
-  const marks = forms.map(markOf);
-  return MARKS.filter((mark) => marks.includes(mark)).reverse();
-}
+const inOrder = (marks: (Mark | undefined)[]): Mark[] => MARKS.filter((mark) => marks.includes(mark)).reverse();
 
 /**
  * Every flow out of custody, and whatever else went or was tried: those at home first. `plans`: the agreement in force at the
- * end of the period, then those before it, since what they gave may have gone in the period too.
+ * end of the period, then those before it, since what they gave may have gone in the period too. `analysis` is of the first.
  */
-export function lanesOf(plans: [Plan, ...Plan[]], passages: Passage[]): Recipient[] {
+export function lanesOf(plans: [Plan, ...Plan[]], passages: Passage[], analysis?: Analysis): Recipient[] {
   const declaredFor = (flow: string, party: string): Flow | undefined =>
     plans.flatMap(({ flows }) => flows).find(({ name, to, makes }) => name === flow && to === party && !makes);
   // A port that is published to subjects leads to no party and no country, so it has no lane.
   const endpointsOf = (plan: Plan) => plan.workloads.flatMap((workload) =>
-    workload.endpoints.filter(({ party }) => party).map((endpoint) => ({ name: ENDPOINT_MARK + labelOf(endpoint), to: endpoint.party, endpoint, plan, workload })));
+    workload.endpoints.filter(({ party }) => party).map((endpoint) => ({ name: ENDPOINT_MARK + labelOf(endpoint), to: endpoint.party, endpoint })));
   const newestPlace = (party: string): Place | undefined => plans.map((plan) => placeOf(plan, party)).find(Boolean);
   const isEarlier = ({ party, place }: Passage): boolean => place !== undefined && keyOf(place) !== keyOf(newestPlace(party));
   const laneOf = (passage: Passage, isInForce: boolean): Lane => {
     const { flow, party } = passage;
     const declared = declaredFor(flow, party);
     const agreed = plans.flatMap(endpointsOf).find(({ name, to }) => name === flow && to === party);
-    const may = (agreed ? holdingsOf(agreed.plan, agreed.workload) : isInForce && declared ? [...declared.fields, ...declared.finds, ...queriedFields(plans[0], declared), ...countedFields(plans[0], declared)] : []).map(({ form }) => form);
+    const may = agreed ? Object.values(analysis?.workloads[agreed.endpoint.workload] ?? {}) : (analysis?.flows[flow] ?? []);
     const place = passage.place ?? newestPlace(party);
     return { flow, party, key: `${party} ${flow} ${keyOf(place)}`, place, isEarlier: isEarlier(passage),
-             ...(declared && { declared }), ...(agreed && { endpoint: agreed.endpoint }), isInForce, marks: marksOf(passage.releases ? passage.forms : may), passage, refused: sum(passage.refused) };
+             ...(declared && { declared }), ...(agreed && { endpoint: agreed.endpoint }), isInForce, marks: inOrder(passage.releases ? passage.forms.map(markOf) : isInForce ? may : []), passage, refused: sum(passage.refused) };
   };
   const inForce = [...plans[0].flows.filter(({ makes }) => !makes), ...endpointsOf(plans[0])];
   const isOf = ({ name, to }: Pick<Flow, "name" | "to">, passage: Passage): boolean => name === passage.flow && to === passage.party && !isEarlier(passage);

@@ -126,6 +126,16 @@ export const en = {
     ended: (day: string) => `Expired after ${day} (UTC)`,
   },
 
+  analysis: {
+    claim: "This analysis is the claim of the trustee’s server. Your browser has not checked it. The Holdfast program can repeat it from the signed document.",
+    saved: "The Holdfast program that saved this page computed this analysis from the signed document.",
+    loading: "Analysing who can learn what …",
+    missing: "This page cannot show who can learn what.",
+    notServed: "The analysis comes from the trustee’s server, which did not give it.",
+    notSaved: "It was saved without an analysis of this version of the agreement. Save it again, with the option --log.",
+    otherWay: "can obtain people’s data without an entry for each person",
+  },
+
   agreement: {
     safeguard: (name: string) => `Safeguard declared, not proven: ${name}`,
     title: (name: string) => `The agreement “${name}”`,

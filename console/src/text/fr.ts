@@ -121,6 +121,16 @@ const texts: Texts = {
     ended: (day) => `Terminé : son dernier jour était le ${day} (UTC)`,
   },
 
+  analysis: {
+    claim: "Cette analyse est une déclaration du serveur du tiers de confiance. Votre navigateur ne l’a pas vérifiée. Le programme Holdfast peut la refaire à partir du document signé.",
+    saved: "Le programme Holdfast qui a enregistré cette page a calculé cette analyse à partir du document signé.",
+    loading: "Analyse de qui peut apprendre quoi …",
+    missing: "Cette page ne peut pas montrer qui peut apprendre quoi.",
+    notServed: "L’analyse vient du serveur du tiers de confiance, qui ne l’a pas fournie.",
+    notSaved: "Elle a été enregistrée sans analyse de cette version de l’accord. Enregistrez-la de nouveau, avec l’option --log.",
+    otherWay: "peut obtenir les données des personnes sans entrée pour chacune",
+  },
+
   agreement: {
     safeguard: (name) => `Garantie déclarée, non prouvée : ${name}`,
     title: (name) => `L’accord « ${name} »`,

@@ -63,10 +63,11 @@ export const mySummary = {
   },
 
   choices: {
-    states: { objected: "Objected", consented: "Consented", off: "Needs consent", partly: "Partly allowed", on: "Allowed", required: "Required" },
+    states: { objected: "Objected", consented: "Consented", off: "Needs consent", partly: "Partly allowed", on: "Allowed", required: "Required", paused: "Paused" },
+    whilePaused: "Your data is paused, so it is not released for this purpose.",
+    own: (parties: string) => `Even if you object, ${parties} can show you your own data.`,
     statistics: "This includes statistics about many people. Those already made do not change.",
     models: "This includes computing a model from many people’s data. Models already made do not change.",
-    paused: "Paused",
   },
 
   more: "More about your data",

@@ -19,34 +19,6 @@ using agreement::PartyIndex;
 
 namespace {
 
-Mark mark_of(const analysis::Source& source) {
-  switch (source.kind) {
-    case analysis::Source::Kind::run:
-    case analysis::Source::Kind::logs:
-      return Mark::sealed;
-    case analysis::Source::Kind::aggregate:
-      return Mark::aggregate;
-    case analysis::Source::Kind::exports:
-      return Mark::asked;
-    case analysis::Source::Kind::gives:
-    case analysis::Source::Kind::finds:
-    case analysis::Source::Kind::sends:
-      break;
-  }
-  switch (source.level) {
-    case agreement::Level::token:
-      return Mark::token;
-    case agreement::Level::generalised:
-      return Mark::generalised;
-    case agreement::Level::aggregate:
-      return Mark::aggregate;
-    case agreement::Level::nothing:
-    case agreement::Level::clear:
-      break;
-  }
-  return Mark::clear;
-}
-
 Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
   const analysis::Reach& reach = sheet.reach;
   const analysis::Source& source = reach.sources[found.source];
@@ -142,21 +114,18 @@ Sheet make_sheet(agreement::PlanPtr plan, std::vector<PartyIndex> signed_by) {
   }
   std::stable_sort(sheet.columns.begin(), sheet.columns.end(),
                    [](const Column& a, const Column& b) { return a.abroad && !b.abroad; });
-  // Of two that reveal as much the one that is always open says more than one that somebody has to open.
-  const auto is_freer = [&](const analysis::Cell& found, const Cell& known) {
-    return known.needs_opening && !sheet.reach.sources[found.source].needs_opening;
-  };
+  const std::vector<analysis::Cell> cells = analysis::most_revealing(sheet.reach);
   std::map<std::string, Row> rows;
   for (std::size_t i = 0; i < sheet.columns.size(); ++i) {
-    for (const analysis::Cell& found : sheet.reach.of_party(sheet.columns[i].party)) {
+    for (const auto& found : std::ranges::equal_range(cells, sheet.columns[i].party, {}, &analysis::Cell::party)) {
       Row& row = rows[std::string(found.category)];
       row.category = found.category;
       row.cells.resize(sheet.columns.size());
-      const Mark mark = mark_of(sheet.reach.sources[found.source]);
-      if (!row.cells[i] || row.cells[i]->mark < mark ||
-          (row.cells[i]->mark == mark && is_freer(found, *row.cells[i]))) {
-        row.cells[i] = cell_of(sheet, found);
-      }
+      std::optional<Cell>& cell = row.cells[i];
+      const Cell next = cell_of(sheet, found);
+      if (!cell) cell = next;
+      else if (cell->mark == Mark::generalised && next.mark == cell->mark && !cell->form.contains(next.form))
+        cell->form += " and " + next.form;
     }
   }
   for (auto& [category, row] : rows) sheet.rows.push_back(std::move(row));

@@ -7,13 +7,12 @@
 #include <vector>
 
 #include "agreement/plan.h"
-#include "analysis/reach.h"
+#include "analysis/matrix.h"
 
 namespace holdfast::page {
 
-/// How much of a value arrives, as a shape and a letter that are told apart without colour.
-/// `asked`: in the clear, at a subject's own request only. Ordered: the last reveals most.
-enum class Mark : std::uint8_t { aggregate, token, generalised, sealed, asked, clear };
+/// A mark is shown as a shape and a letter, which are told apart without colour.
+using analysis::Mark;
 std::string_view letter(Mark);  ///< "C"
 std::string_view word(Mark);    ///< "in the clear"
 /// The mark as an SVG element, 16 by 16, its corner at (x, y).

@@ -3,6 +3,7 @@
 #include "agreement/agreement.h"
 #include "agreement/signing/quorum.h"
 #include "base/hash.h"
+#include "ledger/governance/adopted_plan.h"
 #include "ledger/state.h"
 
 namespace holdfast::ledger {
@@ -88,6 +89,11 @@ Result<Document> read_document(const DocumentReader& documents, const Hash& hash
   if (outage) return std::unexpected<Error>(*outage);
   HF_CHECK(plan);
   return Document{std::move(note), *std::move(plan)};
+}
+
+Result<agreement::PlanPtr> read_adopted_plan(const DocumentReader& documents, const Hash& hash) {
+  HF_TRY(Document document, read_document(documents, hash));
+  return std::move(document.plan);
 }
 
 Result<agreement::PlanPtr> Ledger::State::judge(const evidence::AgreementAdopted& adopted) {

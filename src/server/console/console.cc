@@ -96,6 +96,7 @@ std::vector<Operation> console_routes() {
       {{"GET", "/log/"}, Discloses::nothing(), Audience::anyone_plain, to_page},
       {{"GET", "/console/{file}"}, Discloses::nothing(), Audience::anyone_plain, asset},
       {{"GET", "/console-api/changes/{before}/{after}"}, Discloses::nothing(), Audience::anyone_plain, show_changes},
+      {{"GET", "/console-api/analysis/{document}"}, Discloses::nothing(), Audience::anyone_plain, show_analysis},
       {{"GET", "/console-api/log-size"}, Discloses::nothing(), Audience::anyone_plain, follow_log_size, true},
   };
 }

@@ -1,11 +1,13 @@
 #include "server/console/console_changes.h"
 
 #include <boost/asio/thread_pool.hpp>
+#include <boost/json/serialize.hpp>
+#include <functional>
 #include <map>
-#include <mutex>
 
 #include "agreement/agreement.h"
 #include "analysis/compare.h"
+#include "analysis/matrix.h"
 #include "base/note.h"
 #include "workdir/config/rules_folder.h"
 #include "trustee/loops/await.h"
@@ -16,12 +18,11 @@ namespace {
 
 constexpr std::size_t kKeptMax = 64;
 
-/// What was compared, since anybody may ask again and again. One thread works at it, so that no crowd of askers takes
+/// What was analysed or compared, since anybody may ask again and again. One thread works at it, so that no crowd of askers takes
 /// the cores from the trustee's other callers.
 struct Comparisons {
   boost::asio::thread_pool jobs{1};
-  std::mutex mutex;
-  std::map<std::string, std::string> kept;  ///< by both hashes
+  std::map<std::string, std::string> kept;  ///< by the documents' hashes; only that thread uses it
 };
 
 Comparisons& comparisons() {
@@ -45,30 +46,38 @@ Result<agreement::PlanPtr> read_plan(const Service& service, const std::string& 
 }
 
 Result<std::string> compare(const Service& service, const std::string& before, const std::string& after) {
-  Comparisons& all = comparisons();
-  const std::string name = before + after;
-  {
-    const std::lock_guard lock(all.mutex);
-    if (const auto known = all.kept.find(name); known != all.kept.end()) return known->second;
-  }
   HF_TRY(const agreement::PlanPtr old_plan, read_plan(service, before));
   HF_TRY(const agreement::PlanPtr new_plan, read_plan(service, after));
-  std::string out = analysis::changes_json(analysis::compare(analysis::analyse(old_plan), analysis::analyse(new_plan)),
-                                           analysis::dropped(*old_plan, *new_plan));
-  const std::lock_guard lock(all.mutex);
-  if (all.kept.size() >= kKeptMax) all.kept.clear();
-  all.kept[name] = out;
-  return out;
+  return analysis::changes_json(analysis::compare(analysis::analyse(old_plan), analysis::analyse(new_plan)),
+                                analysis::dropped(*old_plan, *new_plan));
+}
+
+Task<void> answer_kept(Exchange& exchange, const std::string name, const std::function<Result<std::string>()> compute) {
+  Comparisons& all = comparisons();
+  const auto work = [&]() -> Result<std::string> {
+    if (const auto known = all.kept.find(name); known != all.kept.end()) return known->second;
+    HF_TRY(std::string out, compute());
+    if (all.kept.size() >= kKeptMax) all.kept.clear();
+    return all.kept[name] = std::move(out);
+  };
+  HF_CO_TRY(std::string body, co_await trustee::await_job(all.jobs, work));
+  exchange.set_field("Cache-Control", "no-cache");
+  exchange.answer(200, kJson, std::move(body));
+  co_return Result<void>{};
 }
 
 }  // namespace
 
 Task<void> show_changes(Service& service, Exchange& exchange) {
-  const auto work = [&] { return compare(service, exchange.parameter(0), exchange.parameter(1)); };
-  HF_CO_TRY(std::string body, co_await trustee::await_job(comparisons().jobs, work));
-  exchange.set_field("Cache-Control", "no-cache");
-  exchange.answer(200, kJson, std::move(body));
-  co_return Result<void>{};
+  return answer_kept(exchange, exchange.parameter(0) + "/" + exchange.parameter(1),
+                     [&] { return compare(service, exchange.parameter(0), exchange.parameter(1)); });
+}
+
+Task<void> show_analysis(Service& service, Exchange& exchange) {
+  return answer_kept(exchange, exchange.parameter(0), [&]() -> Result<std::string> {
+    HF_TRY(const agreement::PlanPtr plan, read_plan(service, exchange.parameter(0)));
+    return boost::json::serialize(analysis::analysis_json(analysis::analyse(plan)));
+  });
 }
 
 }  // namespace holdfast::server

@@ -9,4 +9,7 @@ namespace holdfast::server {
 /// cannot be read any more.
 Task<void> show_changes(Service& service, Exchange& exchange);
 
+/// The analysis of one version, as analysis::analysis_json gives it.
+Task<void> show_analysis(Service& service, Exchange& exchange);
+
 }  // namespace holdfast::server

@@ -1,5 +1,5 @@
-// Whether a person's data went abroad, as far as their export and the agreement show. src/analysis/abroad.h has the same rule.
-import { findSpread } from "../../agreement/control";
+// Whether a person's data went abroad, by their export and the program's analyses of the agreement.
+import type { Analysis } from "../../agreement/analysis";
 import type { Plan } from "../../agreement/plan";
 import { hasExternalLinks, hasUncountedAdministrators } from "../../agreement/workloads";
 import type { Held, Received } from "./held";
@@ -9,11 +9,6 @@ const WAYS = ["held", "released", "staff", "reachable", "lost", "statistics", "f
 type Way = (typeof WAYS)[number];
 
 const STATISTICS = ["aggregate", "count"];
-/** These channels carry facts about a person, but no stored values. */
-const FACTS =
-  "audit change-feed choices flow-errors listing missing-parent notices parent-status receipts references request-results workload-status".split(" ");
-/** A channel that is in neither list counts as access to the data, so a new kind cannot make the page too reassuring. */
-const wayOf = (channel: string): Way => (STATISTICS.includes(channel) ? "statistics" : FACTS.includes(channel) ? "facts" : "reachable");
 
 export interface Abroad {
   verdict: "yes" | "possible" | "unrecorded";
@@ -46,17 +41,6 @@ export function foreignCountries({ countries = [], abroad }: Place, { home }: Pl
   return abroad && foreign.length === 0 ? countries : foreign;
 }
 
-/** For each party, the foreign countries of the parties that it may pass data on to. */
-export function onwardCountries(plan: Plan): Map<string, string[]> {
-  return new Map(
-    Array.from(findSpread(plan.parties), ([name, reached]) => {
-      const own = plan.parties.find((party) => party.name === name)?.countries ?? [];
-      const all = plan.parties.filter((party) => reached.has(party.name)).flatMap((party) => foreignCountries(party, plan));
-      return [name, all.filter((country) => !own.includes(country))];
-    }),
-  );
-}
-
 /** The agreements say whether administrators needed a ticket, and only the log says until when. */
 function judgeAdministrators({ "staff-access": access = [] }: Evidence, plans: Plan[]): Pick<Abroad, "administrators" | "hasUnticketed"> {
   const days = access.filter(({ by }) => by === "unrecorded").map((one) => one["last-day"] ?? "");
@@ -67,12 +51,13 @@ function judgeAdministrators({ "staff-access": access = [] }: Evidence, plans: P
   };
 }
 
-/** `plans` has every version of the agreement, newest first. */
-export function judgeAbroad(evidence: Evidence, plans: Plan[]): Abroad {
+/** `plans` has every version of the agreement, newest first, and `analyses` has theirs. */
+export function judgeAbroad(evidence: Evidence, plans: Plan[], analyses: Analysis[]): Abroad {
   const { recipients, channels = [], holders = [], restored, "staff-access": access = [] } = evidence;
   const plan = plans[0]!;
-  const spreads = plans.map(onwardCountries);
-  const onward = (party = ""): string[] => spreads.flatMap((spread) => spread.get(party) ?? []);
+  const onward = (party = ""): string[] => analyses.flatMap((one) => (Object.hasOwn(one.onward, party) ? one.onward[party]! : []));
+  const wayOf = (channel: string): Way =>
+    analyses[0]?.lesser_channels.includes(channel) ? (STATISTICS.includes(channel) ? "statistics" : "facts") : "reachable";
   const foreign = (place: Place): string[] => foreignCountries(place, plan);
   const found: Record<Way, string[]> = {
     held: plan.parties.filter(({ role }) => role === "trustee").flatMap(foreign),

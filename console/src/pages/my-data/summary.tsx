@@ -1,48 +1,66 @@
 import type { VNode } from "preact";
 
+import type { Analysis } from "../../agreement/analysis";
 import type { Plan } from "../../agreement/plan";
 import { trusteeOf } from "../../agreement/succession";
+import { Claim, WithAnalyses } from "../../parts/analysis";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { judgeAbroad } from "./abroad";
 import type { Held } from "./held";
 
-/** Who holds the data, and whether any went abroad. `plans` has the newest version first. */
-export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
+interface Properties {
+  held: Held;
+  /** Every version, newest first. */
+  plans: Plan[];
+}
+
+const mayHaveCopy = ({ held, plans }: Properties): boolean => Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
+
+function Transfers({ held, plans, analyses }: Properties & { analyses: Analysis[] }): VNode {
   const { t: all, countries, home, day } = useWords();
   const t = all.mySummary;
-  const plan = plans[0]!;
+  const { verdict, ways, hasLinks, hasOpenPort, hasLinkingPort, administrators, hasUnticketed } = judgeAbroad(held, plans, analyses);
+  return (
+    <section class={`panel transfers ${verdict}`} aria-labelledby="transfers">
+      <h2 id="transfers">{t.abroad.verdicts[verdict]}</h2>
+      <ul>
+        {hasLinks && verdict !== "yes" && <li>{t.abroad.links}</li>}
+        {ways.map((one) => (
+          <li key={one.way}>{t.abroad.ways[one.way](countries(one.countries))}</li>
+        ))}
+        {hasLinks && verdict === "yes" && <li>{t.abroad.links}</li>}
+        {administrators && <li>{t.abroad.administrators(administrators.lastDay && day(`${administrators.lastDay}T12:00`))}</li>}
+        {hasUnticketed && <li>{t.abroad.unticketed}</li>}
+        {hasOpenPort && <li>{t.abroad.pages}</li>}
+        {hasLinkingPort && <li>{t.abroad.externalLinks}</li>}
+        {held.restored && <li>{t.abroad.restored(day(held.restored.at))}</li>}
+        {mayHaveCopy({ held, plans }) && verdict === "unrecorded" && <li>{t.abroad.app}</li>}
+      </ul>
+      <details>
+        <summary>{t.abroad.explain}</summary>
+        <p>{t.abroad.meaning(home(plans[0]!))}</p>
+        <p>{t.abroad.limits}</p>
+        <p>{t.abroad.publicLog}</p>
+        <Claim />
+      </details>
+    </section>
+  );
+}
+
+/** Who holds the data, and whether any went abroad. */
+export function Summary(given: Properties): VNode {
+  const { t: all, countries } = useWords();
+  const t = all.mySummary;
+  const plan = given.plans[0]!;
   const trustee = trusteeOf(plan);
-  const { verdict, ways, hasLinks, hasOpenPort, hasLinkingPort, administrators, hasUnticketed } = judgeAbroad(held, plans);
-  const mayHaveCopy = Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
   return (
     <>
       <p class="lead">
         {t.holder(plain(trustee.legalName || trustee.name), countries(trustee.countries))}{" "}
-        {plan.mirror.party ? t.appCopy : mayHaveCopy && t.possibleAppCopy}
+        {plan.mirror.party ? t.appCopy : mayHaveCopy(given) && t.possibleAppCopy}
       </p>
-      <section class={`panel transfers ${verdict}`} aria-labelledby="transfers">
-        <h2 id="transfers">{t.abroad.verdicts[verdict]}</h2>
-        <ul>
-          {hasLinks && verdict !== "yes" && <li>{t.abroad.links}</li>}
-          {ways.map((one) => (
-            <li key={one.way}>{t.abroad.ways[one.way](countries(one.countries))}</li>
-          ))}
-          {hasLinks && verdict === "yes" && <li>{t.abroad.links}</li>}
-          {administrators && <li>{t.abroad.administrators(administrators.lastDay && day(`${administrators.lastDay}T12:00`))}</li>}
-          {hasUnticketed && <li>{t.abroad.unticketed}</li>}
-          {hasOpenPort && <li>{t.abroad.pages}</li>}
-          {hasLinkingPort && <li>{t.abroad.externalLinks}</li>}
-          {held.restored && <li>{t.abroad.restored(day(held.restored.at))}</li>}
-          {mayHaveCopy && verdict === "unrecorded" && <li>{t.abroad.app}</li>}
-        </ul>
-        <details>
-          <summary>{t.abroad.explain}</summary>
-          <p>{t.abroad.meaning(home(plan))}</p>
-          <p>{t.abroad.limits}</p>
-          <p>{t.abroad.publicLog}</p>
-        </details>
-      </section>
+      <WithAnalyses plans={given.plans}>{(analyses) => <Transfers {...given} analyses={analyses} />}</WithAnalyses>
     </>
   );
 }

@@ -1,7 +1,9 @@
 import type { VNode } from "preact";
 
+import { type Analysis, type Cell, cellsOf } from "../../agreement/analysis";
 import type { Plan } from "../../agreement/plan";
-import { type Cell, makeSheet, MARKS } from "../../agreement/sheet";
+import { MARKS } from "../../agreement/sheet";
+import { Claim, useAnalyses } from "../../parts/analysis";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
@@ -16,25 +18,22 @@ interface Shift {
 const markOf = (cell: Cell | undefined): number => (cell ? MARKS.indexOf(cell.mark) : -1);
 
 /** Which category reaches which party in another form than before; what is new or tells more stands first. */
-export function shiftsOf(before: Plan, after: Plan): Shift[] {
-  const cellsOf = (plan: Plan): Map<string, Cell> => {
-    const { columns, rows } = makeSheet(plan);
-    return new Map(rows.flatMap(({ category, cells }) => cells.flatMap((cell, i) => (cell ? [[`${category} ${columns[i]!.name}`, cell]] : []))));
-  };
-  const was = cellsOf(before), now = cellsOf(after);
+function shiftsOf(before: Analysis, after: Analysis): Shift[] {
+  const was = cellsOf(before, 0), now = cellsOf(after, 0);
   return [...new Set([...now.keys(), ...was.keys()])].flatMap((key) => {
     const [category = "", party = ""] = key.split(" "), one = { category, party, was: was.get(key), now: now.get(key) };
-    return one.was?.mark === one.now?.mark && one.was?.form === one.now?.form && one.was?.by === one.now?.by ? [] : [one];
+    return one.was?.mark === one.now?.mark && one.was?.forms.toSorted().join() === one.now?.forms.toSorted().join() && one.was?.by === one.now?.by ? [] : [one];
   }).toSorted((a, b) => (markOf(b.now) - markOf(b.was)) - (markOf(a.now) - markOf(a.was)));
 }
 
-/** What a version changes about who learns what, in the page's own words: the browser works it out from both texts. */
-export function Shifts({ before, after }: { before: Plan; after: Plan }): VNode | null {
-  const { t: { proposals: { shifts: t }, agreement, marks, colon }, term, form } = useWords();
-  const shifts = shiftsOf(before, after);
+/** What a version changes about who learns what, from the program's analyses of both. A draft brings its own. */
+export function Shifts({ before, after, draft }: { before: Plan; after?: Plan; draft?: Analysis | undefined }): VNode | null {
+  const { t: { proposals: { shifts: t }, agreement, marks, colon }, term, form, list } = useWords();
+  const [was, now = draft] = useAnalyses(after ? [before, after] : [before]).value ?? [];
+  const shifts = was && now ? shiftsOf(was, now) : [];
   if (shifts.length === 0) return null;
   const show = (cell: Cell | undefined): VNode => (cell
-    ? <><MarkSign mark={cell.mark} /> {marks[cell.mark]![0]}{cell.mark === "generalised" && colon + form(cell.form)}{cell.by && <small> {agreement.because.alone[cell.by]}</small>}</>
+    ? <><MarkSign mark={cell.mark} /> {marks[cell.mark]![0]}{cell.mark === "generalised" && colon + list(cell.forms.map(form))}{cell.by && <small> {agreement.because.alone[cell.by]}</small>}</>
     : <span class="soft">{agreement.never}</span>);
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.title}>
@@ -49,6 +48,7 @@ export function Shifts({ before, after }: { before: Plan; after: Plan }): VNode 
           ))}
         </tbody>
       </table>
+      <Claim />
     </div>
   );
 }

@@ -1,9 +1,9 @@
 import type { VNode } from "preact";
 
-import { holdingsOf } from "../../agreement/holdings";
 import type { Plan } from "../../agreement/plan";
-import { markOf, MARKS } from "../../agreement/sheet";
+import { type Mark, MARKS } from "../../agreement/sheet";
 import { hasExternalLinks, hasStaffPort, hasUncountedAdministrators, isForSubjects, staffPartiesOf, type Workload } from "../../agreement/workloads";
+import { Claim, WithAnalyses } from "../../parts/analysis";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
@@ -45,21 +45,32 @@ function StaffTerms({ workload }: { workload: Workload }): VNode | null {
   );
 }
 
+function Holdings({ held }: { held: Record<string, Mark> }): VNode {
+  const { t, terms } = useWords();
+  const categories = Object.keys(held);
+  return (
+    <>
+      {MARKS.toReversed()
+        .filter((mark) => Object.values(held).includes(mark))
+        .map((mark) => (
+          <p key={mark}>
+            <MarkSign mark={mark} /> <b>{t.marks[mark]![0]}</b> · {terms(categories.filter((category) => held[category] === mark))}
+          </p>
+        ))}
+      {categories.length === 0 ? t.none : <small>{t.workloads.holdsText}</small>}
+      <Claim />
+    </>
+  );
+}
+
 /** What the agreement lets one workload hold and reach. */
 export function Terms({ plan, workload, standing }: { plan: Plan; workload: Workload; standing?: Standing[] | undefined }): VNode {
   const {
-    t: { workloads: t, marks, none, custody },
+    t: { workloads: t, none, custody },
     duration,
     terms,
   } = useWords();
   const { snapshots } = workload;
-  const holdings = holdingsOf(plan, workload);
-  const rankOf = (category: string): number =>
-    Math.max(...holdings.filter((one) => one.category === category).map(({ form }) => MARKS.indexOf(markOf(form) ?? "clear")));
-  const categories = [...new Set(holdings.map(({ category }) => category))].sort();
-  const groups = MARKS.map((mark, rank) => ({ mark, own: categories.filter((category) => rankOf(category) === rank) })).filter(
-    ({ own }) => own.length > 0,
-  );
   return (
     <>
       <dl class="facts">
@@ -87,12 +98,7 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
         <div>
           <dt>{t.holds}</dt>
           <dd>
-            {groups.toReversed().map(({ mark, own }) => (
-              <p key={mark}>
-                <MarkSign mark={mark} /> <b>{marks[mark]![0]}</b> · {terms(own)}
-              </p>
-            ))}
-            {groups.length === 0 ? none : <small>{t.holdsText}</small>}
+            <WithAnalyses plans={[plan]}>{([analysis]) => <Holdings held={analysis!.workloads[workload.name] ?? {}} />}</WithAnalyses>
           </dd>
         </div>
         <StaffTerms workload={workload} />
