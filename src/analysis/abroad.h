@@ -12,9 +12,9 @@
 namespace holdfast::analysis {
 
 /// These channels carry no stored values of a person. A new kind counts as one that does.
-inline constexpr auto kLesserChannels = std::to_array<std::string_view>({
-    "aggregate",      "count",   "audit",         "change-feed", "choices",    "flow-errors",     "listing",
-    "missing-parent", "notices", "parent-status", "receipts",    "references", "request-results", "workload-status"});
+inline constexpr auto kLesserChannels = std::to_array<std::string_view>(
+    {"aggregate", "count", "audit", "change-feed", "choices", "flow-errors", "listing", "missing-parent", "notices",
+     "parent-status", "receipts", "references", "request-results", "workload-status"});
 
 /// True if the app's administrators can sign in on a public port, from any country and without a ticket.
 bool has_uncounted_administrators(const agreement::Workload& workload);

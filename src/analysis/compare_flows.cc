@@ -16,6 +16,7 @@
 #include "analysis/compare_data_model.h"
 #include "analysis/compare_terms.h"
 #include "analysis/danger.h"
+#include "base/size_text.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -140,6 +141,8 @@ void compare_recipient(const Plan& before, const Flow& old, const Plan& after, c
                  "", flow.line, old.line});
 }
 
+constexpr std::string_view kPerRelease = "per release";
+
 /// What a flow may give by its own limits: "subjects per day" to its number.
 std::map<std::string, std::uint64_t> limits_of(const Plan& plan, const Flow& flow) {
   std::map<std::string, std::uint64_t> out;
@@ -152,7 +155,7 @@ std::map<std::string, std::uint64_t> limits_of(const Plan& plan, const Flow& flo
     const Limit& misses = plan.limits[*flow.misses];
     out[fmt::format("misses per {}", to_string(misses.window))] = misses.amount;
   }
-  if (flow.size_max_bytes) out["bytes per release"] = *flow.size_max_bytes;
+  if (flow.size_max_bytes) out[std::string(kPerRelease)] = *flow.size_max_bytes;
   return out;
 }
 
@@ -176,20 +179,24 @@ std::string reads_text(const Plan& plan, const Flow& flow) {
 void compare_limits(const Plan& before, const Flow& old, const Plan& after, const Flow& flow,
                     std::vector<Change>& out) {
   const auto was = limits_of(before, old), now = limits_of(after, flow);
+  const auto text = [](std::string_view what, std::uint64_t amount) {
+    return what == kPerRelease ? size_text(amount) : std::to_string(amount);
+  };
   for (const auto& [what, amount] : was) {
     const auto found = now.find(what);
     if (found == now.end()) {
-      out.push_back(term(Kind::loosens, fmt::format("flow '{}' loses its limit of {} {}", flow.name, amount, what),
+      out.push_back(term(Kind::loosens, fmt::format("flow '{}' loses its limit of {} {}", flow.name, text(what, amount), what),
                          flow.line, old.line));
     } else if (found->second != amount) {
       out.push_back(term(found->second > amount ? Kind::loosens : Kind::tightens,
-                         fmt::format("flow '{}' may give {} {}; before: {}", flow.name, found->second, what, amount),
+                         fmt::format("flow '{}' may give {} {}; before: {}", flow.name, text(what, found->second), what,
+                                     text(what, amount)),
                          flow.line, old.line));
     }
   }
   for (const auto& [what, amount] : now) {
     if (was.contains(what)) continue;
-    out.push_back(term(Kind::tightens, fmt::format("flow '{}' gets a limit of {} {}", flow.name, amount, what),
+    out.push_back(term(Kind::tightens, fmt::format("flow '{}' gets a limit of {} {}", flow.name, text(what, amount), what),
                        flow.line, old.line));
   }
 }

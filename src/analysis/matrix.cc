@@ -70,7 +70,8 @@ std::vector<Cell> without_redundant(const Reach& reach, std::vector<Cell> cells)
 void add_flow_members(const Plan& plan, const Source& source, boost::json::object& out) {
   const agreement::Flow& flow = plan.flows[source.flow];
   out["flow"] = flow.name;
-  if (flow.by != agreement::Flow::By::itself) out["by"] = flow.by == agreement::Flow::By::request ? "request" : "emergency";
+  if (flow.by != agreement::Flow::By::itself)
+    out["by"] = flow.by == agreement::Flow::By::request ? "request" : "emergency";
   if (mark_of(source) == Mark::sealed) out["module"] = flow.module;
   if (source.channel->kind == Channel::Kind::query) out["index"] = flow.queries[source.channel->endpoint].name;
   if (source.channel->kind == Channel::Kind::count) out["index"] = flow.counts[source.channel->endpoint].name;

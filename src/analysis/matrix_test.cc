@@ -46,8 +46,9 @@ TEST(Matrix, ALesserFormStaysIfItLastsLonger) {
 }
 
 TEST(Matrix, FormsThatCannotBeComparedBothStay) {
-  EXPECT_THAT(birthdate_ways(birthdate_flow("a", "analytics", "month") + birthdate_flow("b", "marketing", "age band of 5")),
-              UnorderedElementsAre("month a ", "age band of 5 b "));
+  EXPECT_THAT(
+      birthdate_ways(birthdate_flow("a", "analytics", "month") + birthdate_flow("b", "marketing", "age band of 5")),
+      UnorderedElementsAre("month a ", "age band of 5 b "));
 }
 
 }  // namespace

@@ -11,32 +11,44 @@ const BIRTH = "user.demographic.date_of_birth";
 const WORDS = { clear: /clear/i, token: /token/i, year: /the year/, month: /month/ };
 
 /** The text of what reaches bytedance, the first column. */
-const cellOf = (page, category) => page.locator(".matrix tr", { has: page.getByText(category, { exact: true }) }).locator("td").first().innerText();
-const shoot = (page, name) => process.env.HOLDFAST_SHOTS && page.screenshot({ path: join(process.env.HOLDFAST_SHOTS, `${name}.png`), fullPage: true });
+const cellOf = (page, category) =>
+  page
+    .locator(".matrix tr", { has: page.getByText(category, { exact: true }) })
+    .locator("td")
+    .first()
+    .innerText();
+const shoot = (page, name) =>
+  process.env.HOLDFAST_SHOTS && page.screenshot({ path: join(process.env.HOLDFAST_SHOTS, `${name}.png`), fullPage: true });
 
 for (const timezoneId of ["Pacific/Kiritimati", "America/Los_Angeles"]) {
   test(`each version's table has the forms that ask gives, in ${timezoneId}`, () =>
-    visit(async (page) => {
-      for (const [version, forms] of Object.entries(given.expected)) {
-        await page.goto(`${server.url}#/agreement?version=${version}`);
-        await page.getByText(`Version ${version},`).waitFor();
-        for (const [category, form] of Object.entries(forms)) {
-          assert.match(await cellOf(page, category), WORDS[form] ?? new RegExp(form), `version ${version}: ${category}`);
+    visit(
+      async (page) => {
+        for (const [version, forms] of Object.entries(given.expected)) {
+          await page.goto(`${server.url}#/agreement?version=${version}`);
+          await page.getByText(`Version ${version},`).waitFor();
+          for (const [category, form] of Object.entries(forms)) {
+            assert.match(await cellOf(page, category), WORDS[form] ?? new RegExp(form), `version ${version}: ${category}`);
+          }
         }
-      }
-      assert.match(await page.locator(".claim").innerText(), /claim of the trustee’s server/);
-    }, { timezoneId }));
+        assert.match(await page.locator(".claim").innerText(), /claim of the trustee’s server/);
+      },
+      { timezoneId },
+    ));
 }
 
 test("a year beside a month does not narrow access", () =>
-  visit(async (page) => {
-    await page.locator(".shifts").waitFor();
-    assert.match(await page.locator(".shifts tr", { hasText: "birth" }).innerText(), /the year[^]*month/);
-    await shoot(page, "shifts");
-    await page.goto(`${server.url}#/agreement?since=2&version=3`);
-    await page.getByText("for analytics").first().waitFor();
-    await page.locator(".shifts").waitFor({ state: "detached" });
-  }, { path: "#/agreement?since=1&version=2", ...PHONE }));
+  visit(
+    async (page) => {
+      await page.locator(".shifts").waitFor();
+      assert.match(await page.locator(".shifts tr", { hasText: "birth" }).innerText(), /the year[^]*month/);
+      await shoot(page, "shifts");
+      await page.goto(`${server.url}#/agreement?since=2&version=3`);
+      await page.getByText("for analytics").first().waitFor();
+      await page.locator(".shifts").waitFor({ state: "detached" });
+    },
+    { path: "#/agreement?since=1&version=2", ...PHONE },
+  ));
 
 test("without the server's analysis, a page says so and gives no verdict", () =>
   visit(async (page, context) => {
@@ -66,20 +78,27 @@ test("a saved page shows the analysis of the program that saved it, or says that
   }));
 
 test("a use that an objection does not stop stays Required, and a pause shows on each use", async () => {
-  const isReleased = (flow) => callAs("app-us", `/v1/flows/${flow}/subjects/u-1`, "GET").then(() => true, () => false);
+  const isReleased = (flow) =>
+    callAs("app-us", `/v1/flows/${flow}/subjects/u-1`, "GET").then(
+      () => true,
+      () => false,
+    );
   await callAs("app-us", "/v1/subjects/u-1/choices/essential.service", "PUT", { "Content-Type": "application/json" }, '{"choice":"objected"}');
   assert.deepEqual([await isReleased("account"), await isReleased("guard")], [false, true]);
-  await visit(async (page) => {
-    await showAll(page);
-    const security = await fold(page, "Security").innerText();
-    assert.match(security, /Required/);
-    assert.doesNotMatch(security, /not released|objected/i);
-    assert.match(await fold(page, "Providing the service").innerText(), /Objected[^]*the law requires it[^]*show you your own data/);
-    await shoot(page, "objected");
-    await callAs("app-us", "/v1/subjects/u-1/restriction", "PUT");
-    assert.equal(await isReleased("guard"), false);
-    await page.reload();
-    await fold(page, "Security").getByText("Paused", { exact: true }).waitFor();
-    assert.doesNotMatch((await page.locator(".use").allInnerTexts()).join(), /Allowed|Required/);
-  }, { as: "subject:u-1", ...PHONE });
+  await visit(
+    async (page) => {
+      await showAll(page);
+      const security = await fold(page, "Security").innerText();
+      assert.match(security, /Required/);
+      assert.doesNotMatch(security, /not released|objected/i);
+      assert.match(await fold(page, "Providing the service").innerText(), /Objected[^]*the law requires it[^]*show you your own data/);
+      await shoot(page, "objected");
+      await callAs("app-us", "/v1/subjects/u-1/restriction", "PUT");
+      assert.equal(await isReleased("guard"), false);
+      await page.reload();
+      await fold(page, "Security").getByText("Paused", { exact: true }).waitFor();
+      assert.doesNotMatch((await page.locator(".use").allInnerTexts()).join(), /Allowed|Required/);
+    },
+    { as: "subject:u-1", ...PHONE },
+  );
 });

@@ -1,4 +1,4 @@
-"""The console on a real log with queries, counts, references and legal holds: its verdict, its report, its matrix and its pages."""
+"""The console on a real log with queries, counts, references and legal holds: its verdict, its report and its pages."""
 import json
 import os
 import pathlib
@@ -13,7 +13,6 @@ import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
 from holdfast import run  # noqa: E402
 from social import App, start_social  # noqa: E402
-from test_matrix import matrix_of  # noqa: E402
 from test_report import check, milliseconds, told_by_program  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -103,24 +102,6 @@ def test_the_report_is_that_of_the_program(server):
     console = json.loads(node(ROOT / "tests/console/report.mjs", f"{server.evidence_url}/", str(milliseconds(since)), str(milliseconds(until))))
     assert console.pop("forged") == []
     check(console, program)
-
-
-def test_the_matrix_is_that_of_the_analysis(tmp_path):
-    """Each variant leaves one way to a category, so that no other way hides it."""
-    flows = ["gives: {comments: {id: token}}", "gives: {comments: {reply-to: clear}}", "gives: {comments: {reply-to: token}}",
-             "gives: {comments: {reply-to: redacted}}, queries: [comments.by-video]",
-             "gives: {comments: {video: token}}, counts: [comments.by-video]",
-             "gives: {comments: {video: token}}, counts: [comments.replies, reports.queue]"]
-    text = (ROOT / "tests/cases/evidence/social.yaml").read_text().split("witnesses:")[0] + "changes: {agreement: {signed-by: any 2}}\n"
-    text = text.replace("served-by: [app]", "id-category: user.unique_id")
-    for name in ("log", "acme", "oak", "treasury"):
-        run("key", "new", name, "-o", tmp_path / name)
-        text = text.replace(f"key of {name}", run("key", "show", tmp_path / name).stdout.strip())
-    files = [tmp_path / f"{i}.yaml" for i in range(len(flows))]
-    for file, flow in zip(files, flows):
-        file.write_text(text.replace("flows:\n", f"flows:\n  abroad: {{to: acme, use: essential.service, {flow}}}\n"))
-    for file, flow, line in zip(files, flows, node(ROOT / "tests/console/matrix.mjs", *files).splitlines(), strict=True):
-        assert json.loads(line) == matrix_of(run("agreement", "show", file, "--md").stdout), flow
 
 
 @needs_browser

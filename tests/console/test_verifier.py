@@ -51,7 +51,8 @@ def publish():
 def test_it_is_written_where_one_says(tmp_path):
     file = tmp_path / "verifier.html"
     assert "verifier.html" in run("console", "--save", file).stdout
-    assert file.read_bytes().replace(b'<script type="application/json" id="analyses">{}</script>', b"") == (ROOT / "console/dist/verifier.html").read_bytes()
+    no_analyses = b'<script type="application/json" id="analyses">{}</script>'
+    assert file.read_bytes().replace(no_analyses, b"") == (ROOT / "console/dist/verifier.html").read_bytes()
     assert json.loads(run("console", "--save", file, "--json").stdout)["bytes"] == file.stat().st_size
     assert run("console", "--save", tmp_path, check=False).returncode != 0
     assert run("console", "--save", file, "--subject", "u-1", check=False).returncode != 0

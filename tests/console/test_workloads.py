@@ -50,7 +50,8 @@ def add_history(holdfast):
         gateway.start(release), gateway.connect(4000), gateway.connect(9000, "pay"), gateway.connect(0, "pay"),
         gateway.report({"dns telemetry.example": 3, f"server-name {MARKUP} at pay": 1},
                        pay={"connections": 2, "sent": 7000}, web={"connections": 41, "sent": 250_000}),
-        Release(holdfast, 2, [container(environment={"MODE": MARKUP}, files={"/start": {"text": script.format("dump\nupload")}}, **web),
+        Release(holdfast, 2, [container(environment={"MODE": MARKUP}, files={"/start": {"text": script.format("dump\nupload")}}, **web,
+                                        memory_bytes=2 ** 31),
                               database]).submit(),
     ]
     assert [answer.body for answer in answers if answer.status >= 300] == []

@@ -71,7 +71,8 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   const changes = page.getByRole("region", { name: "Changes since version 1" });
   await changes.waitFor();
   assert.deepEqual(await changes.locator("tbody tr").allTextContents(), [
-    `container/webenvironment.MODE"quiet""${given.markup}"`,
+    `container/webEnvironment · MODE"quiet""${given.markup}"`,
+    "container/webMemory limit1024 MiB2048 MiB",
     "container/database–Added",
     'container/webfiles./start:3"collect\\n""dump\\n"\n"upload\\n"',
   ]);

@@ -53,7 +53,8 @@ export interface Sheet {
 }
 
 /** A workload's way out, briefly: "mail", "cdn.example", "logs", "staff". */
-export const endpointOf = ({ endpoint, channel }: Way): string => endpoint?.replace("https://", "") ?? (channel === "workload-logs" ? "logs" : "staff");
+export const endpointOf = ({ endpoint, channel }: Way): string =>
+  endpoint?.replace("https://", "") ?? (channel === "workload-logs" ? "logs" : "staff");
 
 /** The cells at one time, by "category party". */
 export function cellsOf({ cells }: Analysis, at: number): Map<string, Cell> {

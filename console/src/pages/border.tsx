@@ -5,6 +5,7 @@ import { hasEnded, lastDayOf } from "../agreement/ends";
 import type { Plan } from "../agreement/plan";
 import { type Counted, HANDOVER_MARK, NO_FLOW, type Trouble } from "../log/api";
 import { ask } from "../log/client";
+import { useAnalyses } from "../parts/analysis";
 import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
 import { CountryTotals } from "../parts/country-totals";
 import { LastDay } from "../parts/ends";
@@ -179,7 +180,8 @@ function Crossing({ log }: { log: Open }): VNode {
     : linkTo("evidence", { kind: isInForce || passage.releases || passage.failed ? "" : "refused", flow: flow || NO_FLOW, party, since, until }));
   const plans: [Plan, ...Plan[]] = [plan, ...earlier];
   const linkFor = (code: string): string => linkTo("border", { unit: route.get("unit"), at: route.time("at"), country: code });
-  const recipients = counted && lanesOf(plans, counted.passages).filter(({ countries }) => countsTowards(country, countries));
+  const [analysis] = useAnalyses([plan]).value ?? [];
+  const recipients = counted && lanesOf(plans, counted.passages, analysis).filter(({ countries }) => countsTowards(country, countries));
   // What is stopped is so now, whatever time is shown.
   const orders = useStanding(log), isNow = until > now;
   const isHeld = ({ declared, endpoint, isInForce }: Lane): boolean =>

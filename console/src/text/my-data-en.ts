@@ -63,7 +63,15 @@ export const mySummary = {
   },
 
   choices: {
-    states: { objected: "Objected", consented: "Consented", off: "Needs consent", partly: "Partly allowed", on: "Allowed", required: "Required", paused: "Paused" },
+    states: {
+      objected: "Objected",
+      consented: "Consented",
+      off: "Needs consent",
+      partly: "Partly allowed",
+      on: "Allowed",
+      required: "Required",
+      paused: "Paused",
+    },
     whilePaused: "Your data is paused, so it is not released for this purpose.",
     own: (parties: string) => `Even if you object, ${parties} can show you your own data.`,
     statistics: "This includes statistics about many people. Those already made do not change.",

@@ -63,7 +63,15 @@ export const mySummary: typeof english = {
   },
 
   choices: {
-    states: { objected: "Refusé", consented: "Accepté", off: "Accord requis", partly: "Permis en partie", on: "Permis", required: "Nécessaire", paused: "En pause" },
+    states: {
+      objected: "Refusé",
+      consented: "Accepté",
+      off: "Accord requis",
+      partly: "Permis en partie",
+      on: "Permis",
+      required: "Nécessaire",
+      paused: "En pause",
+    },
     whilePaused: "Vos données sont en pause ; elles ne sont donc pas remises dans ce but.",
     own: (parties) => `Même si vous vous y opposez, ${parties} peut vous montrer vos propres données.`,
     statistics: "Cela comprend des statistiques sur de nombreuses personnes. Celles déjà calculées ne changent pas.",

@@ -46,15 +46,15 @@ function UseRow({ of, held: { restricted, choices: made = [] }, isBusy, failed, 
   const path = `choices/${encodeURIComponent(of.use)}`;
   const choose = (choice?: Choice["choice"]): void =>
     change(path, choice ? { method: "PUT", body: { choice } } : { method: "DELETE" }, { choices: withChoice(made, of.use, choice) });
-  const held = of.own ?? of.inherited, isNo = held?.choice === "objected";
-  const state = held?.choice ?? (of.asksAlways ? "off" : of.asks ? "partly" : of.mayEnd ? "on" : "required");
-  // What was said yes to goes by that; and a pause stops all.
-  const stays = restricted || (held && !isNo) || !of.mayEnd || of.asksAlways ? [] : of.stays;
+  const held = of.state === "required" ? undefined : of.own ?? of.inherited, isNo = held?.choice === "objected";
+  // What was said yes to goes by that.
+  const stays = of.state === "paused" || (!isNo && (held || !of.mayEnd || of.asksAlways)) ? [] : of.stays;
   return (
-    <Fold title={capital(term(of.use))} note={choices.states[state]}>
+    <Fold title={capital(term(of.use))} note={choices.states[of.state]}>
       {of.parties.length > 0 && <p class="place">{t.who(named(of.parties))}</p>}
       <p>
-        {held ? (isNo ? t.saidNo : t.saidYes)(day(held.since)) : of.asksAlways ? t.ask : of.mayEnd ? t.go : t.need}
+        {of.state === "paused" && `${choices.whilePaused} `}
+        {held ? (isNo ? t.saidNo : t.saidYes)(day(held.since)) : of.state === "paused" ? "" : of.asksAlways ? t.ask : of.mayEnd ? t.go : t.need}
         {!held && of.asks && !of.asksAlways && ` ${t.askSome}`}
         {of.inherited && ` ${t.above(term(of.inherited.use))}`}
         {isNo && ` ${stays.length ? t.fewer : t.nobody}`}
@@ -63,7 +63,7 @@ function UseRow({ of, held: { restricted, choices: made = [] }, isBusy, failed, 
       {!held && !restricted && of.otherwise.length > 0 && <p>{t.otherwise(named(of.otherwise))}</p>}
       {of.hasStatistics && <p>{choices.statistics}</p>}
       {of.hasJobs && <p>{choices.models}</p>}
-      {stays.map(({ why, parties }) => <p key={why}>{t.stays[why](named(parties))}</p>)}
+      {stays.map(({ why, parties }) => <p key={why}>{(why === "own" ? choices.own : t.stays[why])(named(parties))}</p>)}
       <p class="buttons">
         {of.own && <button type="button" disabled={isBusy} onClick={() => choose(of.isCoveredTwice ? "objected" : undefined)}>{t.back}</button>}
         {!of.own && of.asks && held?.choice !== "consented" && <button type="button" disabled={isBusy} onClick={() => choose("consented")}>{t.yes}</button>}
@@ -97,9 +97,9 @@ export function Says({ held, plan, saved }: { held: Held; plan: Plan; saved: Sou
       <h2 id="choices" tabIndex={-1}>{t.say.title}</h2>
       <p class="soft">{t.say.text} {(held.workloads || plan.mirror.party) && workloads.mine.choices}</p>
       <ul class="fold-lines">
-        {usesOf(plan, held.choices ?? []).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} {...changes} /></li>)}
+        {usesOf(plan, held.choices ?? [], held.restricted).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} {...changes} /></li>)}
         <li>
-          <Fold title={t.pause.title} note={held.restricted ? mySummary.choices.paused : ""}>
+          <Fold title={t.pause.title} note={held.restricted ? mySummary.choices.states.paused : ""}>
             <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text} <PauseExceptions plan={plan} /></p>
             <p>
               <button type="button" disabled={isBusy} onClick={() => change("restriction", { method: held.restricted ? "DELETE" : "PUT" }, { restricted: !held.restricted })}>

@@ -1,3 +1,4 @@
+import type { Analysis } from "../../agreement/analysis";
 import { tab } from "../../parts/tab";
 import { callJson } from "../../session/session";
 import { placeOf, refineLine } from "./places";
@@ -34,6 +35,7 @@ export interface Checked {
   findings: { code: string; line: number; column: number; detail: string; isOwn?: boolean }[];
   changes?: Change[];
   notes?: string[];
+  analysis?: Analysis;
   /** The consequences of the whole version, as lines in English. */
   preview?: Record<"stored" | "recipients" | "abroad" | "destroyed" | "waivers", string[]>;
   converted?: Converted[];

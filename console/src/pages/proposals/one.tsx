@@ -2,7 +2,6 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { readPlan } from "../../agreement/plan";
 import { toHex, utf8 } from "../../log/bytes";
 import { ConfirmButton } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
@@ -41,7 +40,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
   const status = useCall(fetchProposals, [JSON.stringify(usePolledProposals())]);
   const { value, refusal: unread, again: readAgain } = useCall(async () => {
     const text = textOf(await (await call(`v1/proposals/${id}`)).text());
-    return { text, print: toHex(sha256(utf8.encode(text))), plan: readPlan(text), checked: await checkDraft(text) };
+    return { text, print: toHex(sha256(utf8.encode(text))), checked: await checkDraft(text) };
   }, [id]);
   const { again } = status, failed = unread ?? status.refusal;
   const back = <p><a href={linkTo("proposals")}>← {t.back}</a></p>;
@@ -51,7 +50,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
   if (!value || !status.value) {
     return failed ? <>{back}{failed.status === 404 ? <p class="panel empty">{t.gone}</p> : <RefusalPanel refusal={failed} again={() => { again(); readAgain(); }} />}</> : <Busy text="…" />;
   }
-  const { text, print, plan, checked } = value, proposal = status.value.find((one) => one.id === id);
+  const { text, print, checked } = value, proposal = status.value.find((one) => one.id === id);
   if (!proposal) return <>{back}<p class="panel empty">{t.gone}</p></>;
   const before = new Set(log.adoptions[0]!.text.split("\n"));
   const fresh = new Set(text.split("\n").flatMap((one, i) => (before.has(one) ? [] : [i + 1])));
@@ -89,7 +88,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       </section>
       {refusal && <RefusalPanel refusal={refusal} />}
       <h2>{t.changes}</h2>
-      {plan && <Shifts before={log.adoptions[0]!.plan} after={plan} />}
+      <Shifts before={log.adoptions[0]!.plan} draft={checked.analysis} />
       <Changes checked={checked} show={(to, isOld) => (isOld ? void (location.hash = linkTo("agreement", { line: to })) : setLine(to))} />
       <Preview sections={checked.preview} />
       <h2>{t.text}</h2>

@@ -31,7 +31,11 @@ export interface Uncounted {
 }
 
 /** `plans` has the period's versions, newest first, and `analyses` has theirs. */
-export function findUncounted({ told, restores, gaps, holders }: Pick<Made, "told" | "restores" | "gaps" | "holders">, plans: Plan[], analyses: Analysis[]): Uncounted {
+export function findUncounted(
+  { told, restores, gaps, holders }: Pick<Made, "told" | "restores" | "gaps" | "holders">,
+  plans: Plan[],
+  analyses: Analysis[],
+): Uncounted {
   const found: Uncounted = { ways: [], lost: [], hasLinks: false };
   const union = (a: string[], b: string[]): string[] => [...new Set([...a, ...b])].sort();
   const add = (party: string, way: Way, countries: string[]): void => {
@@ -43,7 +47,8 @@ export function findUncounted({ told, restores, gaps, holders }: Pick<Made, "tol
   const used = told.flows.filter(({ releases }) => releases > 0).map(({ flow }) => flow);
   for (const { standing, onward, linking_flows: linking, release_countries: reached } of analyses) {
     for (const { party, channel, countries } of standing) add(party, wayOf(channel), countries);
-    for (const [party, countries] of Object.entries(onward)) if (told.recipients.some((one) => one.party.name === party)) add(party, "onward", countries);
+    for (const [party, countries] of Object.entries(onward))
+      if (told.recipients.some((one) => one.party.name === party)) add(party, "onward", countries);
     found.hasLinks ||= linking.some((flow) => mayLackEntries || used.includes(flow));
     if (mayLackEntries) found.lost = union(found.lost, reached);
   }
