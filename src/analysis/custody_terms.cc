@@ -100,10 +100,10 @@ void compare_snapshots(const Plan& before, const Plan& after, const Workload& wo
                                    agreement::span_text(to), agreement::span_text(from)),
                        now->line, was->line));
   };
-  compare(now->keep > was->keep ? Kind::loosens : Kind::tightens, "keep erased people for", was->keep, now->keep);
+  compare(now->keep > was->keep ? Kind::loosens : Kind::destroys, "keep erased people for", was->keep, now->keep);
   compare(Kind::alters, "are taken every", was->every, now->every);
   if (was->keeps_last != now->keeps_last) {
-    out.push_back(term(now->keeps_last ? Kind::loosens : Kind::tightens,
+    out.push_back(term(now->keeps_last ? Kind::loosens : Kind::destroys,
                        fmt::format("the last good snapshot of workload '{}' {}", workload.name,
                                    now->keeps_last ? "keeps erased people until a newer one replaces it"
                                                    : "is destroyed after 'keep', even without a newer one"),

@@ -6,11 +6,11 @@ import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { Fold } from "./fold";
 import type { Standing } from "./held";
-import { useNames } from "./use-names";
+import { useLegalName, useNames } from "./use-names";
 
 /** What parties can learn without an entry about this person. */
 export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode | null {
-  const { t: { myData: { channels: t }, agreement, ends, files }, countries, duration } = useWords(), names = useNames();
+  const { t: { myData: { channels: t }, agreement, ends, files }, countries, duration } = useWords(), names = useNames(), legalName = useLegalName();
   const isExpired = (one: Standing): boolean => one["in-force"] && plan.flows.some((flow) => flow.name === one.flow && hasEnded(lastDayOf(plan, flow), Date.now()));
   // An expired flow refuses every request alike. Its other channels stay listed, because they may have carried data before.
   const open = all.filter((one) => !(one.channel === "flow-errors" && isExpired(one)));
@@ -24,7 +24,7 @@ export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode 
   };
   const cacheOf = ({ "link-cache-seconds": seconds }: Standing): string => (seconds ? `. ${files.links.cached(duration(seconds))}` : "");
   const whoOf = ({ channel, to, countries: codes = [], abroad }: Standing): string =>
-    (to ? `${plain(to)} (${countries(codes)}${abroad ? `, ${agreement.abroad}` : ""})` : channel === "file-link" ? files.mine.holders : t.everybody);
+    (to ? `${legalName(to)} (${countries(codes)}${abroad ? `, ${agreement.abroad}` : ""})` : channel === "file-link" ? files.mine.holders : t.everybody);
   return (
     <Fold title={t.title}>
       <p class="soft">{t.text}</p>
