@@ -41,7 +41,8 @@ test("what needs a hand stands first, and the trustee confirms the clock by a bu
   await page.getByRole("heading", { name: "The disk is nearly full" }).waitFor();
   assert.deepEqual((await page.locator(".finding h3").allTextContents()).slice(0, 4),
     ["The disk is nearly full", "The server’s clock needs confirmation", "The server’s certificate expires soon", "The console’s certificate expires soon"]);
-  const [confirmed] = await Promise.all([page.waitForRequest("**/v1/clock"), page.getByRole("button", { name: /^Confirm that the time is/ }).click()]);
+  await page.getByRole("button", { name: /^Confirm that the time is/ }).click();
+  const [confirmed] = await Promise.all([page.waitForRequest("**/v1/clock"), page.getByRole("dialog").getByRole("button", { name: /^Confirm/ }).click()]);
   assert.match(confirmed.postDataJSON().time, /^\d{4}-/);
   await page.route("**/v1/orders", (route) => route.fulfill({ json: { suspended: [], notices } }));
   await page.getByRole("link", { name: "Overview" }).click();

@@ -40,7 +40,7 @@ def test_no_page_is_left_half_made():
 
 
 def test_each_refusal_that_it_explains_is_one_of_the_servers():
-    remedies = (ROOT / "console/src/text/en.ts").read_text().split("  remedies: {")[1].split("\n  },")[0]
+    remedies = (ROOT / "console/src/text/session-en.ts").read_text().split("  remedies: {")[1].split("\n  },")[0]
     codes, listed = re.findall(r'^ +"([a-z.-]+)":', remedies, re.M), (ROOT / "docs/reference/errors.md").read_text()
     assert codes and [code for code in codes if f"| `{code}` |" not in listed] == []
 

@@ -24,7 +24,9 @@ after(() => server.close());
 function withOnes(say) {
   const [, names = ""] = /^\(([^)]*)\)/.exec(String(say)) ?? [];
   // Vite makes "(0, module.s)(count," of an imported function's call.
-  return say(...names.split(", ").map((name) => ([`s(${name},`, `.s)(${name},`, `${name} === 1`].some((use) => String(say).includes(use)) ? 1 : "1")));
+  return say(
+    ...names.split(", ").map((name) => ([`s(${name},`, `.s)(${name},`, `${name} === 1`].some((use) => String(say).includes(use)) ? 1 : "1")),
+  );
 }
 
 /** Every text of a catalogue as [path, text]. */

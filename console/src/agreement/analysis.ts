@@ -46,12 +46,6 @@ export interface Analysis {
 /** `forms` has more than one if they cannot be compared. An expired way fills only a cell that would be empty. */
 export type Cell = Way & { forms: string[]; isExpired: boolean };
 
-export interface Sheet {
-  /** Abroad first. The trustee has no column: it holds everything. */
-  columns: Party[];
-  rows: { category: string; cells: (Cell | undefined)[] }[];
-}
-
 /** A workload's way out, briefly: "mail", "cdn.example", "logs", "staff". */
 export const endpointOf = ({ endpoint, channel }: Way): string =>
   endpoint?.replace("https://", "") ?? (channel === "workload-logs" ? "logs" : "staff");
@@ -69,6 +63,9 @@ export function cellsOf({ cells }: Analysis, at: number): Map<string, Cell> {
   return out;
 }
 
+export type Sheet = { columns: Party[]; rows: { category: string; cells: (Cell | undefined)[] }[] };
+
+/** The parties abroad come first. The trustee has no column: it holds everything. */
 export function sheetOf(plan: Plan, analysis: Analysis, at: number): Sheet {
   const cells = cellsOf(analysis, at);
   const reached = new Set(analysis.cells.map(({ party }) => party));

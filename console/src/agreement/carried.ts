@@ -2,8 +2,9 @@ import type { Flow, Plan } from "./plan";
 
 /** What the flow's module reads, and what made the product that it runs with. */
 export function carried(plan: Plan, flow: Flow): Flow["fields"] {
-  const maker = flow.runsWith ? plan.flows.find(({ makes }) => makes === flow.runsWith) : undefined;
-  const all = [...flow.fields, ...(maker && maker !== flow ? carried(plan, maker) : [])];
+  const chain = new Set([flow]);
+  for (const { runsWith } of chain) for (const maker of plan.flows) if (runsWith && maker.makes === runsWith) chain.add(maker);
+  const all = [...chain].flatMap(({ fields }) => fields);
   return all.filter((one, i) => all.findIndex((other) => other.collection === one.collection && other.field === one.field) === i);
 }
 

@@ -50,7 +50,7 @@ export function findCountries(parties: Party[]): void {
 }
 
 /** How what one party gets comes to others: operators and owners see it, and it may be passed on. */
-export function findSpread(parties: readonly Party[]): Map<string, Map<string, { steps: number; by: string }>> {
+export function findSpread(parties: readonly Party[]): Map<string, Set<string>> {
   const owners = new Set(parties.flatMap((party) => party.owners.map((owner) => owner.party)).filter(Boolean));
   const next = new Map(parties.map((party) => [party.name, [party.operatedBy, ...party.sharesWith].filter(Boolean)]));
   for (const owner of [...parties].map(({ name }) => name).filter((name) => owners.has(name))) {
@@ -60,13 +60,7 @@ export function findSpread(parties: readonly Party[]): Map<string, Map<string, {
       if (party.name !== owner && byShares.has(party.name) && !byShares.has(party.operatedBy)) next.get(party.name)?.push(owner);
     }
   }
-  const out = new Map<string, Map<string, { steps: number; by: string }>>();
-  for (const { name } of parties) {
-    const reached = new Map([[name, { steps: 0, by: "" }]]);
-    for (const [at, { steps }] of reached) {
-      for (const to of next.get(at) ?? []) if (!reached.has(to)) reached.set(to, { steps: steps + 1, by: at });
-    }
-    out.set(name, reached);
-  }
+  const out = new Map(parties.map(({ name }) => [name, new Set([name])]));
+  for (const reached of out.values()) for (const at of reached) for (const to of next.get(at) ?? []) reached.add(to);
   return out;
 }

@@ -1,13 +1,12 @@
 // What can reach a workload, and whom the workload can pass it to (src/agreement/checks/workload_channels.cc).
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
-import { categoryOf, confirmedByChildren, countedFields, givesRecordIds, indexedBy, isKey, queriedFields, shownByChildren } from "./data-model";
+import { categoryOf, confirmedByChildren, countedFields, givesRecordIds, indexedBy, queriedFields, shownByChildren } from "./data-model";
 import type { Field, Plan } from "./plan";
 import { administratorsOf } from "./waivers";
 import type { Workload } from "./workloads";
 
-export interface Holding {
-  kind: "field" | "key" | "id" | "time" | "collected";
+interface Holding {
   category: string;
   /** "clear", "aggregate", "token" or a generalisation such as "first 3". */
   form: string;
@@ -21,7 +20,7 @@ export const receiversOf = (plan: Plan, workload: Workload): string[] => [
   ...workload.endpoints.map(({ party }) => party).filter(Boolean),
   ...plan.parties.filter(({ role }) => role === "trustee").map(({ name }) => name),
   ...plan.auditors,
-  ...administratorsOf(plan, workload).map(({ party }) => party),
+  ...administratorsOf(plan, workload),
 ];
 
 /** The parties whose data can arrive at a target: by ownership, operation or sharing, or through other workloads. */
@@ -59,30 +58,26 @@ export function escrowedCategories(plan: Plan): string[] {
 
 /** What the vault's channels carry to `party`, and what a workload that runs as it deposits or collects. */
 function knownTo(plan: Plan, party: string): Holding[] {
-  const clear = (kind: Holding["kind"], category: string): Holding => ({ kind, category, form: "clear" });
-  const ofField = (given: Field): Holding => ({
-    kind: isKey(plan, given) ? "key" : "field",
-    category: categoryOf(plan, given),
-    form: given.form === "read" ? "clear" : given.form,
-  });
+  const clear = (category: string): Holding => ({ category, form: "clear" });
+  const ofField = (given: Field): Holding => ({ category: categoryOf(plan, given), form: given.form === "read" ? "clear" : given.form });
   const role = plan.parties.find(({ name }) => name === party)?.role;
   const workload = plan.workloads.find((one) => one.party === party);
   // Several workloads can each send a share to one party, so their shares count together.
   const confined = plan.workloads.map((one) => one.party);
   const opensEscrow = plan.escrow?.keyholders.includes(party) && canOpenEscrow(plan, confined);
   const seesAll = role === "trustee" || opensEscrow || plan.servedBy.some((one) => one.party === party) || plan.mailSignIn?.parties.includes(party);
-  const id = clear("id", plan.idCategory);
-  const out = (workload?.collects ?? []).map((category) => clear("collected", category));
-  if (opensEscrow) out.push(...collectedInSnapshots(plan).map((category) => clear("collected", category)));
-  if (seesAll) out.push(id, clear("time", ACTIVITY));
-  if (plan.auditors.includes(party)) out.push({ kind: "time", category: ACTIVITY, form: "token" });
-  if (plan.auditors.includes(party)) out.push(...(plan.mailSignIn?.confirmed ?? []).map((category) => clear("field", category)));
+  const id = clear(plan.idCategory);
+  const out = (workload?.collects ?? []).map(clear);
+  if (opensEscrow) out.push(...collectedInSnapshots(plan).map(clear));
+  if (seesAll) out.push(id, clear(ACTIVITY));
+  if (plan.auditors.includes(party)) out.push({ category: ACTIVITY, form: "token" });
+  if (plan.auditors.includes(party)) out.push(...(plan.mailSignIn?.confirmed ?? []).map(clear));
   for (const { from, fields, keyCategory, unique, indexes } of plan.collections) {
     if (!seesAll && !from.includes(party)) continue;
     // A depositor lists ids and keys and follows changes. A refused deposit confirms a unique value.
     const confirmed = [...unique, ...indexes.filter(({ isUnique }) => isUnique).flatMap(indexedBy)];
     const known = fields.filter(({ name }) => seesAll || workload || confirmed.includes(name));
-    out.push(id, clear("key", keyCategory), clear("time", ACTIVITY), ...known.map(({ category }) => clear("field", category)));
+    out.push(id, clear(keyCategory), clear(ACTIVITY), ...known.map(({ category }) => clear(category)));
   }
   for (const child of plan.collections) if (child.from.includes(party)) out.push(...confirmedByChildren(plan, child).map(ofField));
   const hasOtherDepositor = plan.collections.some(({ from }) => from.some((depositor) => depositor !== party));

@@ -11,10 +11,7 @@ export interface MailSignIn {
   parties: string[];
   /** The categories of the address and of its mark. An auditor can confirm both by requesting a code. */
   confirmed: string[];
-  line: number;
 }
-
-export const SIGN_IN_USE = "essential.service.authentication";
 
 export function readMailSignIn(root: Node, collections: Collection[]): MailSignIn | undefined {
   const term = membersAt(root, "subjects").find(({ name }) => name === "mail-sign-in");
@@ -29,6 +26,5 @@ export function readMailSignIn(root: Node, collections: Collection[]): MailSignI
     host: textAt(term.value, "relay", "host"),
     parties: [...new Set([relay, ...(collection?.from ?? [])])],
     confirmed: fields.map(({ category }) => category),
-    line: term.line,
   };
 }

@@ -1,3 +1,4 @@
+import { carried } from "./carried";
 import { findConcerned, findSpread } from "./control";
 import {
   categoryOf,
@@ -36,16 +37,6 @@ interface Outlet {
   isCounted: boolean;
 }
 
-/** The flows that made the product which `flow` runs with, directly or through other products. */
-function makersOf({ flows }: Plan, flow: Flow): Flow[] {
-  const chain = new Set([flow]);
-  for (const { runsWith } of chain) {
-    const maker = flows.find(({ makes }) => makes !== "" && makes === runsWith);
-    if (maker) chain.add(maker);
-  }
-  return [...chain].slice(1);
-}
-
 function outletsOf(plan: Plan): Outlet[] {
   const categories = plan.collections.flatMap(({ fields }) => fields.map(({ category }) => category));
   const overseers = plan.parties.filter(({ role }) => role === "overseer"),
@@ -63,9 +54,9 @@ function outletsOf(plan: Plan): Outlet[] {
   for (const to of exporters) for (const category of categories) out.push({ to, category, level: CLEAR, isCounted: false });
   for (const to of plan.auditors) for (const category of plan.mailSignIn?.confirmed ?? []) out.push({ to, category, level: CLEAR, isCounted: false });
   for (const flow of plan.flows) {
-    const inProduct = makersOf(plan, flow).flatMap(({ fields }) => fields);
+    const read = carried(plan, flow);
     // Overseers read what a module writes to its log.
-    if (flow.kind === "run") for (const { name } of overseers) add(name, [...flow.fields, ...inProduct], false);
+    if (flow.kind === "run") for (const { name } of overseers) add(name, read, false);
     if (flow.makes) continue; // A product stays in custody.
     const keys = revealedKeys(plan, flow).filter((key) => flow.fields.some((given) => given.collection === key.collection && isKey(plan, given)));
     add(flow.to, [...flow.fields.filter((given) => !isKey(plan, given)), ...keys, ...flow.finds, ...queriedFields(plan, flow)], true);
@@ -73,11 +64,8 @@ function outletsOf(plan: Plan): Outlet[] {
     addOfOthers(flow.to, shownByChildren(plan, flow), true);
     if (givesRecordIds(plan, flow)) out.push({ to: flow.to, category: plan.idCategory, level: CLEAR, isCounted: true });
     // As in the program, a field that the flow also reads itself is counted with the flow.
-    add(
-      flow.to,
-      inProduct.filter(({ collection, field }) => !flow.fields.some((own) => own.collection === collection && own.field === field)),
-      false,
-    );
+    const inProduct = read.filter((one) => !flow.fields.includes(one));
+    add(flow.to, inProduct, false);
   }
   for (const child of plan.collections) for (const party of child.from) addOfOthers(party, confirmedByChildren(plan, child), false);
   for (const workload of plan.workloads) {

@@ -8,7 +8,6 @@ export interface Waiver {
   /** Names of workloads, flows or rule packs. Empty if it covers all that lack the protection. */
   targets: string[];
   reason: string;
-  line: number;
 }
 
 export const readWaivers = (root: Node): Waiver[] =>
@@ -16,15 +15,11 @@ export const readWaivers = (root: Node): Waiver[] =>
     of: textAt(item, "of") as Waiver["of"],
     targets: listAt(item, "for").map(({ text = "" }) => text),
     reason: textAt(item, "reason").trim(),
-    line: item.line,
   }));
 
 /** A waiver of `staff` counts as a channel to each operator. */
-export function administratorsOf(
-  { waivers, parties }: { waivers: Waiver[]; parties: Party[] },
-  workload: Workload,
-): { party: string; line: number }[] {
-  const waiver = waivers.find(({ of, targets }) => of === "staff" && (targets.length === 0 || targets.includes(workload.name)));
-  if (!waiver || !hasUncountedAdministrators(workload)) return [];
-  return parties.filter(({ role }) => role === "operator").map(({ name }) => ({ party: name, line: waiver.line }));
+export function administratorsOf({ waivers, parties }: { waivers: Waiver[]; parties: Party[] }, workload: Workload): string[] {
+  const isWaived = waivers.some(({ of, targets }) => of === "staff" && (targets.length === 0 || targets.includes(workload.name)));
+  if (!isWaived || !hasUncountedAdministrators(workload)) return [];
+  return parties.filter(({ role }) => role === "operator").map(({ name }) => name);
 }

@@ -7,7 +7,6 @@ export interface Endpoint {
   workload: string;
   /** An origin has the name of its port. */
   name: string;
-  line: number;
   /** "mail.example:587" for a destination, "8000" for a port, "https://cdn.example" for an origin, "" otherwise. */
   address: string;
   /** Only a destination has one. */
@@ -36,7 +35,6 @@ export interface TicketTerms {
 /** Containers with the operator's code that run confined on the trustee's machines. */
 export interface Workload {
   name: string;
-  line: number;
   party: string;
   /** The categories that it receives from users directly. */
   collects: string[];
@@ -59,10 +57,9 @@ export interface Workload {
 const normaliseOrigin = (text: string): string => text.toLowerCase().replace(/\/$/, "").replace(/:0+/, ":").replace(/:443$/, "");
 
 function readEndpoints(workload: string, node: Node, isParty: (name: string) => boolean): Endpoint[] {
-  const common = ({ name, line, value }: ReturnType<typeof membersAt>[number]) => ({
+  const common = ({ name, value }: { name: string; value: Node }) => ({
     workload,
     name,
-    line,
     use: textAt(value, "use"),
     limit: textAt(value, "limit"),
     hasProxyProtocol: textAt(value, "proxy-protocol") === "true",
@@ -114,7 +111,7 @@ function readEndpoints(workload: string, node: Node, isParty: (name: string) => 
   const readers = (["logs", "staff"] as const).flatMap((kind) => {
     const term = at(node, kind);
     if (!term) return [];
-    const shared = { ...common({ name: kind, line: term.line, value: term }), kind, address: "", protocol: "" };
+    const shared = { ...common({ name: kind, value: term }), kind, address: "", protocol: "" };
     return listAt(term, "to").map(({ text: party = "" }): Endpoint => ({ ...shared, party }));
   });
   return [...destinations, ...ports, ...readers];
@@ -122,7 +119,7 @@ function readEndpoints(workload: string, node: Node, isParty: (name: string) => 
 
 /** Reads the section `workloads`, as src/agreement/sections/workloads.cc does. */
 export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined) => string): Workload[] {
-  return membersAt(root, "workloads").map(({ name, line, value }) => {
+  return membersAt(root, "workloads").map(({ name, value }) => {
     const isCollectionDeclared = at(value, "collects") !== undefined;
     const termsOf = (term: string): TicketTerms => ({
       approver: partyOf(at(value, term, "approved-by")),
@@ -132,7 +129,6 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
     const declared = textAt(value, "collects") === "nothing" ? [] : listAt(value, "collects").map(({ text = "" }) => text);
     return {
       name,
-      line,
       party: textAt(value, "runs-as"),
       collects: isCollectionDeclared ? declared : ["user"],
       isCollectionDeclared,

@@ -13,6 +13,7 @@ import { Legend, MarkSign } from "../parts/marks";
 import { startOf } from "../parts/period";
 import { plain } from "../parts/plain";
 import { Busy, TroublePanel, WithLog } from "../parts/states";
+import { numbers, Table } from "../parts/table";
 import { Trend } from "../parts/trend";
 import { useSession } from "../session/session";
 import { followSize, linkTo, type Open, troubleOf, useLive, useRoute, useWords } from "../state";
@@ -77,49 +78,37 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
   const rows = recipients.flatMap(({ lanes }) => lanes).filter((lane) => !isOfWorkload(lane));
   if (rows.length === 0) return null;
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={t.border.table}>
-      <table class="stacked flows">
-        <caption>{t.border.table}</caption>
-        <thead>
-          <tr>
-            <th scope="col">{columns.flow}</th><th scope="col">{columns.to}</th><th scope="col">{columns.form}</th>
-            <th scope="col" class="n">{columns.releases}</th><th scope="col" class="n">{columns.people}</th><th scope="col" class="n">{columns.records}</th>
-            <th scope="col">{columns.refused}</th><th scope="col">{t.border.limit}</th><th scope="col">{columns.trend}</th>
+    <Table name={t.border.table} class="stacked flows" hasCaption heads={[columns.flow, columns.to, columns.form, ...numbers(columns.releases, columns.people, columns.records), columns.refused, t.border.limit, columns.trend]}>
+      {rows.map((lane) => {
+        const { flow, party, declared, isInForce, marks, passage, refused } = lane;
+        const isHandover = flow.startsWith(HANDOVER_MARK);
+        const lastDay = isInForce && declared && lastDayOf(plan, declared);
+        return (
+          <tr key={lane.key}>
+            <th scope="row"><a href={link(lane)}>{channel(flow)}</a></th>
+            <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}
+              {declared?.links && <small>{t.files.links.short(duration(declared.links.seconds))}</small>}</td>
+            <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}
+              {mark === "clear" && passage.clear.length > 0 && <small class="clear-fields"><ClearFields lane={lane} /></small>}</div>) : "–"}</td>
+            <td data-label={columns.releases} class="n">{number(passage.releases)}</td>
+            <td data-label={columns.people} class="n">{counted(lane, passage.people)}</td>
+            <td data-label={columns.records} class="n">{isHandover ? "–" : counted(lane, passage.records)}</td>
+            <td data-label={columns.refused} class={refused ? "refused" : ""}>
+              {refused ? reasonsOf(lane).map(([reason, count]) => <div key={reason}>{number(count)}{t.colon}{reason}</div>) : isHandover ? "–" : "0"}
+              {passage.failed && <small>{t.report.contained(passage.failed, number(passage.failed))}</small>}
+            </td>
+            <td data-label={t.border.limit} class="limit">
+              {!isInForce && (lane.isEarlier ? t.border.earlier : isHandover || !flow ? "–" : declared ? t.border.dropped : t.border.undeclared)}
+              {isInForce && isHeld(lane) && <div class="refused">{t.orders.mark}</div>}
+              {isInForce && declared?.by && <div>{t.agreement.because.alone[declared.by]}</div>}
+              {isInForce && (declared?.limits.length ? declared.limits.map((limit) => <div key={limit}>{limitOf(limit)}</div>) : !isHeld(lane) && !declared?.by && !lastDay && "–")}
+              {lastDay && <small><LastDay until={lastDay} ended={hasEnded(lastDay, at)} /></small>}
+            </td>
+            <td data-label={columns.trend}><Trend trend={passage.trend} /></td>
           </tr>
-        </thead>
-        <tbody>
-          {rows.map((lane) => {
-            const { flow, party, declared, isInForce, marks, passage, refused } = lane;
-            const isHandover = flow.startsWith(HANDOVER_MARK);
-            const lastDay = isInForce && declared && lastDayOf(plan, declared);
-            return (
-              <tr key={lane.key}>
-                <th scope="row"><a href={link(lane)}>{channel(flow)}</a></th>
-                <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}
-                  {declared?.links && <small>{t.files.links.short(duration(declared.links.seconds))}</small>}</td>
-                <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}
-                  {mark === "clear" && passage.clear.length > 0 && <small class="clear-fields"><ClearFields lane={lane} /></small>}</div>) : "–"}</td>
-                <td data-label={columns.releases} class="n">{number(passage.releases)}</td>
-                <td data-label={columns.people} class="n">{counted(lane, passage.people)}</td>
-                <td data-label={columns.records} class="n">{isHandover ? "–" : counted(lane, passage.records)}</td>
-                <td data-label={columns.refused} class={refused ? "refused" : ""}>
-                  {refused ? reasonsOf(lane).map(([reason, count]) => <div key={reason}>{number(count)}{t.colon}{reason}</div>) : isHandover ? "–" : "0"}
-                  {passage.failed && <small>{t.report.contained(passage.failed, number(passage.failed))}</small>}
-                </td>
-                <td data-label={t.border.limit} class="limit">
-                  {!isInForce && (lane.isEarlier ? t.border.earlier : isHandover || !flow ? "–" : declared ? t.border.dropped : t.border.undeclared)}
-                  {isInForce && isHeld(lane) && <div class="refused">{t.orders.mark}</div>}
-                  {isInForce && declared?.by && <div>{t.agreement.because.alone[declared.by]}</div>}
-                  {isInForce && (declared?.limits.length ? declared.limits.map((limit) => <div key={limit}>{limitOf(limit)}</div>) : !isHeld(lane) && !declared?.by && !lastDay && "–")}
-                  {lastDay && <small><LastDay until={lastDay} ended={hasEnded(lastDay, at)} /></small>}
-                </td>
-                <td data-label={columns.trend}><Trend trend={passage.trend} /></td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </div>
+        );
+      })}
+    </Table>
   );
 }
 

@@ -6,6 +6,7 @@ import { carriedByCount, carriedByQuery } from "../agreement/data-model";
 import { linkedFiles } from "../agreement/files";
 import type { Field, Flow, Plan } from "../agreement/plan";
 import { capital, plain } from "../parts/plain";
+import { Table } from "../parts/table";
 import { useWords } from "../state";
 
 interface Properties {
@@ -33,34 +34,21 @@ function Section({
     <>
       <h2>{title}</h2>
       <p class="soft">{text}</p>
-      <div class="scroll" tabIndex={0} role="region" aria-label={title}>
-        <table class="data-model">
-          <thead>
-            <tr>
-              {heads.map((head) => (
-                <th key={head} scope="col">
-                  {head}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map(({ name, line, cells }, i) => (
-              <tr key={i}>
-                <th scope="row">
-                  {plain(name)}
-                  <button type="button" class="quiet" onClick={() => show(line)}>
-                    {t.agreement.line(line)}
-                  </button>
-                </th>
-                {cells.map((cell, column) => (
-                  <td key={column}>{cell}</td>
-                ))}
-              </tr>
+      <Table name={title} class="data-model" heads={heads}>
+        {rows.map(({ name, line, cells }, i) => (
+          <tr key={i}>
+            <th scope="row">
+              {plain(name)}
+              <button type="button" class="quiet" onClick={() => show(line)}>
+                {t.agreement.line(line)}
+              </button>
+            </th>
+            {cells.map((cell, column) => (
+              <td key={column}>{cell}</td>
             ))}
-          </tbody>
-        </table>
-      </div>
+          </tr>
+        ))}
+      </Table>
     </>
   );
 }

@@ -4,10 +4,11 @@ import type { VNode } from "preact";
 import type { Plan } from "../agreement/plan";
 import type { Engineers, TicketTold } from "../log/tickets";
 import { plain } from "../parts/plain";
-import { callJson, may, useCall, useSession } from "../session/session";
+import { may, useCall, useSession } from "../session/session";
 import { useWords } from "../state";
 import type { Words } from "../text";
 import { accessOf } from "./sentence";
+import { fetchEngineers } from "./tickets/ticket";
 
 export const accessOfTicket = (ticket: TicketTold, words: Words): string =>
   accessOf({ ...ticket, staff: ticket.staff?.access, subjects: ticket.subjects_at_most }, words);
@@ -33,16 +34,13 @@ export function Decision({ ticket, now }: { ticket: TicketTold; now: number }): 
   );
 }
 
-type Activity = Partial<Record<"tickets" | "ended_tickets", { ticket: number; engineer: string }[]>>;
-
 /** The engineers by ticket. Auditors know them from the log, and the trustee gets them from the server. */
 export function useEngineers(plan: Plan, tickets: TicketTold[], known: Engineers): Engineers {
   const session = useSession();
   const isTrustee = session.phase === "in" && session.who.roles.includes("trustee") && may(session.who, "read");
   const asked = plan.workloads.filter(({ name }) => isTrustee && tickets.some(({ ticket, workload }) => workload === name && !known[ticket]));
-  const paths = asked.map(({ name }) => `v1/workloads/${encodeURIComponent(name)}/activity`);
-  const { value = [] } = useCall(() => Promise.all(paths.map((path) => callJson<Activity>(path))), [paths.join()]);
-  const named = isTrustee ? value.flatMap((one) => [...(one.tickets ?? []), ...(one.ended_tickets ?? [])]) : [];
+  const { value = [] } = useCall(() => fetchEngineers(asked), [asked.map(({ name }) => name).join()]);
+  const named = isTrustee ? value : [];
   return { ...Object.fromEntries(named.map(({ ticket, engineer }) => [ticket, engineer])), ...known };
 }
 

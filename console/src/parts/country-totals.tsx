@@ -6,6 +6,7 @@ import { type CountryTotal, sumByCountry } from "../log/countries";
 import { useWords } from "../state";
 import { countriesOf, useCountry } from "./country-filter";
 import { plain } from "./plain";
+import { numbers, Table } from "./table";
 
 /** Why a party counts towards a country in which it is not located. */
 function tieOf(party: Party | undefined, country: string): "controlled" | "viewed" | "indirect" | undefined {
@@ -77,40 +78,29 @@ export function CountryTotals({ totals, plans, link }: Properties): VNode {
   };
   return (
     <div class="country-totals">
-      <div class="scroll" tabIndex={0} role="region" aria-label={t.totals}>
-        <table class="stacked">
-          <caption>{t.totals}</caption>
-          <thead>
-            <tr>
-              <th scope="col">{t.country}</th>
-              <th scope="col">{t.recipients}</th>
-              {[columns.releases, t.handovers, columns.people, columns.records, columns.size].map((head) => (
-                <th key={head} scope="col" class="n">
-                  {head}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((row) => (
-              <tr key={row.country}>
-                <th scope="row">
-                  {chosen ? nameOf(row.country) : <a href={link(row.country)}>{nameOf(row.country)}</a>}{" "}
-                  {row.abroad && <span class="abroad-tag">{common.agreement.abroad}</span>}
-                </th>
-                <td data-label={t.recipients} class="whole">
-                  <Recipients total={row} plans={plans} />
-                </td>
-                {figures(row).map(([label, figure]) => (
-                  <td key={label} data-label={label} class="n">
-                    {figure}
-                  </td>
-                ))}
-              </tr>
+      <Table
+        name={t.totals}
+        class="stacked"
+        hasCaption
+        heads={[t.country, t.recipients, ...numbers(columns.releases, t.handovers, columns.people, columns.records, columns.size)]}
+      >
+        {rows.map((row) => (
+          <tr key={row.country}>
+            <th scope="row">
+              {chosen ? nameOf(row.country) : <a href={link(row.country)}>{nameOf(row.country)}</a>}{" "}
+              {row.abroad && <span class="abroad-tag">{common.agreement.abroad}</span>}
+            </th>
+            <td data-label={t.recipients} class="whole">
+              <Recipients total={row} plans={plans} />
+            </td>
+            {figures(row).map(([label, figure]) => (
+              <td key={label} data-label={label} class="n">
+                {figure}
+              </td>
             ))}
-          </tbody>
-        </table>
-      </div>
+          </tr>
+        ))}
+      </Table>
       <p class="soft small">{t.rule}</p>
     </div>
   );

@@ -41,8 +41,6 @@ export const admins = {
   accountOptional: "Leave it empty to use only the staff port.",
   accountCheck: "The account with this ID becomes an administrator. Holdfast does not verify that it belongs to the engineer.",
   accountGone: "no longer known",
-  ofAccount: (account: string) => `administrator’s rights for account ${account}`,
-  administers: "administration",
   gives: (party: string, countries: string) =>
     `Staff of ${party} (${countries}) can then read any data that the app holds. Access that they leave behind, such as a token or a changed password, can outlast the ticket.`,
   requested: (ticket: number) => `You requested ticket ${ticket}. Access begins when it is approved.`,

@@ -42,8 +42,6 @@ export const admins: typeof english = {
   accountOptional: "Laissez ce champ vide pour n’utiliser que le port du personnel.",
   accountCheck: "Le compte qui porte cet identifiant devient administrateur. Holdfast ne vérifie pas qu’il appartient à l’ingénieur.",
   accountGone: "n’est plus connu",
-  ofAccount: (account) => `droits d’administrateur pour le compte ${account}`,
-  administers: "administration",
   gives: (party, countries) =>
     `Le personnel de ${party} (${countries}) pourra lire toute donnée de l’application. Un accès qu’il laisse derrière lui, comme un jeton ou un mot de passe modifié, peut survivre au ticket.`,
   requested: (ticket) => `Vous avez demandé le ticket ${ticket}. L’accès commence dès son approbation.`,

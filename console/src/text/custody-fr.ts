@@ -41,7 +41,7 @@ export const custody: typeof english.custody = {
     title: (count) => `Jusqu’à ${count} ${count === "1" ? "entrée perdue" : "entrées perdues"} dans le journal`,
     declared: (time) => `Les parties l’ont déclaré le ${time}.`,
     effect:
-      "Les chiffres de la période précédente peuvent être trop bas, et des effacements ou des limitations de cette période peuvent avoir été annulés.",
+      "Les chiffres de la période précédente peuvent être trop bas, et des effacements ou des restrictions de cette période peuvent avoir été annulés.",
     seen: "Des entrées que ce navigateur avait vues sont perdues. Les parties requises ont signé une déclaration de cette perte.",
   },
   possible: {

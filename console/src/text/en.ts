@@ -33,7 +33,7 @@ export const en = {
   retry: "Try again",
   cancel: "Cancel",
   retryIn: (minutes: number) => (minutes === 1 ? "You can try again in a minute." : `You can try again in ${minutes} minutes.`),
-  footer: (trustee: string) => `This page is served by ${trustee || "the trustee"}, the party it reports on. For an independent check, use the Holdfast program.`,
+  footer: (trustee: string) => `This page is served by ${trustee || "the trustee"}, the party it reports on. For an independent check, use the Holdfast program. All dates are in UTC.`,
   manual: (page: string) => `The manual has the steps for technical staff (${page}).`,
   version: (version: number) => `version ${version}`,
   /** Above what the server explains, in its own words. */

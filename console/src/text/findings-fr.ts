@@ -335,7 +335,7 @@ export const findings: typeof english = {
     ],
     "log.gap": [
       "Le journal présente une lacune",
-      "Les parties ont déclaré une lacune à partir de l’entrée {from}. Elle couvre au plus {count} des entrées du journal, et a pu annuler des effacements ou des limitations.",
+      "Les parties ont déclaré une lacune à partir de l’entrée {from}. Elle couvre au plus {count} des entrées du journal, et a pu annuler des effacements ou des restrictions.",
     ],
     "unknown.private": ["Les limites et les effacements n’ont pas été évalués", "Les parties privées du journal n’étaient pas disponibles."],
     "unknown.history": [

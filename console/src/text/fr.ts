@@ -30,7 +30,7 @@ const texts: Texts = {
   retry: "Réessayer",
   cancel: "Annuler",
   retryIn: (minutes) => (minutes === 1 ? "Vous pourrez réessayer dans une minute." : `Vous pourrez réessayer dans ${minutes} minutes.`),
-  footer: (trustee) => `Cette page vient ${from(trustee)}, dont elle vous parle. Pour une vérification indépendante, utilisez le programme Holdfast.`,
+  footer: (trustee) => `Cette page vient ${from(trustee)}, dont elle vous parle. Pour une vérification indépendante, utilisez le programme Holdfast. Toutes les dates sont en UTC.`,
   manual: (page) => `Le manuel décrit la procédure pour l’équipe technique (${page}).`,
   version: (version) => `version ${version}`,
   inEnglish: "Les explications de chaque ligne viennent du serveur, qui ne les donne qu’en anglais.",

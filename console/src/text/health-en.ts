@@ -34,6 +34,7 @@ export const healthTexts = {
       refused: ["Storage or the evidence log refused requests", "See the 503 responses in the server log for the reason."],
     } as Record<string, [string, string]>,
     confirm: (time: string) => `Confirm that the time is ${time}`,
+    confirmText: "From then on, data expires by this clock. Data that is removed by a wrong clock cannot be recovered.",
     /** What the server says by these codes; `own`: the time that it counts on from before. */
     details: {
       "agreement.none": () => "No agreement is in force yet.",

@@ -35,6 +35,7 @@ export const healthTexts: typeof english = {
       refused: ["Les données ou les preuves ont refusé des demandes", "Les réponses 503 disent pourquoi, dans le journal du serveur."],
     },
     confirm: (time) => `Il est ${time} : l’horloge est juste`,
+    confirmText: "Les données expireront ensuite selon cette horloge. Celles qu’une horloge fausse supprime sont perdues.",
     details: {
       "agreement.none": () => "Aucun accord n’est encore en vigueur.",
       "evidence.log.failed": () => "Les preuves n’ont pas pu être écrites, et sans elles rien ne sort. Regardez le disque, puis redémarrez le serveur.",
@@ -66,7 +67,7 @@ export const healthTexts: typeof english = {
     care: {
       title: "Soin des données",
       backup: "Dernière sauvegarde", never: "jamais", notLately: (count) => `pas dans ${count === "1" ? "la dernière entrée" : `les ${count} dernières entrées`}`, further: "chercher plus loin", looking: "recherche …",
-      erasures: "Effacements en cours", sweep: "Dernière suppression de données anciennes", swept: (count, written) => `${written} ${s(count, "enregistrement", "enregistrements")}`, jobs: "Calculs en cours", none: "aucun",
+      erasures: "Effacements en cours", sweep: "Dernière suppression de données anciennes", swept: (count, written) => `${written} ${s(count, "fiche", "fiches")}`, jobs: "Calculs en cours", none: "aucun",
       dropped: (name, day) => `« ${name} » n’est plus dans aucun accord, et reste gardé jusqu’au ${day} au plus`,
       version: "Accord en vigueur", entries: "Entrées dans les preuves",
     },

@@ -36,7 +36,6 @@ export const parties = {
     readers: "All parties can read the reason. It is not in the public log. Do not include personal data.",
     long: "The reason is too long. Shorten it to 500 characters, or fewer if it has accents or non-Latin letters.",
     submit: "Decline",
-    cancel: "Cancel",
     done: "You have declined. The other parties can see your reason.",
     by: (party: string) => `Declined by ${party}`,
     blocked: "This proposal cannot be adopted unless a party that declined signs it.",

@@ -38,7 +38,6 @@ export const parties: typeof english = {
     readers: "Toutes les parties peuvent lire le motif. Il ne figure pas dans le journal public. N’y mettez pas de données personnelles.",
     long: "Le motif est trop long. Ramenez-le à 500 caractères, ou moins s’il contient des accents ou des lettres non latines.",
     submit: "Refuser",
-    cancel: "Annuler",
     done: "Vous avez refusé. Les autres parties peuvent lire votre motif.",
     by: (party) => `Refusée par ${party}`,
     blocked: "Cette proposition ne peut être adoptée que si une partie qui l’a refusée la signe.",

@@ -172,7 +172,6 @@ export const workloads = {
       runc: "Its gateway closes all connections and ends its containers. Volumes are kept. The workload can be started again; to prevent that, withdraw its release.",
     },
     now: "Stop now",
-    cancel: "Cancel",
     done: "The stop is recorded",
   },
   releases: "Releases",
@@ -213,7 +212,6 @@ export const workloads = {
     source: "Access to",
     engineer: "Engineer",
     engineerText: "Only auditors and the trustee see this name. Holdfast does not verify it.",
-    asked: (party: string, workload: string, purpose: string) => `${party} requested the logs of the workload “${workload}”: ${purpose}`,
     extent: (workload: string, party: string, lasts: string) => `Logs of “${workload}” to ${party}, for ${lasts}`,
     gives: (party: string) =>
       `${party} can then read the workload’s output. It can contain any data that the workload holds, about any number of people.`,
@@ -226,7 +224,6 @@ export const workloads = {
       `${readers} can read what a release changes in its files, under a ticket that ${approver} approves for at most ${lasts}.`,
     others: "The trustee and a successor can read the code, and that is not logged. With snapshots, so can a quorum of keyholders.",
     of: (workload: string) => `Code of “${workload}”`,
-    asked: (party: string, workload: string, purpose: string) => `${party} asked to read the code of the workload “${workload}”: ${purpose}`,
     extent: (workload: string, party: string, lasts: string) => `Code of “${workload}” to ${party}, for ${lasts}`,
     gives: (party: string) => `${party} can then read each file that a proposed release changes. The operator sees which ones.`,
     read: (workload: string, party: string, version: number) => `${party} read code of version ${version} of the workload “${workload}”`,

@@ -53,7 +53,7 @@ export const workloads: typeof english.workloads = {
   borderLead:
     "Les connexions et les lectures des logs d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
   mirror: (party: string): string =>
-    `Ceci ne concerne que le coffre. ${party} garde aussi les données en clair dans la base de l’application, que le coffre réplique. Les lectures n’y sont pas journalisées, les limitations et les oppositions ne lient pas l’application, et les sauvegardes de la base sont hors de Holdfast.`,
+    `Ceci ne concerne que le coffre. ${party} garde aussi les données en clair dans la base de l’application, que le coffre réplique. Les lectures n’y sont pas journalisées, les restrictions et les oppositions ne lient pas l’application, et les sauvegardes de la base sont hors de Holdfast.`,
 
   trafficTitle: "Trafic des services confinés",
   trafficText:
@@ -177,7 +177,6 @@ export const workloads: typeof english.workloads = {
       runc: "Sa passerelle ferme toutes les connexions et arrête ses conteneurs. Les volumes sont conservés. Le service peut être redémarré ; pour l’empêcher, retirez sa version.",
     },
     now: "Arrêter maintenant",
-    cancel: "Annuler",
     done: "L’arrêt est enregistré",
   },
   releases: "Versions",
@@ -218,7 +217,6 @@ export const workloads: typeof english.workloads = {
     source: "Accès demandé",
     engineer: "Ingénieur",
     engineerText: "Seuls les auditeurs et le tiers de confiance voient ce nom. Holdfast ne le vérifie pas.",
-    asked: (party, workload, purpose) => `${party} a demandé les logs du service « ${workload} » : ${purpose}`,
     extent: (workload, party, lasts) => `Logs de « ${workload} » pour ${party}, pendant ${lasts}`,
     gives: (party) =>
       `${party} pourra lire la sortie du service. Elle peut contenir toute donnée qu’il détient, sur un nombre quelconque de personnes.`,
@@ -232,7 +230,6 @@ export const workloads: typeof english.workloads = {
     others:
       "Le tiers de confiance et un successeur peuvent lire le code sans trace dans les preuves. Avec des instantanés, un quorum de dépositaires le peut aussi.",
     of: (workload) => `Code de « ${workload} »`,
-    asked: (party, workload, purpose) => `${party} a demandé à lire le code du service « ${workload} » : ${purpose}`,
     extent: (workload, party, lasts) => `Code de « ${workload} » pour ${party}, pendant ${lasts}`,
     gives: (party) => `${party} pourra lire chaque fichier que modifie une version proposée. L’opérateur voit lesquels.`,
     read: (workload, party, version) => `${party} a lu du code de la version ${version} du service « ${workload} »`,

@@ -8,6 +8,7 @@ import { useCurrent } from "../../parts/current";
 import { Gaps } from "../../parts/gaps";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
+import { Table } from "../../parts/table";
 import { useSession } from "../../session/session";
 import { linkTo, type Open, useRoute, useWords } from "../../state";
 import { History, type Holder } from "./history";
@@ -78,34 +79,23 @@ function Keyholders({ adoptions, escrow, copies }: { adoptions: Adoption[]; escr
     <>
       <h3>{t.keyholders}</h3>
       <p class="soft">{t.escrow(number(escrow.threshold))}</p>
-      <div class="scroll" tabIndex={0} role="region" aria-label={t.keyholders}>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">{t.keyholder}</th>
-              {copies && <th scope="col">{t.copy}</th>}
-              <th scope="col">{t.shareSince}</th>
+      <Table name={t.keyholders} heads={[t.keyholder, ...(copies ? [t.copy] : []), t.shareSince]}>
+        {holders.map((holder) => {
+          const copy = copies?.find(({ party }) => party === holder.name);
+          return (
+            <tr key={holder.name}>
+              <th scope="row">
+                {plain(holder.name)}
+                <small>
+                  {roles[holder.role]}, {countries(holder.countries)}
+                </small>
+              </th>
+              {copies && <td>{copy && <CopyAge copy={copy} isTrustee={holder.role === "trustee"} />}</td>}
+              <td>{day(sinceOf(holder.name))}</td>
             </tr>
-          </thead>
-          <tbody>
-            {holders.map((holder) => {
-              const copy = copies?.find(({ party }) => party === holder.name);
-              return (
-                <tr key={holder.name}>
-                  <th scope="row">
-                    {plain(holder.name)}
-                    <small>
-                      {roles[holder.role]}, {countries(holder.countries)}
-                    </small>
-                  </th>
-                  {copies && <td>{copy && <CopyAge copy={copy} isTrustee={holder.role === "trustee"} />}</td>}
-                  <td>{day(sinceOf(holder.name))}</td>
-                </tr>
-              );
-            })}
-          </tbody>
-        </table>
-      </div>
+          );
+        })}
+      </Table>
       {copies && <p class="soft small">{t.maxAge(duration(escrow.maxAgeHours * 3600))}</p>}
     </>
   );

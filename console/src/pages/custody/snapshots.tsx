@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
+import { Table } from "../../parts/table";
 import { useWords } from "../../state";
 
 interface SnapshotTest {
@@ -82,42 +83,27 @@ export function Snapshots({ rows }: { rows: LastSnapshots[] }): VNode | null {
   return (
     <>
       <h3>{t.title}</h3>
-      <div class="scroll" tabIndex={0} role="region" aria-label={[t.title, ...rows.map((row) => plain(row.workload))].join(" ")}>
-        <table class="stacked">
-          <thead>
-            <tr>
-              {t.heads.map((head) => (
-                <th key={head} scope="col">
-                  {head}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((row) => (
-              <tr key={row.workload}>
-                <th scope="row">{plain(row.workload)}</th>
-                <td data-label={t.heads[1]}>
-                  {(row.overdue || row.expired || row.lost) && (
-                    <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>
-                  )}
-                  {when(row.saved)}
-                  <Gaps gaps={row.gaps ?? []} />
-                </td>
-                <td data-label={t.heads[2]}>
-                  <Proven row={row} />
-                </td>
-                <td data-label={t.heads[3]}>{row.failing ? <b class="refused">⚠ {when(row.failed)}</b> : when(row.failed)}</td>
-                <td data-label={t.heads[4]}>{when(row.restored)}</td>
-                <td data-label={t.heads[5]}>
-                  {row["test-overdue"] && <b class="refused">⚠ {custody.overdue} </b>}
-                  {row.test ? <TestResult {...row.test} /> : none}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table name={[t.title, ...rows.map((row) => plain(row.workload))].join(" ")} class="stacked" heads={t.heads}>
+        {rows.map((row) => (
+          <tr key={row.workload}>
+            <th scope="row">{plain(row.workload)}</th>
+            <td data-label={t.heads[1]}>
+              {(row.overdue || row.expired || row.lost) && <b class="refused">⚠ {row.expired ? t.expired : row.lost ? t.lost : custody.overdue} </b>}
+              {when(row.saved)}
+              <Gaps gaps={row.gaps ?? []} />
+            </td>
+            <td data-label={t.heads[2]}>
+              <Proven row={row} />
+            </td>
+            <td data-label={t.heads[3]}>{row.failing ? <b class="refused">⚠ {when(row.failed)}</b> : when(row.failed)}</td>
+            <td data-label={t.heads[4]}>{when(row.restored)}</td>
+            <td data-label={t.heads[5]}>
+              {row["test-overdue"] && <b class="refused">⚠ {custody.overdue} </b>}
+              {row.test ? <TestResult {...row.test} /> : none}
+            </td>
+          </tr>
+        ))}
+      </Table>
     </>
   );
 }

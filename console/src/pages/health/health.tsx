@@ -4,9 +4,11 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
 import { Command, useServerText } from "../../parts/command";
+import { ConfirmButton } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Busy } from "../../parts/states";
+import { numbers, Table } from "../../parts/table";
 import { WithWho } from "../../parts/with-who";
 import type { Refusal } from "../../session/api";
 import { limitedFlow } from "../../session/limits";
@@ -116,7 +118,6 @@ const keyOf = ({ code, name, detail }: Problem): string => `${code} ${name ?? de
 function ProblemRow({ problem, clock, isTrustee, again }: { problem: Problem; clock: Status["clock"]; isTrustee: boolean; again: () => void }): VNode {
   const { t: { health: t }, moment } = useWords();
   const serverText = useServerText();
-  const [refusal, setRefusal] = useState<Refusal>();
   const { code, level, detail, reason, command, confirm, name } = problem;
   const known = t.details[reason ?? ""]?.(moment(clock["machine"] ?? ""), moment(clock["time"] ?? ""));
   const [title, text] = t.find[code]!;
@@ -128,12 +129,11 @@ function ProblemRow({ problem, clock, isTrustee, again }: { problem: Problem; cl
       {name && <p class="soft"><b>{plain(name)}</b></p>}
       {known ? <p class="soft">{known}</p> : detail && <p class="soft" lang="en">{serverText(detail)}</p>}
       {confirm && isTrustee && (
-        <p><button type="button" class="main" onClick={() => void call("v1/clock", { method: "POST", body: { time: confirm } }).then(again, (error: unknown) => setRefusal(refusalOf(error)))}>
-          {t.confirm(moment(confirm))}</button></p>
+        <p><ConfirmButton label={t.confirm(moment(confirm))} title={title} action={t.confirm(moment(confirm))} act={() => call("v1/clock", { method: "POST", body: { time: confirm } }).then(again)}>
+          <p>{text} {t.confirmText}</p></ConfirmButton></p>
       )}
       {!isTrustee && <p class="soft small">{t.askTrustee}</p>}
       {command && isTrustee && <p><span class="soft small">{t.mend}</span> <Command line={command} /></p>}
-      {refusal && <RefusalPanel refusal={refusal} />}
     </li>
   );
 }
@@ -234,39 +234,22 @@ function Tables({ status, figures }: { status: Status; figures: Figure[] }): VNo
   return (
     <>
       {status.limits && status.limits.length > 0 && (
-        <div class="scroll" tabIndex={0} role="region" aria-label={t.limits.title}>
-          <table>
-            <caption>{t.limits.title}</caption>
-            <thead><tr><th scope="col">{t.limits.limit}</th><th scope="col">{t.limits.spent}</th><th scope="col">{t.limits.renews}</th></tr></thead>
-            <tbody>
-              {status.limits.map(({ limit, text, amount, spent, renews }) => (
-                <tr key={limit}><th scope="row">{limitOf(text)}<small>{nameOf(limit)}</small></th>
-                  <td><progress max={amount} value={spent} aria-label={plain(limit)} /><small>{t.limits.of(number(spent), number(amount))}</small></td><td class="form">{moment(renews)}</td></tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table name={t.limits.title} hasCaption heads={[t.limits.limit, t.limits.spent, t.limits.renews]}>
+          {status.limits.map(({ limit, text, amount, spent, renews }) => (
+            <tr key={limit}><th scope="row">{limitOf(text)}<small>{nameOf(limit)}</small></th>
+              <td><progress max={amount} value={spent} aria-label={plain(limit)} /><small>{t.limits.of(number(spent), number(amount))}</small></td><td class="form">{moment(renews)}</td></tr>
+          ))}
+        </Table>
       )}
       {status.flows && status.flows.length > 0 && (
-        <div class="scroll" tabIndex={0} role="region" aria-label={t.flows.title}>
-          <table>
-            <caption>{t.flows.title}</caption>
-            <thead>
-              <tr>
-                <th scope="col">{t.flows.flow}</th><th scope="col">{t.flows.to}</th><th scope="col" class="n">{t.flows.releases}</th><th scope="col" class="n">{t.flows.size}</th>
-                <th scope="col" class="n">{t.flows.slow}</th><th scope="col" class="n">{t.flows.contained}</th><th scope="col">{t.flows.last}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {status.flows.map(({ flow, to, version, releases, bytes: size, contained, last }) => (
-                <tr key={`${flow} ${to} ${version}`}>
-                  <th scope="row">{plain(flow)}<small>{versionOf(version)}</small></th><td>{plain(to)}</td><td class="n">{number(releases)}</td><td class="n">{bytes(size)}</td>
-                  <td class="n">{slow(flow)}</td><td class="n">{number(contained)}</td><td class="form">{moment(last)}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table name={t.flows.title} hasCaption heads={[t.flows.flow, t.flows.to, ...numbers(t.flows.releases, t.flows.size, t.flows.slow, t.flows.contained), t.flows.last]}>
+          {status.flows.map(({ flow, to, version, releases, bytes: size, contained, last }) => (
+            <tr key={`${flow} ${to} ${version}`}>
+              <th scope="row">{plain(flow)}<small>{versionOf(version)}</small></th><td>{plain(to)}</td><td class="n">{number(releases)}</td><td class="n">{bytes(size)}</td>
+              <td class="n">{slow(flow)}</td><td class="n">{number(contained)}</td><td class="form">{moment(last)}</td>
+            </tr>
+          ))}
+        </Table>
       )}
     </>
   );

@@ -6,6 +6,7 @@ import type { Plan } from "../../agreement/plan";
 import { ConfirmButton } from "../../parts/confirm";
 import { plain } from "../../parts/plain";
 import { save } from "../../parts/save";
+import { numbers, Table } from "../../parts/table";
 import { Told } from "../../parts/told";
 import { KeyForm } from "../../session/key-form";
 import { callJson, type Who } from "../../session/session";
@@ -86,18 +87,13 @@ function Trial({ report }: { report: ShownModule["report"] }): VNode {
       <p class="soft">{t.trialText}</p>
       {isExcused ? <p><b>{t.without(list(missing.map(plain)))}</b></p> : <p class={report.runs_good ? "good" : "refused"}><b>{report.runs_good ? `✓ ${t.good}` : t.notGood}</b></p>}
       <Facts rows={[[t.imports, list(report.imports.map(plain)) || "–"], [t.exports, list(report.exports.map(plain))], [t.memory, bytes(report.memory.begins_bytes)], [t.ready, `${number(report.ready_ms)} ms`]]} />
-      <div class="scroll" tabIndex={0} role="region" aria-label={t.trial}>
-        <table class="stacked">
-          <thead><tr><th scope="col">{t.run.flow}</th><th scope="col" class="n">{t.run.rows}</th><th scope="col" class="n">{t.run.took}</th><th scope="col" class="n">{t.run.output}</th><th scope="col">{t.run.ending}</th></tr></thead>
-          <tbody>
-            {report.runs.map((run, i) => (
-              <tr key={i}><th scope="row">{plain(run.flow)}</th><td data-label={t.run.rows} class="n">{number(run.rows)}</td>
-                <td data-label={t.run.took} class="n">{duration(run.took_us / 1e6)}</td><td data-label={t.run.output} class="n">{bytes(run.output_bytes)}</td>
-                <td data-label={t.run.ending} class={run.good || run.without_product ? "whole" : "refused"}><span lang="en">{plain(run.ending)}</span></td></tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table name={t.trial} class="stacked" heads={[t.run.flow, ...numbers(t.run.rows, t.run.took, t.run.output), t.run.ending]}>
+        {report.runs.map((run, i) => (
+          <tr key={i}><th scope="row">{plain(run.flow)}</th><td data-label={t.run.rows} class="n">{number(run.rows)}</td>
+            <td data-label={t.run.took} class="n">{duration(run.took_us / 1e6)}</td><td data-label={t.run.output} class="n">{bytes(run.output_bytes)}</td>
+            <td data-label={t.run.ending} class={run.good || run.without_product ? "whole" : "refused"}><span lang="en">{plain(run.ending)}</span></td></tr>
+        ))}
+      </Table>
     </>
   );
 }

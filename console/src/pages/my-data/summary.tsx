@@ -50,15 +50,14 @@ function Transfers({ held, plans, analyses }: Properties & { analyses: Analysis[
 
 /** Who holds the data, and whether any went abroad. */
 export function Summary(given: Properties): VNode {
-  const { t: all, countries } = useWords();
-  const t = all.mySummary;
+  const { t, countries } = useWords();
   const plan = given.plans[0]!;
   const trustee = trusteeOf(plan);
   return (
     <>
       <p class="lead">
-        {t.holder(plain(trustee.legalName || trustee.name), countries(trustee.countries))}{" "}
-        {plan.mirror.party ? t.appCopy : mayHaveCopy(given) && t.possibleAppCopy}
+        {t.mySummary.holder(plain(trustee.legalName || trustee.name), countries(trustee.countries))}{" "}
+        {plan.mirror.party ? t.mySummary.appCopy : mayHaveCopy(given) && t.mySummary.possibleAppCopy}
       </p>
       <WithAnalyses plans={given.plans}>{(analyses) => <Transfers {...given} analyses={analyses} />}</WithAnalyses>
     </>

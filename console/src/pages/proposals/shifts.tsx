@@ -6,6 +6,7 @@ import { MARKS } from "../../agreement/sheet";
 import { Claim, useAnalyses } from "../../parts/analysis";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
+import { Table } from "../../parts/table";
 import { useWords } from "../../state";
 
 interface Shift {
@@ -36,19 +37,15 @@ export function Shifts({ before, after, draft }: { before: Plan; after?: Plan; d
     ? <><MarkSign mark={cell.mark} /> {marks[cell.mark]![0]}{cell.mark === "generalised" && colon + list(cell.forms.map(form))}{cell.by && <small> {agreement.because.alone[cell.by]}</small>}</>
     : <span class="soft">{agreement.never}</span>);
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={t.title}>
-      <table class="shifts stacked">
-        <caption>{t.title}</caption>
-        <thead><tr><th scope="col">{agreement.data}</th><th scope="col">{t.to}</th><th scope="col">{t.was}</th><th scope="col">{t.now}</th></tr></thead>
-        <tbody>
-          {shifts.map(({ category, party, was, now }) => (
-            <tr key={`${category} ${party}`}>
-              <th scope="row">{term(category)}</th><td data-label={t.to} class="whole">{plain(party)}</td><td data-label={t.was}>{show(was)}</td><td data-label={t.now}>{show(now)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <>
+      <Table name={t.title} class="shifts stacked" hasCaption heads={[agreement.data, t.to, t.was, t.now]}>
+        {shifts.map(({ category, party, was, now }) => (
+          <tr key={`${category} ${party}`}>
+            <th scope="row">{term(category)}</th><td data-label={t.to} class="whole">{plain(party)}</td><td data-label={t.was}>{show(was)}</td><td data-label={t.now}>{show(now)}</td>
+          </tr>
+        ))}
+      </Table>
       <Claim />
-    </div>
+    </>
   );
 }

@@ -4,6 +4,7 @@ import type { Told } from "../../log/report";
 import type { RightsCheck } from "../../log/staff-report";
 import type { Engineers, StaffTold, TicketTold } from "../../log/tickets";
 import { plain } from "../../parts/plain";
+import { Table } from "../../parts/table";
 import { linkTo, useWords } from "../../state";
 import { Decision, Engineer, isOver } from "../ticket-told";
 
@@ -88,20 +89,9 @@ export function Administrators({ told, hasTerm, ...reading }: Reading & { told: 
       <h2 id="administrators">{t.title}</h2>
       <p class={rows.length > 0 ? "soft" : ""}>{rows.length > 0 ? t.text : t.none}</p>
       {rows.length > 0 && (
-        <div class="scroll" tabIndex={0} role="region" aria-label={t.tickets}>
-          <table class="stacked endpoints">
-            <thead>
-              <tr>
-                {[t.who, t.why, t.decision, t.access].map((head) => (
-                  <th key={head} scope="col">
-                    {head}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>{rows}</tbody>
-          </table>
-        </div>
+        <Table name={t.tickets} class="stacked endpoints" heads={[t.who, t.why, t.decision, t.access]}>
+          {rows}
+        </Table>
       )}
       {told.rights_checks && <Checks checks={told.rights_checks} />}
     </section>

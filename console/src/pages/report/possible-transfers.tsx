@@ -16,15 +16,14 @@ interface Properties {
   made: Parameters<typeof findUncounted>[0] & Pick<Made, "staffAccess">;
   /** The period's versions, newest first. */
   plans: Plan[];
+  analyses: Analysis[];
   /** The report shows only the parties that count towards it. */
   country: string | null | undefined;
   since: number;
   until: number;
 }
 
-type Analysed = Properties & { analyses: Analysis[] };
-
-function Ways({ made, plans, analyses, country }: Analysed): VNode | null {
+function Ways({ made, plans, analyses, country }: Properties): VNode | null {
   const { t: all, countries, day } = useWords();
   const t = all.custody.possible;
   const { ways, lost, hasLinks } = findUncounted(made, plans, analyses);
@@ -57,14 +56,14 @@ function Ways({ made, plans, analyses, country }: Analysed): VNode | null {
 }
 
 /** The period's entries do not show a handover or rehearsal that began earlier. The server's status does. */
-function WaysWithStatus(given: Analysed): VNode {
+function WaysWithStatus(given: Properties): VNode {
   const { value } = useCurrent<{ holders?: Holder[] }>("v1/status", 0, [], () => []);
   const during = value?.holders?.filter(({ since, until }) => Date.parse(since) < given.until && (!until || Date.parse(until) >= given.since));
   return <Ways {...given} made={{ ...given.made, holders: [...given.made.holders, ...(during ?? [])] }} />;
 }
 
 /** Qualifies the number of recipients abroad. */
-export function PossibleTransfers(given: Properties): VNode {
+export function PossibleTransfers(given: Omit<Properties, "analyses">): VNode {
   const session = useSession();
   const seesStatus = session.phase === "in" && session.who.roles.some((role) => role === "trustee" || role === "overseer");
   const Shown = seesStatus ? WaysWithStatus : Ways;

@@ -1,4 +1,4 @@
-import type { ComponentChildren, VNode } from "preact";
+import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 
 import { markOf } from "../../agreement/sheet";
@@ -22,6 +22,7 @@ import { Gaps } from "../../parts/gaps";
 import { Restores } from "../../parts/restores";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
+import { Table } from "../../parts/table";
 import { Waivers } from "../../parts/waivers";
 import { linkTo, type Open, refresh, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
 import { kindOf, sentence } from "../sentence";
@@ -38,17 +39,6 @@ import { savePage } from "./save-page";
 const DAY = 86_400_000;
 /** Browsers read 31 February as a day in March. */
 const isDay = (text: string): boolean => !Number.isNaN(Date.parse(text)) && isoDay(Date.parse(text)) === text;
-
-function Table({ name, heads, children }: { name: string; heads: [string, boolean?][]; children: ComponentChildren }): VNode {
-  return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={name}>
-      <table>
-        <thead><tr>{heads.map(([head, isNumber]) => <th key={head} scope="col" class={isNumber ? "n" : ""}>{head}</th>)}</tr></thead>
-        <tbody>{children}</tbody>
-      </table>
-    </div>
-  );
-}
 
 /** Numbered like the table at the end, which has the entries. */
 function Source({ of, all }: { of: Trace; all: Trace[] }): VNode {

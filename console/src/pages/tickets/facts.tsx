@@ -3,21 +3,14 @@ import type { VNode } from "preact";
 import { minutesOf } from "../../log/lasts";
 import { useCurrent } from "../../parts/current";
 import { plain } from "../../parts/plain";
-import { type Answer, callJson, may, useCall, useSession } from "../../session/session";
+import { type Answer, may, useCall, useSession } from "../../session/session";
 import { linkTo, type Open, useWords } from "../../state";
 import "./facts.css";
-import type { Ticket } from "./ticket";
+import { fetchEngineers, type Ticket } from "./ticket";
 
 /** From this number on, which only a restored log uses, a ticket's number is not the index of its entry. */
 const FIRST_STATED_NUMBER = 2 ** 40;
 const KINDS = ["ticket.asked", "ticket.ended", "order.given", "agreement.adopted", "workload.rights", "server.started"];
-
-type Named = Pick<Ticket, "ticket" | "engineer" | "account">;
-
-async function fetchNames(workload: string): Promise<Named[]> {
-  const told = await callJson<Partial<Record<"tickets" | "ended_tickets", Named[]>>>(`v1/workloads/${encodeURIComponent(workload)}/activity`);
-  return [...(told.tickets ?? []), ...(told.ended_tickets ?? [])];
-}
 
 /** All tickets, kept current. The trustee and auditors also get the engineers. Call it once for a page. */
 export function useTickets(log: Open): Answer<Ticket[]> {
@@ -30,7 +23,7 @@ export function useTickets(log: Open): Answer<Ticket[]> {
   // The server would log a refusal for any other party.
   const seesNames = who && may(who, "read") && (who.roles.includes("trustee") || auditors.includes(who.party));
   const asked = seesNames ? workloads.filter(({ name }) => listed.value?.tickets.some(({ workload }) => workload === name)) : [];
-  const named = useCall(async () => (await Promise.all(asked.map(({ name }) => fetchNames(name)))).flat(), [listed.value, seesNames]);
+  const named = useCall(() => fetchEngineers(asked), [listed.value, seesNames]);
   const names = new Map(seesNames ? named.value?.map(({ ticket, engineer, account }) => [ticket, { engineer, account }]) : []);
   const value = listed.value?.tickets.map((one) => ({ ...one, ...names.get(one.ticket) }));
   const refusal = listed.refusal ?? named.refusal;

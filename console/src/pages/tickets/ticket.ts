@@ -1,3 +1,4 @@
+import { callJson } from "../../session/session";
 import type { TicketState } from "../../log/tickets";
 
 /** As `GET /v1/tickets` tells it. */
@@ -34,3 +35,12 @@ export interface Ticket {
 }
 
 export const isOver = ({ state }: Ticket): boolean => state === "ended" || state === "refused";
+
+type Named = Required<Pick<Ticket, "ticket" | "engineer" | "account">>;
+
+/** Of the open and the ended tickets of these workloads. The server logs a refusal unless the trustee or an auditor asks. */
+export async function fetchEngineers(workloads: { name: string }[]): Promise<Named[]> {
+  const paths = workloads.map(({ name }) => `v1/workloads/${encodeURIComponent(name)}/activity`);
+  const all = await Promise.all(paths.map((path) => callJson<{ tickets?: Named[]; ended_tickets?: Named[] }>(path)));
+  return all.flatMap((one) => [...(one.tickets ?? []), ...(one.ended_tickets ?? [])]);
+}

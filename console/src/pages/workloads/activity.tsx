@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
+import { numbers, Table } from "../../parts/table";
 import { callJson } from "../../session/session";
 import { useWords } from "../../state";
 
@@ -43,43 +44,32 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
   } = useWords();
   const { columns } = t;
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={t.totals + colon + plain(activity.workload)}>
-      <table class="stacked">
-        <thead>
-          <tr>
-            <th scope="col">{columns.endpoint}</th>
-            {[columns.connections, columns.sent, columns.reserved, columns.received].map((head) => (
-              <th key={head} scope="col" class="n">
-                {head}
-              </th>
-            ))}
-            <th scope="col">{columns.limit}</th>
-          </tr>
-        </thead>
-        <tbody>
-          {[...activity.destinations, ...activity.ports].map((usage) => (
-            <tr key={usage.name}>
-              <th scope="row">{plain(usage.name)}</th>
-              <td data-label={columns.connections} class="n">
-                {number(usage.connections)}
-              </td>
-              <td data-label={columns.sent} class="n">
-                {binaryBytes(usage.sent_bytes)}
-              </td>
-              <td data-label={columns.reserved} class="n">
-                {usage.reserved_bytes === undefined ? "–" : binaryBytes(usage.reserved_bytes, Math.ceil)}
-              </td>
-              <td data-label={columns.received} class="n">
-                {binaryBytes(usage.received_bytes)}
-              </td>
-              <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>
-                {usage.renews ? flow.left(binaryBytes(usage.left_bytes ?? 0, Math.floor), moment(usage.renews)) : "–"}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      name={t.totals + colon + plain(activity.workload)}
+      class="stacked"
+      heads={[columns.endpoint, ...numbers(columns.connections, columns.sent, columns.reserved, columns.received), columns.limit]}
+    >
+      {[...activity.destinations, ...activity.ports].map((usage) => (
+        <tr key={usage.name}>
+          <th scope="row">{plain(usage.name)}</th>
+          <td data-label={columns.connections} class="n">
+            {number(usage.connections)}
+          </td>
+          <td data-label={columns.sent} class="n">
+            {binaryBytes(usage.sent_bytes)}
+          </td>
+          <td data-label={columns.reserved} class="n">
+            {usage.reserved_bytes === undefined ? "–" : binaryBytes(usage.reserved_bytes, Math.ceil)}
+          </td>
+          <td data-label={columns.received} class="n">
+            {binaryBytes(usage.received_bytes)}
+          </td>
+          <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>
+            {usage.renews ? flow.left(binaryBytes(usage.left_bytes ?? 0, Math.floor), moment(usage.renews)) : "–"}
+          </td>
+        </tr>
+      ))}
+    </Table>
   );
 }
 
@@ -91,39 +81,29 @@ function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
   } = useWords();
   const meanings = new Map(Object.entries(t.attempts));
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={t.blocked + colon + plain(activity.workload)}>
-      <table class="stacked endpoints">
-        <thead>
-          <tr>
-            <th scope="col">{t.columns.attempt}</th>
-            <th scope="col" class="n">
-              {report.number}
+    <Table
+      name={t.blocked + colon + plain(activity.workload)}
+      class="stacked endpoints"
+      heads={[t.columns.attempt, [report.number, true], report.first, report.last]}
+    >
+      {activity.blocked
+        .toSorted((a, b) => b.last.localeCompare(a.last))
+        .map(({ attempt, count, first, last }) => (
+          <tr key={attempt}>
+            <th scope="row">
+              {meanings.get(attempt.split(" ")[0]!) ?? t.otherAttempt}
+              <small>
+                <code>{plain(attempt)}</code>
+              </small>
             </th>
-            <th scope="col">{report.first}</th>
-            <th scope="col">{report.last}</th>
+            <td data-label={report.number} class="n">
+              {number(count)}
+            </td>
+            <td data-label={report.first}>{moment(first)}</td>
+            <td data-label={report.last}>{moment(last)}</td>
           </tr>
-        </thead>
-        <tbody>
-          {activity.blocked
-            .toSorted((a, b) => b.last.localeCompare(a.last))
-            .map(({ attempt, count, first, last }) => (
-              <tr key={attempt}>
-                <th scope="row">
-                  {meanings.get(attempt.split(" ")[0]!) ?? t.otherAttempt}
-                  <small>
-                    <code>{plain(attempt)}</code>
-                  </small>
-                </th>
-                <td data-label={report.number} class="n">
-                  {number(count)}
-                </td>
-                <td data-label={report.first}>{moment(first)}</td>
-                <td data-label={report.last}>{moment(last)}</td>
-              </tr>
-            ))}
-        </tbody>
-      </table>
-    </div>
+        ))}
+    </Table>
   );
 }
 

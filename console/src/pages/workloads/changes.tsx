@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
+import { Table } from "../../parts/table";
 import { useWords } from "../../state";
 import type { Change } from "./cluster-statement";
 import type { Setting } from "./container-settings";
@@ -50,31 +51,18 @@ export function Changes({ changes, since, source }: { changes: Change[]; since: 
       {changes.length === 0 ? (
         <p>{t.unchanged}</p>
       ) : (
-        <div class="scroll" tabIndex={0} role="region" aria-label={t.changes(since)}>
-          <table class="stacked endpoints">
-            <thead>
-              <tr>
-                {Object.values(t.columns).map((head) => (
-                  <th key={head} scope="col">
-                    {head}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {changes.map(({ object, change, field, before, after }, i) => (
-                <tr key={i}>
-                  <th scope="row">
-                    {plain(object)}
-                    {field && <small>{plain(labelOf(object, field))}</small>}
-                  </th>
-                  <td data-label={t.columns.before}>{change === "changed" ? show(before, field) : "–"}</td>
-                  <td data-label={t.columns.after}>{change === "changed" ? show(after, field) : <span class="changed">{t[change]}</span>}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <Table name={t.changes(since)} class="stacked endpoints" heads={Object.values(t.columns)}>
+          {changes.map(({ object, change, field, before, after }, i) => (
+            <tr key={i}>
+              <th scope="row">
+                {plain(object)}
+                {field && <small>{plain(labelOf(object, field))}</small>}
+              </th>
+              <td data-label={t.columns.before}>{change === "changed" ? show(before, field) : "–"}</td>
+              <td data-label={t.columns.after}>{change === "changed" ? show(after, field) : <span class="changed">{t[change]}</span>}</td>
+            </tr>
+          ))}
+        </Table>
       )}
     </div>
   );

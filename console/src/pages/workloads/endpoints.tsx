@@ -8,6 +8,7 @@ import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { keyOf, type Place, placeOf } from "../../log/disclosed";
 import { countsTowards } from "../../parts/country-filter";
 import { plain } from "../../parts/plain";
+import { numbers, Table } from "../../parts/table";
 import { linkTo, useWords } from "../../state";
 import type { Standing } from "../orders/order";
 import { isStopped } from "../orders/standing";
@@ -123,85 +124,70 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
   );
   if (rows.length === 0) return <p>{country ? common.parties.countries.noEndpoints : t.noEndpoints}</p>;
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={only ? t.endpoints + common.colon + plain(only) : t.endpoints}>
-      <table class="stacked endpoints">
-        <thead>
-          <tr>
-            {[columns.endpoint, columns.party, columns.use, columns.limit].map((head) => (
-              <th key={head} scope="col">
-                {head}
-              </th>
-            ))}
-            {traffic &&
-              [columns.connections, columns.sent].map((head) => (
-                <th key={head} scope="col" class="n">
-                  {head}
-                </th>
-              ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map((row, i) => {
-            const { endpoint, place, isInForce, request } = row,
-              closed = isInForce && standing && closedBy(standing, plan, endpoint);
-            const address = plain(endpoint.address);
-            const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
-            const apps = endpoint.https?.appRedirects ?? [];
-            const staffPaths = endpoint.https?.staffPaths ?? [];
-            return (
-              <tr key={i}>
-                <th scope="row">
-                  {!only && `${plain(endpoint.workload)} → `}
-                  {plain(endpoint.name)}
-                  <small>
-                    {request
-                      ? endpoint.kind === "staff"
-                        ? common.admins.endpoint
-                        : t.logs.access
-                      : endpoint.kind === "port"
-                        ? t.port(address)
-                        : endpoint.kind === "origin"
-                          ? t.browser.origin(address)
-                          : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
-                  </small>
-                  {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
-                  {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
-                  {hosts && !endpoint.https?.isReportOnly && <small>{endpoint.https?.isIsolated ? t.browser.isolated : t.browser.notIsolated}</small>}
-                  {hosts && endpoint.https?.hasExternalLinks && <small class="refused">{t.browser.links}</small>}
-                  {hosts && apps.length > 0 && <small>{t.browser.apps(list(apps.map(plain)))}</small>}
-                  {hosts && staffPaths.length > 0 && <small>{common.admins.paths(list(staffPaths.map(plain)))}</small>}
-                  {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
-                  {endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
-                  {row.hasUncountedAdministrators && <small class="refused">{common.admins.uncountedPort}</small>}
-                  {closed && <small class="refused">{t.closed[closed]}</small>}
-                  {!isInForce && <small>{common.border.earlier}</small>}
-                </th>
-                <td data-label={columns.party}>
-                  {plain(endpoint.party) || (endpoint.isStaffPort ? common.admins.port : t.subjects)}
-                  {place ? (
-                    <small class={place.abroad ? "abroad" : ""}>
-                      {countries(place.countries)}
-                      {place.abroad && `, ${common.agreement.abroad}`}
-                    </small>
-                  ) : (
-                    <small>{endpoint.isStaffPort ? common.admins.portText : t.subjectsText}</small>
-                  )}
-                </td>
-                <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
-                <td data-label={columns.limit}>
-                  {request
-                    ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60))
+    <Table
+      name={only ? t.endpoints + common.colon + plain(only) : t.endpoints}
+      class="stacked endpoints"
+      heads={[columns.endpoint, columns.party, columns.use, columns.limit, ...(traffic ? numbers(columns.connections, columns.sent) : [])]}
+    >
+      {rows.map((row, i) => {
+        const { endpoint, place, isInForce, request } = row,
+          closed = isInForce && standing && closedBy(standing, plan, endpoint);
+        const address = plain(endpoint.address);
+        const hosts = endpoint.kind === "port" && endpoint.https?.hosts;
+        const apps = endpoint.https?.appRedirects ?? [];
+        const staffPaths = endpoint.https?.staffPaths ?? [];
+        return (
+          <tr key={i}>
+            <th scope="row">
+              {!only && `${plain(endpoint.workload)} → `}
+              {plain(endpoint.name)}
+              <small>
+                {request
+                  ? endpoint.kind === "staff"
+                    ? common.admins.endpoint
+                    : t.logs.access
+                  : endpoint.kind === "port"
+                    ? t.port(address)
                     : endpoint.kind === "origin"
-                      ? t.browser.unlimited
-                      : byteLimit(endpoint.limit)}
-                </td>
-                {traffic && <Usage row={row} traffic={traffic} />}
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </div>
+                      ? t.browser.origin(address)
+                      : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
+              </small>
+              {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
+              {hosts && <small>{t.browser.hosts(list(hosts.map(plain)))}</small>}
+              {hosts && !endpoint.https?.isReportOnly && <small>{endpoint.https?.isIsolated ? t.browser.isolated : t.browser.notIsolated}</small>}
+              {hosts && endpoint.https?.hasExternalLinks && <small class="refused">{t.browser.links}</small>}
+              {hosts && apps.length > 0 && <small>{t.browser.apps(list(apps.map(plain)))}</small>}
+              {hosts && staffPaths.length > 0 && <small>{common.admins.paths(list(staffPaths.map(plain)))}</small>}
+              {(endpoint.hasProxyProtocol || hosts) && <small>{t.proxyProtocol}</small>}
+              {endpoint.https?.isReportOnly && <small class="refused">{t.browser.reportOnly}</small>}
+              {row.hasUncountedAdministrators && <small class="refused">{common.admins.uncountedPort}</small>}
+              {closed && <small class="refused">{t.closed[closed]}</small>}
+              {!isInForce && <small>{common.border.earlier}</small>}
+            </th>
+            <td data-label={columns.party}>
+              {plain(endpoint.party) || (endpoint.isStaffPort ? common.admins.port : t.subjects)}
+              {place ? (
+                <small class={place.abroad ? "abroad" : ""}>
+                  {countries(place.countries)}
+                  {place.abroad && `, ${common.agreement.abroad}`}
+                </small>
+              ) : (
+                <small>{endpoint.isStaffPort ? common.admins.portText : t.subjectsText}</small>
+              )}
+            </td>
+            <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
+            <td data-label={columns.limit}>
+              {request
+                ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60))
+                : endpoint.kind === "origin"
+                  ? t.browser.unlimited
+                  : byteLimit(endpoint.limit)}
+            </td>
+            {traffic && <Usage row={row} traffic={traffic} />}
+          </tr>
+        );
+      })}
+    </Table>
   );
 }
 

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
+import { numbers, Table } from "../../parts/table";
 import { useWords } from "../../state";
 
 interface ChangedValue {
@@ -60,34 +61,20 @@ export function ImageChanges({ image }: { image: ChangedImage }): VNode {
       {image.folders.length === 0 ? (
         image.left_out.length === 0 && <p>{t.unchanged}</p>
       ) : (
-        <div class="scroll" tabIndex={0} role="region" aria-label={title}>
-          <table class="stacked">
-            <thead>
-              <tr>
-                <th scope="col">{t.columns.folder}</th>
-                {COUNTS.map((count) => (
-                  <th key={count} scope="col" class="n">
-                    {t.columns[count]}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {image.folders.map((folder, i) => (
-                <tr key={i}>
-                  <th scope="row">
-                    <code>{plain(folder.path)}</code>
-                  </th>
-                  {COUNTS.map((count) => (
-                    <td key={count} class="n" data-label={t.columns[count]}>
-                      {number(folder[count])}
-                    </td>
-                  ))}
-                </tr>
+        <Table name={title} class="stacked" heads={[t.columns.folder, ...numbers(...COUNTS.map((count) => t.columns[count]))]}>
+          {image.folders.map((folder, i) => (
+            <tr key={i}>
+              <th scope="row">
+                <code>{plain(folder.path)}</code>
+              </th>
+              {COUNTS.map((count) => (
+                <td key={count} class="n" data-label={t.columns[count]}>
+                  {number(folder[count])}
+                </td>
               ))}
-            </tbody>
-          </table>
-        </div>
+            </tr>
+          ))}
+        </Table>
       )}
     </section>
   );

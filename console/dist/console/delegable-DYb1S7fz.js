@@ -1,1 +1,0 @@
-import{Mt as e,ft as t,in as n,kt as r}from"./main-DHYSuMDB.js";function i({plan:i}){let{t:a,list:o}=r(),s=i.parties.filter(({delegable:e})=>e.length>0);return s.length===0?null:t(n,{children:[t(`h2`,{children:a.staff.delegable}),s.map(({name:n,delegable:r})=>t(`p`,{children:e(n)+a.colon+o(r.map(t=>a.staff.powers[t]??e(t)))},n))]})}export{i as t};

@@ -1,1 +1,0 @@
-var e=e=>e%60==0?`${e/60}h`:`${e}m`,t=e=>(parseInt(e)||0)*(e.endsWith(`h`)?60:1);export{e as n,t};

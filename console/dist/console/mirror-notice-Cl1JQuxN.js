@@ -1,1 +1,0 @@
-import{Mt as e,ft as t,kt as n}from"./main-DHYSuMDB.js";function r({plan:r}){let{t:i}=n();return r.mirror.party?t(`p`,{class:`panel off`,children:i.workloads.mirror(e(r.mirror.party))}):null}export{r as t};

@@ -1,1 +1,0 @@
-import{ft as e,kt as t}from"./main-DHYSuMDB.js";function n(){return e(`p`,{class:`panel`,children:t().t.staff.notDelegable})}export{n as t};

@@ -1,1 +1,0 @@
-var e={get(e){try{return sessionStorage.getItem(`holdfast.${e}`)??``}catch{return``}},set(e,t){try{t?sessionStorage.setItem(`holdfast.${e}`,t):sessionStorage.removeItem(`holdfast.${e}`)}catch{}}};export{e as t};

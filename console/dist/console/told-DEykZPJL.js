@@ -1,1 +1,0 @@
-import{$t as e,ft as t,rn as n}from"./main-DHYSuMDB.js";function r({children:r}){let i=e(null);return n(()=>i.current?.focus(),[]),t(`p`,{class:`good`,role:`status`,ref:i,tabIndex:-1,children:r})}export{r as t};

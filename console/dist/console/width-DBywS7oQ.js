@@ -1,1 +1,0 @@
-import{$t as e,en as t,nn as n}from"./main-DHYSuMDB.js";function r(){let r=e(null),[i,a]=n(0);return t(()=>{let e=new ResizeObserver(([e])=>a(Math.floor(e?.contentRect.width??0)));return r.current&&e.observe(r.current),()=>e.disconnect()},[]),[r,i]}export{r as t};
