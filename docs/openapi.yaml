@@ -3091,7 +3091,7 @@ paths:
                         since: {type: string, format: date-time}
                         reported_by: {type: string}
                         values: {type: object, additionalProperties: {type: string}}
-                        revision: {type: string, description: Changes with any fact of the finding. Absent if the severity is `info`}
+                        revision: {type: string, description: 'Changes with any fact of the finding. Absent for the severity `info`, and for `erasure.unfinished` without entries'}
                         acknowledged: {$ref: '#/components/schemas/Acknowledgement'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}

@@ -60,6 +60,16 @@ check("a link works with what mail programs append, and a used one ends somebody
   assert.equal((await sessionOf(page)).subject, undefined);
 });
 
+check("signing out in one tab closes the person's data in another", "ana", async (page, context) => {
+  await page.getByText("Ana (ana)").waitFor();
+  const other = await context.newPage();
+  await other.goto(`${server.url}#/my-data`);
+  await Promise.all([other.waitForResponse("**/sign-out"), button(other, "Sign out").click()]);
+  await comeBack(page);
+  await heading(page, "Sign in to see this page").waitFor();
+  assert.equal(await page.getByText("Ana (ana)").count(), 0);
+});
+
 check("a person reads their own text, legal names, and what a ticket was for", "ana", async (page) => {
   await page.getByText("Why, and until when").waitFor();
   await picture(page, "page", true);

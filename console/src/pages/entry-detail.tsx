@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import type { Plan } from "../agreement/plan";
 import { ask } from "../log/client";
 import { disclosedBy, indexedFieldsOf } from "../log/disclosed";
-import type { Entry } from "../log/entry";
+import { type Entry, isCondition } from "../log/entry";
 import { isWithheld, privateMembersOf } from "../log/private";
 import { Gives } from "../parts/gives";
 import { plain } from "../parts/plain";
@@ -12,10 +12,10 @@ import { sentence, ticketOf } from "./sentence";
 import { accessOfTicket, Decision, Engineer, useEngineers } from "./ticket-told";
 
 /** The ticket that the entry `index` asks for, as it stands in a log of this size. */
-function TicketNow({ index, size, plan }: { index: number; plan: Plan; size: number }): VNode | null {
+function TicketNow({ index, size }: { index: number; size: number }): VNode | null {
   const words = useWords(), { t } = words;
   const { value } = useAnswer((signal) => ask("ticket", { index }, undefined, signal), [index, size]);
-  const engineers = useEngineers(plan, value ? [value.ticket] : [], value?.engineers ?? {});
+  const engineers = useEngineers(value ? [value.ticket] : [], value?.engineers ?? {});
   if (!value) return null;
   const { ticket } = value;
   const rows: [string, ComponentChildren][] = [
@@ -50,7 +50,7 @@ export function EntryDetail({ index, size, raw, plans, close }: { index: number;
     [facts.records, entry.records !== undefined && !entry.reference && number(entry.records)],
     [facts.size, entry.size !== undefined && !entry.reference && t.evidence.bytes(number(entry.size))],
     [facts.serial, entry.serial && <code>{plain(entry.serial)}</code>],
-    [facts.reason, entry.reason && <>{reason(entry.reason)} <code>{plain(entry.reason)}</code></>],
+    [facts.reason, entry.reason && <>{!isCondition(entry) && reason(entry.reason)} <code>{plain(entry.reason)}</code></>],
     [facts.agreement, <a href={linkTo("agreement", { version: entry.agreement })}>{t.version(entry.agreement)}</a>],
   ];
   return (
@@ -61,7 +61,7 @@ export function EntryDetail({ index, size, raw, plans, close }: { index: number;
       <dl class="facts">
         {rows.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
       </dl>
-      {asked !== undefined && <TicketNow index={asked} size={size} plan={plans[0]!} />}
+      {asked !== undefined && <TicketNow index={asked} size={size} />}
       {entry.gives && (
         <>
           <h3>{facts.gave}</h3>

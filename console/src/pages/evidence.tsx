@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Plan } from "../agreement/plan";
 import { NO_FLOW } from "../log/api";
 import { ask } from "../log/client";
-import { type Entry, isKind } from "../log/entry";
+import { type Entry, isCondition, isKind } from "../log/entry";
 import { DayField } from "../parts/day-field";
 import { LongList } from "../parts/long-list";
 import { isoDay, startOf } from "../parts/period";
@@ -89,7 +89,7 @@ function Row({ index, raw, plans }: { index: number; plans: Plan[]; raw: string 
   if (raw === undefined) return <><span class="what waiting" /><span class="when">{number(index)}</span></>;
   if (raw === null) return <><span class="what refused">✕ {t.check.findings["forged"]}</span><span class="when">{number(index)}</span></>;
   const entry = JSON.parse(raw) as Entry, ticket = ticketOf(entry);
-  const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked" || entry.result === "failed";
+  const isBad = (entry.kind === "refused" && !isCondition(entry)) || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked" || entry.result === "failed";
   return (
     <>
       <span class={ticket !== undefined || entry.kind === "ticket.asked" || entry.kind === "refused" ? "what wordy" : "what"}>{ticket === undefined ? sentence(entry, words, plans) : <TicketSentence entry={entry} ticket={ticket} plans={plans} />}</span>

@@ -1,14 +1,12 @@
 /** How Evidence and Report describe a ticket of the log. */
 import type { VNode } from "preact";
 
-import type { Plan } from "../agreement/plan";
 import type { Engineers, TicketTold } from "../log/tickets";
 import { plain } from "../parts/plain";
-import { may, useCall, useSession } from "../session/session";
 import { useWords } from "../state";
 import type { Words } from "../text";
 import { accessOf } from "./sentence";
-import { fetchEngineers } from "./tickets/ticket";
+import { useNamed } from "./tickets/ticket";
 
 export const accessOfTicket = (ticket: TicketTold, words: Words): string =>
   accessOf({ ...ticket, staff: ticket.staff?.access, subjects: ticket.subjects_at_most }, words);
@@ -35,12 +33,8 @@ export function Decision({ ticket, now }: { ticket: TicketTold; now: number }): 
 }
 
 /** The engineers by ticket. Auditors know them from the log, and the trustee gets them from the server. */
-export function useEngineers(plan: Plan, tickets: TicketTold[], known: Engineers): Engineers {
-  const session = useSession();
-  const isTrustee = session.phase === "in" && session.who.roles.includes("trustee") && may(session.who, "read");
-  const asked = plan.workloads.filter(({ name }) => isTrustee && tickets.some(({ ticket, workload }) => workload === name && !known[ticket]));
-  const { value = [] } = useCall(() => fetchEngineers(asked), [asked.map(({ name }) => name).join()]);
-  const named = isTrustee ? value : [];
+export function useEngineers(tickets: TicketTold[], known: Engineers): Engineers {
+  const named = useNamed(tickets.filter(({ ticket }) => !known[ticket]));
   return { ...Object.fromEntries(named.map(({ ticket, engineer }) => [ticket, engineer])), ...known };
 }
 

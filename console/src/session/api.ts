@@ -25,8 +25,8 @@ export interface Send {
   resumes?: boolean;
 }
 
-/** A request ends after this much silence. A large response may take longer, as long as it keeps arriving. */
-const SILENCE_MS = 30_000;
+/** A request ends after this much silence. A large response may take longer, as long as it keeps arriving. Checking and adopting a version read all records first. */
+const silenceMs = (path: string): number => (["v1/drafts/check", "v1/agreement"].includes(path) ? 3_600_000 : 30_000);
 const base = new URL("./", document.baseURI);
 
 /** Asks the server that this page came from. The header tells it that no other site's page asks. */
@@ -35,7 +35,7 @@ export async function send(path: string, { method = "GET", body, headers }: Send
   if (!base.protocol.startsWith("http")) throw new Refusal(UNREACHABLE); // a page that somebody keeps has no server
   const stop = new AbortController();
   let answer: Response, timer = 0;
-  const wait = (): void => { clearTimeout(timer); timer = window.setTimeout(() => stop.abort(), SILENCE_MS); };
+  const wait = (): void => { clearTimeout(timer); timer = window.setTimeout(() => stop.abort(), silenceMs(path)); };
   try {
     wait();
     answer = await fetch(new URL(path.replace(/^\//, ""), base), {

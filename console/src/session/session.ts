@@ -76,7 +76,8 @@ function take(told: Told): void {
   // A script cannot delete the cookie, so a sign-out that failed is repeated. The time of its end identifies a session.
   const isLeft = until === storage.get("left");
   if (isLeft && !link.get()) void closeSession(until); // A link replaces the cookie, which a late response would delete.
-  if (isLeft || (!party && !subject)) return before.phase === "in" ? end() : session.set({ phase: "out", signIn, isMirror: false });
+  // The pages stay after a session that expired, but not after one that another tab has ended.
+  if (isLeft || (!party && !subject)) return before.phase === "in" && before.who.until !== storage.get("left") ? end() : session.set({ phase: "out", signIn, isMirror: false });
   if (tab.get("session") !== until) ownErasure.set("");
   tab.set("session", until);
   const who = { party, roles, subject, until, consoleUntil, staff: told.staff };
@@ -209,7 +210,7 @@ export async function enter(token: string): Promise<"entered" | "invalid" | "end
     told = (await (await send("console-api/enter", { method: "POST", body: { link: token } })).json()) as Told;
     storage.set("entered", `${token} ${told.until}`); // It is spent, and so no secret.
   } catch (error) {
-    if (refusalOf(error).status !== 404) throw error;
+    if (![403, 404].includes(refusalOf(error).status)) throw error;
     told = (await (await send("console-api/session")).json()) as Told;
     const isOwn = storage.get("entered") === `${token} ${told.until}` && storage.get("left") !== told.until;
     if (!isOwn) return disown(told) ? "ended-other" : "invalid";

@@ -32,6 +32,8 @@ std::string acknowledgement_blob(std::string_view party, std::string_view revisi
 /// The revision covers all facts of a finding, so one that returns or gets worse is no longer acknowledged.
 void add_acknowledgement(json::object& finding, const storage::Store& store, std::string_view party) {
   if (json_string(finding, "severity") == findings::to_string(findings::Severity::info)) return;
+  // Without its entries, a later one looks the same.
+  if (json_string(finding, "kind") == "erasure.unfinished" && json_items(finding, "entries").empty()) return;
   json::object facts = finding;
   facts["text"] = "";
   const std::string revision = to_hex(sha256(json::serialize(facts)).view());

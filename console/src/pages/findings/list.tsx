@@ -101,7 +101,9 @@ export function FindingList({ title, findings, who }: { title: string; findings:
   return (
     <>
       <h2>{title}</h2>
-      <ul class="findings">{log.phase === "open" && log.adoptions.length > 0 ? <WithTickets log={log} rows={rows} /> : rows()}</ul>
+      <ul class="findings">
+        {log.phase === "open" && findings.some(({ values }) => values["ticket"]) ? <WithTickets log={log} rows={rows} /> : rows()}
+      </ul>
     </>
   );
 }

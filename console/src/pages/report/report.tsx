@@ -169,7 +169,7 @@ const countParties = (recipients: { name: string }[]): number => new Set(recipie
 
 function Whole({ evidence, made, covered, engineers: known, told, forged, unrevealed, restores, gaps, holders, traffic, staffAccess, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, moment, duration, party, list, reason, operation } = useWords();
-  const t = common.report, country = useCountry(), now = Date.parse(made.at), engineers = useEngineers(log.adoptions[0]!.plan, told.tickets, known);
+  const t = common.report, country = useCountry(), now = Date.parse(made.at), engineers = useEngineers(told.tickets, known);
   const { rights } = told, erasures = rights.erasures ?? [];
   // In a period before the first agreement nobody was named yet.
   const first = log.adoptions.at(-1)!.plan, trustee = first.parties.find(({ role }) => role === "trustee")?.name ?? "";

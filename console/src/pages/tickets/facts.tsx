@@ -3,10 +3,10 @@ import type { VNode } from "preact";
 import { minutesOf } from "../../log/lasts";
 import { useCurrent } from "../../parts/current";
 import { plain } from "../../parts/plain";
-import { type Answer, may, useCall, useSession } from "../../session/session";
+import type { Answer } from "../../session/session";
 import { linkTo, type Open, useWords } from "../../state";
 import "./facts.css";
-import { fetchEngineers, type Ticket } from "./ticket";
+import { type Ticket, useNamed } from "./ticket";
 
 /** From this number on, which only a restored log uses, a ticket's number is not the index of its entry. */
 const FIRST_STATED_NUMBER = 2 ** 40;
@@ -14,20 +14,13 @@ const KINDS = ["ticket.asked", "ticket.ended", "order.given", "agreement.adopted
 
 /** All tickets, kept current. The trustee and auditors also get the engineers. Call it once for a page. */
 export function useTickets(log: Open): Answer<Ticket[]> {
-  const { flows, workloads, auditors } = log.adoptions[0]!.plan;
-  const session = useSession();
-  const who = "who" in session ? session.who : undefined;
+  const { flows } = log.adoptions[0]!.plan;
   const releases = flows.filter(({ request }) => request).map(({ name }) => ({ kind: "released", flow: name }));
   const changes = [...KINDS.map((kind) => ({ kind })), ...releases];
   const listed = useCurrent<{ tickets: Ticket[] }>("v1/tickets", log.opened.size, changes, ({ tickets }) => tickets.map(({ until }) => until));
-  // The server would log a refusal for any other party.
-  const seesNames = who && may(who, "read") && (who.roles.includes("trustee") || auditors.includes(who.party));
-  const asked = seesNames ? workloads.filter(({ name }) => listed.value?.tickets.some(({ workload }) => workload === name)) : [];
-  const named = useCall(() => fetchEngineers(asked), [listed.value, seesNames]);
-  const names = new Map(seesNames ? named.value?.map(({ ticket, engineer, account }) => [ticket, { engineer, account }]) : []);
+  const names = new Map(useNamed(listed.value?.tickets ?? []).map(({ ticket, engineer, account }) => [ticket, { engineer, account }]));
   const value = listed.value?.tickets.map((one) => ({ ...one, ...names.get(one.ticket) }));
-  const refusal = listed.refusal ?? named.refusal;
-  return { ...(value && { value }), ...(refusal && { refusal }), again: listed.again };
+  return { ...(value && { value }), ...(listed.refusal && { refusal: listed.refusal }), again: listed.again };
 }
 
 /** Who has a ticket, why, for which access and until when. `one` comes from `useTickets()`. */

@@ -1,4 +1,4 @@
-import { callJson } from "../../session/session";
+import { callJson, may, useCall, useSession } from "../../session/session";
 import type { TicketState } from "../../log/tickets";
 
 /** As `GET /v1/tickets` tells it. */
@@ -38,9 +38,15 @@ export const isOver = ({ state }: Ticket): boolean => state === "ended" || state
 
 type Named = Required<Pick<Ticket, "ticket" | "engineer" | "account">>;
 
-/** Of the open and the ended tickets of these workloads. The server logs a refusal unless the trustee or an auditor asks. */
-export async function fetchEngineers(workloads: { name: string }[]): Promise<Named[]> {
-  const paths = workloads.map(({ name }) => `v1/workloads/${encodeURIComponent(name)}/activity`);
-  const all = await Promise.all(paths.map((path) => callJson<{ tickets?: Named[]; ended_tickets?: Named[] }>(path)));
-  return all.flatMap((one) => [...(one.tickets ?? []), ...(one.ended_tickets ?? [])]);
+/** Who works under these tickets, if the reader may know. The server would log a refusal for anybody else. */
+export function useNamed(tickets: { ticket: number; workload?: string | undefined }[]): Named[] {
+  const session = useSession();
+  const who = session.phase === "in" && session.who.party && may(session.who, "read") ? session.who.party : "";
+  const workloads = new Set(tickets.flatMap(({ workload }) => (who && workload) || []));
+  const { value } = useCall(async () => {
+    if (workloads.size === 0 || !(await callJson<{ sees_activity: boolean }>("v1/workloads")).sees_activity) return { who, all: [] };
+    const paths = [...workloads].map((name) => `v1/workloads/${encodeURIComponent(name)}/activity`);
+    return { who, all: await Promise.all(paths.map((path) => callJson<{ tickets?: Named[]; ended_tickets?: Named[] }>(path))) };
+  }, [who, tickets.map(({ ticket }) => ticket).join()]);
+  return value?.who === who ? value.all.flatMap((one) => [...(one.tickets ?? []), ...(one.ended_tickets ?? [])]) : [];
 }
