@@ -5,11 +5,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstring>
 #include <exception>
 #include <filesystem>
 #include <iostream>
+#include <ranges>
 #include <span>
 
 #include "base/build_kind.h"
@@ -161,22 +163,65 @@ std::vector<std::string> with_help_as_flag(const CLI::App& program, std::vector<
   return arguments;
 }
 
-/// Declares the commands under the headings of --help, which name who uses them.
-void add_commands_by_user(CLI::App& program, Session& session) {
-  const auto add = [&](const std::string& heading, std::initializer_list<void (*)(CLI::App&, Session&)> groups) {
-    const std::size_t before = commands_of(program).size();
-    for (const auto group : groups) group(program, session);
-    const auto commands = program.get_subcommands([](CLI::App*) { return true; });
-    for (CLI::App* command : std::span(commands).subspan(before)) command->group(heading);
+struct Group {
+  std::string_view heading;   ///< in --help, which names who uses the commands
+  std::string_view commands;  ///< empty if they describe the whole program
+  void (*declare)(CLI::App&, Session&);
+};
+
+constexpr std::string_view kDevelopers = "For app developers", kParties = "For every party to the agreement",
+                           kOverseers = "For overseers, auditors and other signers", kTrustee = "For the trustee";
+
+constexpr auto kGroups = std::to_array<Group>({
+    {kDevelopers, "dev", add_dev},
+    {kDevelopers, "import", add_import},
+    {kDevelopers, "mirror", add_mirror},
+    {kDevelopers, "get batch", add_get},
+    {kDevelopers, "find", add_find},
+    {kDevelopers, "query count", add_index_calls},
+    {kDevelopers, "file", add_file},
+    {kDevelopers, "notices", add_notices},
+    {kDevelopers, "module", add_module},
+    {kDevelopers, "workload", add_workload},
+    {"For subjects, and the parties that serve them", "export erase restrict choices suppress", add_subject},
+    {kParties, "agreement", add_agreement},
+    {kParties, "key", add_key},
+    {kParties, "enrol", add_enrol},
+    {kParties, "console", add_console},
+    {kParties, "ticket", add_ticket},
+    {kParties, "escrow", add_escrow},
+    {kOverseers, "verify", add_verify},
+    {kOverseers, "watch", add_watch},
+    {kOverseers, "report", add_report},
+    {kOverseers, "log", add_log},
+    {kOverseers, "witness", add_witness},
+    {kOverseers, "suspend resume revoke emergency staff", add_order},
+    {kTrustee, "init", add_init},
+    {kTrustee, "serve", add_serve},
+    {kTrustee, "status", add_status},
+    {kTrustee, "doctor", add_doctor},
+    {kTrustee, "invite", add_invite},
+    {kTrustee, "job", add_job},
+    {kTrustee, "backup restore repair", add_backup},
+    {kTrustee, "store", add_store},
+    {kTrustee, "clock", add_clock},
+    {kTrustee, "takeover", add_takeover},
+    {"For your shell", "", add_completion},
+    {"For your shell", "", add_manual},
+});
+
+void add_commands(CLI::App& program, Session& session, std::string_view wanted) {
+  const auto has_wanted = [wanted](const Group& group) {
+    return std::ranges::any_of(std::views::split(group.commands, ' '),
+                               [wanted](const auto& name) { return std::string_view(name) == wanted; });
   };
-  add("For app developers", {add_dev, add_import, add_mirror, add_get, add_find, add_index_calls, add_file, add_notices,
-                             add_module, add_workload});
-  add("For subjects, and the parties that serve them", {add_subject});
-  add("For every party to the agreement", {add_agreement, add_key, add_enrol, add_console, add_ticket, add_escrow});
-  add("For overseers, auditors and other signers", {add_verify, add_watch, add_report, add_log, add_witness, add_order});
-  add("For the trustee", {add_init, add_serve, add_status, add_doctor, add_invite, add_job, add_backup, add_store,
-                          add_clock, add_takeover});
-  add("For your shell", {add_completion, add_manual});
+  const auto only = std::ranges::find_if(kGroups, has_wanted);
+  for (const Group& group : only == kGroups.end() ? std::span<const Group>(kGroups) : std::span(only, 1)) {
+    const std::size_t before = commands_of(program).size();
+    group.declare(program, session);
+    const auto commands = program.get_subcommands([](CLI::App*) { return true; });
+    for (CLI::App* command : std::span(commands).subspan(before)) command->group(std::string(group.heading));
+  }
 }
 
 std::string version_text() {
@@ -190,7 +235,7 @@ bool json_wanted(int argc, char** argv) {
 
 }  // namespace
 
-std::unique_ptr<CLI::App> make_program(Session& session) {
+std::unique_ptr<CLI::App> make_program(Session& session, std::string_view command) {
   auto program = std::make_unique<CLI::App>(
       "Personal-data vault that releases data only under a signed agreement and keeps a verifiable audit log.",
       "holdfast");
@@ -199,7 +244,7 @@ std::unique_ptr<CLI::App> make_program(Session& session) {
   program->footer(
       "Run 'holdfast help COMMAND' for a command's options and examples. To get started, run 'holdfast dev'.");
   program->get_formatter()->column_width(34);
-  add_commands_by_user(*program, session);
+  add_commands(*program, session, command);
   refuse_empty_values(*program);
   read_numbers_as_decimal(*program);
   return program;
@@ -234,7 +279,7 @@ int run(int argc, char** argv) try {
   const std::vector<std::string> as_given = arguments;
   hide_passwords(argc - 1, argv + 1);
   Session session;
-  const auto program = make_program(session);
+  const auto program = make_program(session, arguments.empty() ? std::string_view() : arguments.front());
   // The parser would split "[a,b]", refuse an empty word, and quote personal data in its errors.
   if (const auto dashes = std::ranges::find(arguments, "--");
       dashes != arguments.end() && path_to(*program, arguments) == " workload exec") {

@@ -36,6 +36,19 @@ TEST(Program, every_command_has_help_with_two_examples_and_json) {
   }
 }
 
+TEST(Program, declares_a_named_command_without_the_others) {
+  Session session;
+  const auto whole = make_program(session);
+  const auto all = whole->get_subcommands([](CLI::App*) { return true; });
+  for (const CLI::App* command : all) {
+    const std::string& name = command->get_name();
+    const auto part = make_program(session, name);
+    EXPECT_EQ(part->get_subcommand(name)->help(), command->help());
+    const bool is_whole = part->get_subcommands([](CLI::App*) { return true; }).size() == all.size();
+    EXPECT_EQ(is_whole, name == "completion" || name == "manual") << name;
+  }
+}
+
 TEST(Program, counts_one_in_the_singular) {
   EXPECT_EQ(counted(1, "erasure was", "erasures were"), "1 erasure was");
   EXPECT_EQ(counted(0, "request", "requests"), "0 requests");
