@@ -44,7 +44,8 @@ def main():
         server.template = EXAMPLE / "agreement.yaml.in"
         server.start(adopt=False)
         try:
-            server.adopt(edit=lambda text: text.replace("flows:\n", FLOWS, 1))
+            flows = FLOWS.replace("{to: bytedance, ", "{to: bytedance, erase-within: 30d, ")
+            server.adopt(edit=lambda text: text.replace("flows:\n", flows, 1))
             images = pathlib.Path(sys.argv[1] if sys.argv[1:] else ROOT / "docs/images")
             run_in_browser("screenshots.mjs", server, person=add_activity(server), images=str(images.resolve()))
         finally:
