@@ -15,7 +15,7 @@ def cpu_ms(*words: object) -> float:
     for _ in range(STARTS):
         subprocess.run([str(word) for word in words], check=True, capture_output=True)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) * 1e3 / STARTS
+    return float((after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime) * 1e3 / STARTS)
 
 
 def measure(bench: Any) -> None:
