@@ -177,9 +177,10 @@ Result<void> read_postgres_tables(postgres::Connection& connection, const std::v
                                   Source& source) {
   HF_CHECK(connection.begin_snapshot(postgres::RowSecurity::apply));
   // No table or function of the database may stand in for the catalogue's, and a migration's lock must not hang this.
-  HF_CHECK(
-      connection.query("SELECT pg_catalog.set_config('search_path', 'pg_catalog', true), "
-                       "pg_catalog.set_config('lock_timeout', '30s', true)"));
+  // The planner overestimates the catalogue's queries, and would compile them for a second.
+  HF_CHECK(connection.query(
+      "SELECT pg_catalog.set_config('search_path', 'pg_catalog', true), "
+      "pg_catalog.set_config('lock_timeout', '30s', true), pg_catalog.set_config('jit', 'off', true)"));
   Catalogue catalogue(source);
   HF_TRY(const std::vector<Row> tables, connection.query(kTablesQuery));
   HF_CHECK(catalogue.add_tables(tables, schemas));
