@@ -18,7 +18,9 @@ LinkKind link_kind(const LinkColumn& column, const std::string& person_table,
   }
   if (column.has_uuids && !column.is_primary_key) return LinkKind::certain;
   const draft::Words words = draft::linked_words(column.name);
-  const auto is_named = [&](const std::string& table) { return names_row_of(column.name, table); };
+  const auto is_named = [&](const std::string& table) {
+    return !words.empty() && draft::is_same_noun(words.back(), draft::table_noun(table));
+  };
   if (is_named(person_table)) {
     // A "gitlab_user_id" is another system's, unlike an "as_user" or a "target_user_id".
     const bool is_own =
@@ -50,9 +52,15 @@ bool lists_personas(const std::string& table) {
   return importer::draft::is_identity_noun(importer::draft::table_noun(table));
 }
 
-bool names_row_of(const std::string& column, const std::string& table) {
-  const importer::draft::Words words = importer::draft::linked_words(column);
-  return !words.empty() && importer::draft::is_same_noun(words.back(), importer::draft::table_noun(table));
+static std::string stem_of(const std::string& noun) {
+  return noun.contains('?') ? "" : std::string(importer::draft::noun_stem(noun));
 }
+
+std::string linked_stem(const std::string& column) {
+  const importer::draft::Words words = importer::draft::linked_words(column);
+  return words.empty() ? "" : stem_of(words.back());
+}
+
+std::string table_stem(const std::string& table) { return stem_of(importer::draft::table_noun(table)); }
 
 }  // namespace holdfast::mirror

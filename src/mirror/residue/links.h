@@ -34,7 +34,8 @@ bool names_user_name(const std::string& column);
 bool names_id(const std::string& column);
 /// True for a table such as "actors", whose rows stand for people even if the mapping lacks it.
 bool lists_personas(const std::string& table);
-/// True for a column such as "post_id" and a table such as "posts".
-bool names_row_of(const std::string& column, const std::string& table);
+/// These are equal for a column such as "post_id" and a table such as "posts". An empty one fits nothing.
+std::string linked_stem(const std::string& column);
+std::string table_stem(const std::string& table);
 
 }  // namespace holdfast::mirror

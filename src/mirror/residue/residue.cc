@@ -94,6 +94,11 @@ class ResiduePass {
     bool is_integer = false;
     bool operator<(const IdColumn& other) const { return std::tie(from, name) < std::tie(other.from, other.name); }
   };
+  /// The primary keys that a link's name and type fit.
+  struct Keys {
+    std::set<IdColumn> columns;
+    bool lists_people = false, leads_to_people = false;  ///< true if one of their tables does
+  };
   static constexpr int kAttemptsIfLocked = 8, kAttemptsIfChanged = 3;
   static constexpr std::chrono::milliseconds kRetryStep{250}, kWorkTime{80}, kRestTime{20};
   static constexpr std::size_t kBytesPerClockRead = 64u << 10;
@@ -232,7 +237,13 @@ class ResiduePass {
 
   void note_id_column(const LinkColumn& column, const std::string& from, bool is_integer, bool has_uuids) {
     const IdColumn noted{from, column.table, column.name, is_integer};
-    if (column.is_primary_key) primary_keys_.insert(noted);
+    if (const std::string stem = column.is_primary_key ? table_stem(column.table) : ""; !stem.empty()) {
+      Keys& keys = primary_keys_[{stem, is_integer}];
+      keys.columns.insert(noted);
+      keys.lists_people = keys.lists_people || scope_.people_tables.contains(column.table);
+      keys.leads_to_people =
+          keys.leads_to_people || scope_.mapped_tables.contains(column.table) || lists_personas(column.table);
+    }
     if (column.target.empty() && (is_integer || has_uuids || names_id(column.name)) &&
         !scope_.mapped_tables.contains(column.table) && !mapping_.ignores(column.table, column.name))
       loose_links_.insert(noted);
@@ -240,29 +251,38 @@ class ResiduePass {
 
   /// A name such as "item_id" can fit several tables, so an orphan's value must be missing in each.
   Result<void> search_orphans(const IdColumn& link) {
+    const auto found = primary_keys_.find({linked_stem(link.name), link.is_integer});
+    // The search for the person's id has covered a link to people.
+    if (found == primary_keys_.end() || found->second.lists_people || !found->second.leads_to_people) return {};
+    const std::set<IdColumn>& keys = found->second.columns;
     // PostgreSQL cannot compare a UUID with a text, and MySQL would lose its index by a cast.
     const char* const cast = link.is_integer || mapping_.engine() == Engine::mysql ? "" : "::text";
     const std::string value = "c." + quote_identifier(link.name) + cast;
-    std::string is_missing, has_text;
-    bool leads_to_people = false;
-    for (const IdColumn& key : primary_keys_) {
-      if (key.is_integer != link.is_integer || !names_row_of(link.name, key.table)) continue;
-      if (scope_.people_tables.contains(key.table)) return {};  // The search for the person's id has covered it.
-      leads_to_people = leads_to_people || scope_.mapped_tables.contains(key.table) || lists_personas(key.table);
-      is_missing += fmt::format(" AND NOT EXISTS (SELECT 1 FROM {} p WHERE p.{}{} = {})", key.from,
-                                quote_identifier(key.name), cast, value);
-    }
+    std::string has_text;
     for (const SearchedColumn& column : texts_[link.from]) {
       if (!names_id(column.name))
         has_text += fmt::format(" OR {} <> ''", as_text(mapping_.engine(), "c." + quote_identifier(column.name)));
     }
-    if (!leads_to_people || has_text.empty()) return {};
+    if (has_text.empty()) return {};
+    const auto count_missing = [&](Connection& source, auto begin, auto end) -> Result<std::int64_t> {
+      std::string sql = fmt::format("SELECT count(*) FROM {} c WHERE {} {} AND (false{})", link.from, value,
+                                    link.is_integer ? "> 0" : "<> ''", has_text);
+      for (const IdColumn& key : std::ranges::subrange(begin, end))
+        sql += fmt::format(" AND NOT EXISTS (SELECT 1 FROM {} p WHERE p.{}{} = {})", key.from,
+                           quote_identifier(key.name), cast, value);
+      HF_TRY(const auto rows, source.query(sql));
+      return to_number(rows.at(0)[0]);
+    };
+    // Where each tenant has the same tables, a neighbour by name has the rows, and the others need not be asked.
+    auto first = keys.lower_bound(link), last = first;
+    if (first != keys.begin()) --first;
+    if (last != keys.end()) ++last;
     Result<void> outcome = with_retries([&](Connection& source) -> Result<void> {
-      HF_TRY(const auto rows,
-             source.query(fmt::format("SELECT count(*) FROM {} c WHERE {} {} AND (false{}){}", link.from, value,
-                                      link.is_integer ? "> 0" : "<> ''", has_text, is_missing)));
-      if (const std::int64_t count = to_number(rows.at(0)[0]); count > 0)
-        orphans_.push_back({to_plain(link.table), to_plain(link.name), count});
+      HF_TRY(std::int64_t count, count_missing(source, first, last));
+      if (count > 0 && (first != keys.begin() || last != keys.end())) {
+        HF_TRY(count, count_missing(source, keys.begin(), keys.end()));
+      }
+      if (count > 0) orphans_.push_back({to_plain(link.table), to_plain(link.name), count});
       return {};
     });
     if (outcome || outcome.error().code == Code::unavailable) return outcome;
@@ -360,9 +380,10 @@ class ResiduePass {
   std::map<std::pair<std::string, std::string>, RowsByPerson> found_;  ///< by table and column
   std::map<std::string, std::map<std::string, std::uint32_t>> ids_;    ///< the people's indexes, by table and id
   std::map<std::pair<std::string, std::string>, std::map<std::uint32_t, std::int64_t>> embedded_;  ///< ids in texts
-  std::set<std::pair<std::string, std::string>> links_;  ///< the columns in which an id was found
-  std::set<IdColumn> primary_keys_, loose_links_;        ///< the latter are in unmapped tables, and have no foreign key
-  std::map<std::string, std::vector<SearchedColumn>> texts_;  ///< by what to select from
+  std::set<std::pair<std::string, std::string>> links_;        ///< the columns in which an id was found
+  std::map<std::pair<std::string, bool>, Keys> primary_keys_;  ///< by their table's stem, and whether they are integers
+  std::set<IdColumn> loose_links_;                             ///< those of unmapped tables that have no foreign key
+  std::map<std::string, std::vector<SearchedColumn>> texts_;   ///< by what to select from
   std::vector<ResidueMatch> orphans_;
   std::set<std::string> unsearched_;
   std::string decoded_;

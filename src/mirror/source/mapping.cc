@@ -231,7 +231,11 @@ Mapping read_root(const Node& root, Findings& findings) {
   out.erasures_per_hour = number("erasures-per-hour", out.erasures_per_hour);
   out.poll = std::chrono::seconds(std::max<std::int64_t>(1, number("poll-seconds", out.poll.count())));
   if (const Node* const ignored = terms.optional("ignore-tables"))
-    each_text(*ignored, "tables", true, findings, [&](const Node& item) { out.ignored_tables.push_back(item.text); });
+    each_text(*ignored, "tables", true, findings, [&](const Node& item) {
+      std::string name = item.text;
+      std::erase_if(name, [](char c) { return c == '"' || c == '`'; });
+      out.ignored_tables.insert(std::move(name));
+    });
   if (const Node* const ignored = terms.optional("ignore-volumes"))
     each_text(*ignored, "volumes", true, findings, [&](const Node& item) { out.ignored_volumes.push_back(item.text); });
   if (const Node* const stores = terms.optional("stores")) out.stores = read_stores(*stores, findings);
@@ -265,11 +269,8 @@ bool Mapping::has_staff() const {
 bool Mapping::ignores(std::string table) const {
   std::erase(table, '"');
   const std::string schema = engine() == Engine::mysql ? table.substr(0, table.find('.') + 1) : "public.";
-  return std::ranges::any_of(ignored_tables, [&](std::string ignored) {
-    std::erase(ignored, '"');
-    std::erase(ignored, '`');
-    return ignored == table || schema + ignored == table;
-  });
+  return ignored_tables.contains(table) ||
+         (table.starts_with(schema) && ignored_tables.contains(table.substr(schema.size())));
 }
 
 Result<Mapping> read_mapping(const std::string& path) {

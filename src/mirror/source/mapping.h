@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -96,7 +97,7 @@ struct Mapping {
   std::int64_t erasures_per_hour = 100;
   std::chrono::seconds poll{60};
   std::vector<CollectionMapping> collections;  ///< those of people come first
-  std::vector<std::string> ignored_tables;     ///< "table" or "table.column", with or without the schema "public"
+  std::set<std::string> ignored_tables;        ///< "table" or "table.column", without quotes, perhaps with a schema
   std::vector<std::string> ignored_volumes;
   std::vector<StoreAddress> stores;
   /// Not from the file: the workload's saved volumes of files that no store is in, as its gateway lists them.

@@ -71,3 +71,14 @@ def test_a_migration_during_the_search_loses_no_match(shop):
         shop.server.wait_for(lambda: shop.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
         assert search(shop) == ({"s.first.email": 1, "s.renamed.address": 1, "s.moved.email": 1}, [])
         migration.result()
+
+
+def test_a_link_is_an_orphan_only_if_no_table_of_that_name_has_its_row(shop):
+    shop.sql("".join(f"""CREATE TABLE s.{tenant}_orders (id int PRIMARY KEY); INSERT INTO s.{tenant}_orders VALUES ({row});
+                         CREATE TABLE s.{tenant}_notes (order_id int, body text); INSERT INTO s.{tenant}_notes VALUES ({link}, 'Hello');"""
+                     for tenant, row, link in (("a", 21, 24), ("b", 22, 22), ("c", 23, 99), ("d", 24, 2)))
+             + "GRANT SELECT ON ALL TABLES IN SCHEMA s TO mirror")
+    shop.start().wait()
+    shop.sql("DELETE FROM follows; DELETE FROM lines WHERE order_id = 9; UPDATE users SET friend = NULL; DELETE FROM users WHERE id = 9")
+    gaps = shop.wait(lambda status: status["outcomes"])["gaps"]
+    assert [gap.split()[0] for gap in gaps if "names deleted rows" in gap] == ["s.c_notes.order_id"]
