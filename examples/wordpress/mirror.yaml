@@ -25,11 +25,13 @@ collections:
           # A comment's row stays for the sake of the replies, and of its post's counter.
           - UPDATE wp_comments SET user_id = 0, comment_author = '', comment_author_email = '', comment_author_url = '',
               comment_author_IP = '', comment_agent = '', comment_content = '[deleted]' WHERE user_id = $1
-          - DELETE m FROM wp_postmeta m JOIN wp_posts p ON p.ID = m.post_id LEFT JOIN wp_posts o ON o.ID = p.post_parent AND p.post_type = 'revision'
-              WHERE p.post_author = $1 OR o.post_author = $1
+          # One statement with OR would use no index.
+          - DELETE m FROM wp_postmeta m JOIN wp_posts p ON p.ID = m.post_id WHERE p.post_author = $1
+          - DELETE m FROM wp_postmeta m JOIN wp_posts r ON r.ID = m.post_id JOIN wp_posts p ON p.ID = r.post_parent
+              WHERE r.post_type = 'revision' AND p.post_author = $1
           - DELETE r FROM wp_posts r JOIN wp_posts p ON p.ID = r.post_parent WHERE r.post_type = 'revision' AND p.post_author = $1
-          - UPDATE wp_term_taxonomy x SET count = count - (SELECT count(*) FROM wp_term_relationships r JOIN wp_posts p ON p.ID = r.object_id
-              WHERE r.term_taxonomy_id = x.term_taxonomy_id AND p.post_status = 'publish' AND p.post_author = $1)
+          - UPDATE wp_term_taxonomy x JOIN (SELECT r.term_taxonomy_id, count(*) AS posts FROM wp_term_relationships r JOIN wp_posts p ON p.ID = r.object_id
+              WHERE p.post_status = 'publish' AND p.post_author = $1 GROUP BY 1) own USING (term_taxonomy_id) SET x.count = x.count - own.posts
           - DELETE r FROM wp_term_relationships r JOIN wp_posts p ON p.ID = r.object_id WHERE p.post_author = $1
           - DELETE FROM wp_posts WHERE post_author = $1
           - DELETE FROM wp_usermeta WHERE user_id = $1

@@ -15,6 +15,7 @@
 #include "base/process.h"
 #include "fetch/http_client.h"
 #include "mirror/erasure/erase_sql.h"
+#include "mirror/erasure/live_rows.h"
 #include "mirror/source/placeholders.h"
 #include "mirror/source/watchdog.h"
 #include "protocol/message.h"
@@ -24,6 +25,9 @@ namespace holdfast::mirror {
 namespace {
 
 constexpr int kProgramTimeoutMs = 300'000;
+/// The caller records nothing until the hook returns, so no group begins after this time.
+constexpr UnixMillis kHookTimeMs = 10'000, kGroupTimeMs = 500;
+constexpr std::size_t kGroupPeopleMax = 128;
 
 std::set<std::string> placeholders_of(const EraseHook& hook) {
   return placeholders_in(fmt::format("{} {}", hook.url, fmt::join(hook.program.words, " ")));
@@ -144,18 +148,52 @@ Result<void> call_program(const Program& program, const PlaceholderValues& value
                       : fmt::format("the app's program exited with {}; run it by hand to see its output", code));
 }
 
-Result<void> erase_one(Connection& database, const Mapping& mapping, const Catalogue& catalogue,
-                       const CollectionMapping& people, const std::string& id) {
-  if (!people.erase.calls_app())
-    return SqlErasure{database, mapping, catalogue, people, people.erase.statements, id}.commit();
-  if (!people.erase.before.empty()) {
-    Result<void> prepared = SqlErasure{database, mapping, catalogue, people, people.erase.before, id}.commit();
-    if (!prepared) prepared.error().what.insert(0, "'before' failed: ");
-    HF_CHECK(std::move(prepared));
-  }
-  HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
+Result<void> call_app(const LiveRows& live, const CollectionMapping& people, const std::string& id) {
+  HF_TRY(const PlaceholderValues values, read_placeholders(live.database, live.catalogue, people, id));
   if (values.empty()) return {};
   return people.erase.url.empty() ? call_program(people.erase.program, values) : call_endpoint(people.erase, values);
+}
+
+/// Only its row knows the files of a list that is too long for the state, so that row must stay.
+std::vector<Result<void>> check_lists(const LiveRows& live, const CollectionMapping& people,
+                                      std::span<const std::string> ids) {
+  std::vector<Result<void>> out(ids.size());
+  const auto has_list = [](const CollectionMapping& each) {
+    return std::ranges::any_of(each.files, &FileMapping::is_list);
+  };
+  if (std::ranges::none_of(live.mapping.collections, has_list)) return out;
+  std::vector<std::string> subjects;
+  for (const std::string& id : ids) subjects.push_back(people.id_prefix + id);
+  const auto files = live.files_of_each(subjects);
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    // The inspection reports an expression that fails.
+    if (!files[i] && !is_bad_value(files[i])) out[i] = std::unexpected(files[i].error());
+    const auto is_too_long = [](const KnownFile& file) {
+      return file.location.path == kOverlongList && file.rule != KnownFile::Rule::keep;
+    };
+    if (files[i] && std::ranges::any_of(*files[i], is_too_long)) out[i] = check_location({std::string(kOverlongList)});
+  }
+  return out;
+}
+
+std::vector<Result<void>> erase_group(const LiveRows& live, const CollectionMapping& people,
+                                      std::span<const std::string> ids) {
+  const EraseHook& hook = people.erase;
+  std::vector<Result<void>> out = check_lists(live, people, ids);
+  std::vector<SqlErasure> erasures;
+  std::vector<Result<void>*> results;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (!out[i]) continue;
+    erasures.push_back({live.database, live.mapping, live.catalogue, people,
+                        hook.calls_app() ? hook.before : hook.statements, ids[i]});
+    results.push_back(&out[i]);
+  }
+  std::vector<Result<void>> committed = commit_erasures(erasures);
+  for (std::size_t i = 0; i < erasures.size(); ++i) {
+    if (hook.calls_app() && !committed[i]) committed[i].error().what.insert(0, "'before' failed: ");
+    *results[i] = hook.calls_app() && committed[i] ? call_app(live, people, erasures[i].id) : committed[i];
+  }
+  return out;
 }
 
 }  // namespace
@@ -199,14 +237,19 @@ std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMappi
     HF_TRY(Connection database, connect_to_source(mapping));
     HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
     HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
-    for (const std::string& id : ids) {
-      Result<void>& erased = out.emplace_back(erase_one(database, mapping, catalogue, people, id));
-      if (!erased) erased.error() = watchdog->explain(erased.error());
+    const UnixMillis begun = now();
+    // A call must follow its 'before' closely, so only quick calls form larger groups.
+    for (std::size_t size = people.erase.calls_app() ? 1 : kGroupPeopleMax; out.size() < ids.size();) {
+      const UnixMillis group_begun = now();
+      const auto group = std::span(ids).subspan(out.size(), std::min(size, ids.size() - out.size()));
+      for (Result<void>& erased : erase_group({database, mapping, catalogue, nullptr}, people, group))
+        out.push_back(erased ? erased : std::unexpected(watchdog->explain(erased.error())));
+      if (now() - begun > kHookTimeMs) break;
+      size = std::clamp<std::size_t>(now() - group_begun < kGroupTimeMs ? 2 * size : size / 2, 1, kGroupPeopleMax);
     }
     return {};
   };
-  const Result<void> outcome = erase_all();
-  out.resize(ids.size(), outcome);
+  if (const Result<void> outcome = erase_all(); out.empty()) out.resize(ids.size(), outcome);
   return out;
 }
 

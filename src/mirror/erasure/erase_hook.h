@@ -10,7 +10,8 @@ namespace holdfast::mirror {
 Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people,
                         std::int64_t* statement = nullptr);
 
-/// One result for each id, which is the app's own, without a prefix. No error contains an id or a value.
+/// The ids are the app's own, without a prefix. It returns the results of the first few: at least one, and as many as
+/// it can begin within some seconds. No error contains an id or a value.
 /// Errors: those of Connection and SqlErasure; "mirror.erase".
 std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,
                                    const std::vector<std::string>& ids);

@@ -1,6 +1,8 @@
 // Runs the statements of `erase` or `clean-up`, and rolls them back if they remove anybody else.
 #pragma once
 
+#include <set>
+
 #include "mirror/source/engine.h"
 
 namespace holdfast::mirror {
@@ -16,10 +18,6 @@ struct SqlErasure {
   /// Runs in the transaction, before and after the statements.
   std::function<Result<void>()> precondition = [] { return Result<void>(); };
 
-  /// If a statement cannot be rolled back, each step is committed by itself, so a failure leaves the earlier ones done.
-  /// Errors: those of Connection; conflict "mirror.erase.guard".
-  Result<void> commit() const;
-
   // ---- The steps, which a preview uses too. The caller ends the transaction.
   using Snapshot = SourceEngine::Snapshot;
   /// The statements that a rollback undoes. `others` gets the rest.
@@ -31,13 +29,19 @@ struct SqlErasure {
   /// Errors: those of require_rollback.
   Result<void> begin(Snapshot snapshot) const;
   Result<void> run_statements() const;
-  /// How many other people each table has, in groups by a hash of the id. The groups keep a row that the statements
-  /// add, such as a "deleted user", from hiding one that they remove. It needs Snapshot::one.
-  using Census = std::map<const CollectionMapping*, std::map<std::int64_t, std::int64_t>>;
-  Result<Census> count_others() const;
+  /// The sorted hashes of the other people's ids in each table. With a count, a row that the statements add, such as a
+  /// "deleted user", could hide one that they remove. It needs Snapshot::one, and leaves out the ids in `companions`.
+  using Census = std::map<const CollectionMapping*, std::vector<std::size_t>>;
+  Result<Census> list_others(const std::set<std::string_view>& companions = {}) const;
   /// Errors: conflict "mirror.erase.guard".
-  Result<void> check_others(const Census& before) const;
+  Result<void> check_others(const Census& before, const std::set<std::string_view>& companions = {}) const;
 };
+
+/// Commits erasures that differ only in their id and precondition, and returns a result for each. Several share a
+/// transaction and its census, but an error is always that of the person's own transaction. If a statement cannot be
+/// rolled back, each step is committed by itself, so a failure leaves the earlier ones done.
+/// Errors: those of Connection; conflict "mirror.erase.guard".
+std::vector<Result<void>> commit_erasures(std::span<const SqlErasure> erasures);
 
 /// conflict "mirror.erase.guard".
 std::unexpected<Error> harm_to_others(std::int64_t count, const CollectionMapping& people);

@@ -240,7 +240,7 @@ Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
     std::vector<std::string> ids = state_.texts(
         "SELECT subject FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ? "
         "AND retry_at <= ? AND instr(subject, ?) = 1 AND since < ? AND subject NOT IN (SELECT subject FROM doubts) "
-        "LIMIT 20",
+        "ORDER BY retry_at, subject LIMIT 1000",
         {std::int64_t{agreement::tag_of(people.name)}, now(), people.id_prefix, files_known_at});
     if (ids.empty()) continue;
     HF_CHECK(state_.commit());

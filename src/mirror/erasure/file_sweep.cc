@@ -16,53 +16,68 @@ struct ListedFile {
 };
 using Listing = std::map<std::string, ListedFile>;
 
-Result<Listing> list_known(FileStore& store, std::span<const KnownFile> known, SweptFiles& out) {
+struct SweptPerson {
+  const FilesOfPerson* files = nullptr;
+  Listing listing{};
+  /// For each thumbnail that no row names, the files from which it can have been made.
+  std::multimap<std::string, std::string> originals{};
+  Result<SweptFiles> result{};
+};
+
+Result<void> list_known(FileStore& store, SweptPerson& person) {
   std::map<std::pair<std::string, bool>, const KnownFile*> distinct;
-  for (const KnownFile& file : known) {
+  for (const KnownFile& file : person.files->known) {
     const KnownFile*& strictest = distinct[{file.location.path, file.location.is_prefix}];
     if (!strictest || strictest->rule < file.rule) strictest = &file;
   }
-  Listing listing;
   for (const auto& entry : distinct) {
     const KnownFile* const file = entry.second;
     const Result<void> listed = store.list(file->location, [&](StoredObject object) {
-      ListedFile& found = listing[object.path];
+      ListedFile& found = person.listing[object.path];
       found.versions.insert(std::move(object.version));
       found.locations.push_back(file);
       return true;
     });
     if (listed) continue;
     if (listed.error().code != Code::invalid) return std::unexpected(listed.error());
-    if (file->rule == Rule::remove || file->rule == Rule::report) out.refusal = listed.error().what;
+    if (file->rule == Rule::remove || file->rule == Rule::report) person.result->refusal = listed.error().what;
   }
-  return listing;
+  return {};
 }
 
-/// Adds the thumbnails that no row names. Returns the files from which each can have been made.
-Result<std::multimap<std::string, std::string>> list_variants(FileStore& store, std::span<const KnownFile> known,
-                                                              Listing& listing) {
-  std::multimap<std::string, const KnownFile*> by_start;
+/// Reads each folder once for all people. A folder that fails must fail only those who have files in it.
+void list_variants(FileStore& store, std::span<SweptPerson> people) {
+  std::multimap<std::string, std::pair<SweptPerson*, const KnownFile*>> by_start;
   std::set<std::string> starts;
-  for (const KnownFile& file : known) {
-    if (!file.mapped || file.mapped->variants.empty() || !check_location(file.location)) continue;
-    const std::string start =
-        std::filesystem::path(file.location.path).replace_extension().string() + file.mapped->variants;
-    by_start.emplace(*starts.insert(start).first, &file);
+  for (SweptPerson& person : people) {
+    for (const KnownFile& file : person.files->known) {
+      if (!file.mapped || file.mapped->variants.empty() || !check_location(file.location)) continue;
+      const std::string start =
+          std::filesystem::path(file.location.path).replace_extension().string() + file.mapped->variants;
+      by_start.emplace(*starts.insert(start).first, std::pair(&person, &file));
+    }
   }
-  std::multimap<std::string, std::string> originals;
-  if (starts.empty()) return originals;
-  HF_CHECK(store.list_by_start(starts, [&](const StoredObject& object) {
-    ListedFile& found = listing[object.path];
-    found.versions.insert(object.version);
+  if (starts.empty()) return;
+  const Result<void> listed = store.list_by_start(starts, [&](const StoredObject& object) {
     for (std::size_t size = 1; size <= object.path.size(); ++size) {
       for (auto [each, end] = by_start.equal_range(object.path.substr(0, size)); each != end; ++each) {
-        found.locations.push_back(each->second);
-        originals.emplace(object.path, each->second->location.path);
+        const auto [person, file] = each->second;
+        ListedFile& found = person->listing[object.path];
+        found.versions.insert(object.version);
+        found.locations.push_back(file);
+        person->originals.emplace(object.path, file->location.path);
       }
     }
     return true;
-  }));
-  return originals;
+  });
+  if (listed) return;
+  if (people.size() == 1) {
+    people.front().result = std::unexpected(listed.error());
+    return;
+  }
+  for (SweptPerson& person : people) person = {person.files};
+  list_variants(store, people.first(people.size() / 2));
+  list_variants(store, people.subspan(people.size() / 2));
 }
 
 std::vector<std::set<std::string>> batches_of(const std::set<std::string>& paths) {
@@ -84,15 +99,18 @@ Claim claim_on(const Claims& claims, const std::string& path) {
   return out;
 }
 
-/// Whoever needs a file also needs its variants.
-Result<Claims> ask_with_originals(const AskClaims& ask, const std::set<std::string>& paths,
-                                  const std::multimap<std::string, std::string>& originals) {
-  std::set<std::string> all = paths;
-  for (const auto& [variant, original] : originals) {
-    if (paths.contains(variant)) all.insert(original);
+PathsOfPerson with_originals(const SweptPerson& person, const std::set<std::string>& paths) {
+  PathsOfPerson out{person.files->subject, paths};
+  for (const std::string& path : paths) {
+    for (auto [each, end] = person.originals.equal_range(path); each != end; ++each) out.paths.insert(each->second);
   }
-  HF_TRY(Claims claims, ask(all));
-  for (const auto& [variant, original] : originals) {
+  return out;
+}
+
+/// Whoever needs a file also needs its variants.
+Result<Claims> extend_to_variants(Result<Claims> asked, const SweptPerson& person) {
+  HF_TRY(Claims claims, std::move(asked));
+  for (const auto& [variant, original] : person.originals) {
     if (const Claim claim = claim_on(claims, original); claim != Claim::none)
       claims.paths[variant] = std::max(claim, claim_on(claims, variant));
   }
@@ -135,14 +153,49 @@ void classify(const Listing& listing, const Claims& claims, SweptFiles& out) {
   }
 }
 
-/// The app may expect another person's folder to exist, even while it is empty.
-Result<void> remove_unclaimed_folders(FileStore& store, std::span<const KnownFile> known, const AskClaims& ask) {
-  std::set<std::string> folders;
-  for (const KnownFile& file : known) {
-    if (file.location.is_prefix && file.rule == Rule::remove) folders.insert(file.location.path + "/");
+/// Each ends with its separator, so that the claims on it include its own prefix.
+std::set<std::string> removable_folders(const SweptPerson& person) {
+  std::set<std::string> out;
+  for (const KnownFile& file : person.files->known) {
+    if (file.location.is_prefix && file.rule == Rule::remove) out.insert(file.location.path + "/");
   }
-  for (const auto& batch : batches_of(folders)) {
-    HF_TRY(const Claims claims, ask(batch));
+  return out;
+}
+
+/// What the decision about the person's files depends on.
+PathsOfPerson question_of(const SweptPerson& person, Sweep mode) {
+  std::set<std::string> paths = mode == Sweep::remove ? removable_folders(person) : std::set<std::string>();
+  for (const auto& [path, file] : person.listing) paths.insert(path);
+  return with_originals(person, paths);
+}
+
+/// `first` is the response to question_of. It serves for one batch of removals.
+Result<void> sweep_person(FileStore& store, SweptPerson& person, Result<Claims> first, const AskClaims& ask,
+                          Sweep mode) {
+  SweptFiles& out = *person.result;
+  HF_TRY(Claims claims, extend_to_variants(std::move(first), person));
+  classify(person.listing, claims, out);
+  if (mode == Sweep::look) return {};
+  std::size_t covered = 0;
+  const auto refresh = [&](const std::set<std::string>& batch) -> Result<void> {
+    if ((covered += batch.size()) <= kPathsPerBatch) return {};
+    const PathsOfPerson question = with_originals(person, batch);
+    HF_TRY(claims, extend_to_variants(std::move(ask({&question, 1}).front()), person));
+    return {};
+  };
+  for (const auto& batch : batches_of(out.removable)) {
+    HF_CHECK(refresh(batch));
+    std::vector<StoredObject> objects;
+    for (const std::string& path : batch) {
+      if (claim_on(claims, path) != Claim::none) continue;
+      for (const std::string& version : person.listing.at(path).versions) objects.push_back({path, version});
+    }
+    HF_CHECK(store.remove(objects));
+  }
+  if (!out.refusal.empty()) return {};
+  // The app may expect another person's folder to exist, even while it is empty.
+  for (const auto& batch : batches_of(removable_folders(person))) {
+    HF_CHECK(refresh(batch));
     for (const std::string& folder : batch) {
       if (claim_on(claims, folder) == Claim::none) HF_CHECK(store.remove_empty_folders({folder, true}));
     }
@@ -152,28 +205,39 @@ Result<void> remove_unclaimed_folders(FileStore& store, std::span<const KnownFil
 
 }  // namespace
 
-Result<SweptFiles> sweep_files(FileStore& store, std::span<const KnownFile> known, const AskClaims& ask, Sweep mode) {
-  SweptFiles out;
-  HF_TRY(Listing listing, list_known(store, known, out));
-  HF_TRY(const auto originals, list_variants(store, known, listing));
-  std::set<std::string> paths;
-  for (const auto& [path, file] : listing) paths.insert(path);
-  HF_TRY(Claims claims, paths.empty() ? Claims() : ask_with_originals(ask, paths, originals));
-  classify(listing, claims, out);
-  if (mode == Sweep::look) return out;
-  bool is_fresh = true;
-  for (const auto& batch : batches_of(out.removable)) {
-    if (!std::exchange(is_fresh, false)) {
-      HF_TRY(claims, ask_with_originals(ask, batch, originals));
+std::vector<Result<SweptFiles>> sweep_files(FileStore& store, std::span<const FilesOfPerson> people,
+                                            const AskClaims& ask, Sweep mode) {
+  std::vector<SweptPerson> swept;
+  for (const FilesOfPerson& person : people) swept.push_back({&person});
+  list_variants(store, swept);
+  std::vector<SweptPerson*> batch;
+  std::vector<PathsOfPerson> questions;
+  std::size_t paths = 0;
+  const auto sweep_batch = [&] {
+    std::vector<Result<Claims>> claims = batch.empty() ? std::vector<Result<Claims>>() : ask(questions);
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (const Result<void> done = sweep_person(store, *batch[i], std::move(claims[i]), ask, mode); !done)
+        batch[i]->result = std::unexpected(done.error());
+      batch[i]->listing.clear();
     }
-    std::vector<StoredObject> objects;
-    for (const std::string& path : batch) {
-      if (claim_on(claims, path) != Claim::none) continue;
-      for (const std::string& version : listing.at(path).versions) objects.push_back({path, version});
-    }
-    HF_CHECK(store.remove(objects));
+    batch.clear();
+    questions.clear();
+    paths = 0;
+  };
+  for (SweptPerson& person : swept) {
+    if (!person.result) continue;
+    if (const Result<void> listed = list_known(store, person); !listed) person.result = std::unexpected(listed.error());
+    PathsOfPerson question = question_of(person, mode);
+    if (!person.result || question.paths.empty()) continue;
+    if (paths + question.paths.size() > kPathsPerBatch) sweep_batch();
+    paths += question.paths.size();
+    batch.push_back(&person);
+    questions.push_back(std::move(question));
   }
-  if (out.refusal.empty()) HF_CHECK(remove_unclaimed_folders(store, known, ask));
+  sweep_batch();
+  std::vector<Result<SweptFiles>> out;
+  out.reserve(swept.size());
+  for (SweptPerson& person : swept) out.push_back(std::move(person.result));
   return out;
 }
 

@@ -1,4 +1,4 @@
-// Decides what becomes of each file of one person in one store, and removes those that may go.
+// Decides what becomes of each file of erased people in one store, and removes those that may go.
 #pragma once
 
 #include "mirror/erasure/live_rows.h"
@@ -18,11 +18,19 @@ struct SweptFiles {
   std::int64_t remaining() const { return std::ssize(removable) + std::ssize(reported) + std::ssize(doubtful); }
 };
 
-using AskClaims = std::function<Result<Claims>(const std::set<std::string>& paths)>;
+struct FilesOfPerson {
+  std::string subject;
+  std::vector<KnownFile> known;
+};
+
+/// Returns one result for each person.
+using AskClaims = std::function<std::vector<Result<Claims>>(std::span<const PathsOfPerson>)>;
 enum class Sweep : std::uint8_t { look, remove };
 
-/// The result describes the store before any removal. `ask` is called again just before each batch is removed.
+/// One result for each person, which describes the store before their removals. People share a call of `ask`, which
+/// is called again just before each batch of files is removed.
 /// Errors: those of `ask`, and those of the store that mean "unknown".
-Result<SweptFiles> sweep_files(FileStore& store, std::span<const KnownFile> known, const AskClaims& ask, Sweep mode);
+std::vector<Result<SweptFiles>> sweep_files(FileStore& store, std::span<const FilesOfPerson> people,
+                                            const AskClaims& ask, Sweep mode);
 
 }  // namespace holdfast::mirror

@@ -32,15 +32,16 @@ struct FileSweep : ::testing::Test {
     }
     return out;
   }
-  SweptFiles sweep(const std::vector<KnownFile>& known) {
+  SweptFiles sweep(const std::vector<KnownFile>& known) { return sweep_all({{"1", known}}).front().value(); }
+  std::vector<Result<SweptFiles>> sweep_all(const std::vector<FilesOfPerson>& people) {
     StoreAddress address;
     address.folder = root;
-    const auto ask = [this](const std::set<std::string>&) {
-      Claims now = claims;
+    const auto ask = [this](std::span<const PathsOfPerson> asked) {
+      std::vector<Result<Claims>> now(asked.size(), claims);
       after_asking();
       return now;
     };
-    return sweep_files(*FileStore::open(address), known, ask, Sweep::remove).value();
+    return sweep_files(*FileStore::open(address), people, ask, Sweep::remove);
   }
 };
 
@@ -89,6 +90,28 @@ TEST_F(FileSweep, APathThatIsReusedDuringTheSweepStays) {
   after_asking = [this] { claims.paths["u/2000"] = Claim::needed; };
   sweep({{"", {"u", true}}});
   EXPECT_THAT(present(), ElementsAre("u/2000"));
+}
+
+TEST_F(FileSweep, PeopleShareAQuestionForEachThousandPathsButNoFailure) {
+  FileMapping mapped;
+  mapped.variants = "_";
+  std::vector<FilesOfPerson> people;
+  for (int n = 0; n < 600; ++n) {
+    const std::string name = std::to_string(n);
+    for (const char* const end : {".png", "_1.png"}) write("p/" + name + end);
+    people.push_back({name, {{"", {"p/" + name + ".png"}, Rule::remove, &mapped}}});
+  }
+  std::filesystem::create_directory_symlink(root / "p", root / "link");
+  people[7].known.push_back({"", {"link/8.png"}, Rule::remove, &mapped});
+  int questions = 0;
+  after_asking = [&] {
+    ++questions;
+    claims.paths["p/599.png"] = Claim::needed;
+  };
+  const auto swept = sweep_all(people);
+  EXPECT_EQ(questions, 2);
+  EXPECT_EQ(std::ranges::count_if(swept, [](const auto& each) { return !each; }), 1);
+  EXPECT_THAT(present(), ElementsAre("p/599.png", "p/599_1.png", "p/7.png", "p/7_1.png"));
 }
 
 TEST(Outcome, AWaiverCoversOnlyWhatIsInDoubt) {

@@ -45,10 +45,45 @@ Result<void> recognise(const StoreAddress& address, InspectedStore& out) {
   return {};
 }
 
+std::unexpected<Error> person_has_returned() {
+  return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
+}
+
 Result<void> require_deleted(const LiveRows& live, const std::string& subject) {
   HF_TRY(const auto rows, live.rows_of({subject}, true));
-  if (rows.front().is_deleted()) return {};
-  return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
+  return rows.front().is_deleted() ? Result<void>() : person_has_returned();
+}
+
+using InspectedPeople = std::vector<InspectedPerson*>;
+
+std::vector<std::string> subjects_of(const InspectedPeople& people) {
+  std::vector<std::string> out;
+  for (const InspectedPerson* const person : people) out.push_back(person->subject);
+  return out;
+}
+
+/// A path that the database cannot take must fail only its own person.
+std::vector<Result<Claims>> ask_claims(const LiveRows& live, const std::string& store,
+                                       std::span<const PathsOfPerson> people, Sweep mode) {
+  std::vector<Result<Claims>> out;
+  const auto ask_all = [&]() -> Result<void> {
+    HF_TRY(std::vector<Claims> claims, live.claims_on(store, people));
+    std::vector<std::string> subjects;
+    if (mode == Sweep::remove) std::ranges::transform(people, std::back_inserter(subjects), &PathsOfPerson::subject);
+    HF_TRY(const auto rows, live.rows_of(subjects, true));
+    std::ranges::move(claims, std::back_inserter(out));
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+      if (!rows[i].is_deleted()) out[i] = person_has_returned();
+    }
+    return {};
+  };
+  if (const Result<void> asked = ask_all(); is_bad_value(asked) && people.size() > 1) {
+    out = ask_claims(live, store, people.first(people.size() / 2), mode);
+    std::ranges::move(ask_claims(live, store, people.subspan(people.size() / 2), mode), std::back_inserter(out));
+  } else if (!asked) {
+    out.resize(people.size(), std::unexpected(asked.error()));
+  }
+  return out;
 }
 
 /// The mirror learns user names only from fields of that category, and from `distinctive`.
@@ -131,16 +166,40 @@ void note_moved_files(const LiveRows& live, const std::string& store, SweptFiles
   for (const auto& [mapped, count] : counts) note_moved(live, *mapped, "files under another owner", count, person);
 }
 
+std::string about_store(const std::string& store, std::string_view text) {
+  return fmt::format("the store {}: {}", store, text);
+}
+
+void note_swept(const LiveRows& live, const std::string& store, SweptFiles swept, InspectedPerson& person) {
+  note_moved_files(live, store, swept, person);
+  if (!swept.doubtful.empty())
+    person.doubt = about_store(
+        store,
+        "files stay because a row of nobody or somebody else's wider prefix names them, or only an earlier mapping "
+        "did; correct those rows, or delete the files");
+  if (!swept.refusal.empty()) person.doubt = about_store(store, swept.refusal);
+  person.files[store] = std::move(swept);
+}
+
 /// A store that fails does not keep the others from being swept.
-void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedPerson& person, Sweep mode) {
+void sweep_stores(const LiveRows& live, const Inspection& inspection, const InspectedPeople& all, Sweep mode) {
   for (const StoreAddress& address : live.mapping.stores) {
-    if (std::ranges::count(person.known_files, address.name, &KnownFile::store) == 0) continue;
     const InspectedStore& store = inspection.stores.at(address.name);
-    const auto about = [&](const std::string& text) { return fmt::format("the store {}: {}", address.name, text); };
-    if (!store.failure.empty()) {
-      person.failure = store.failure;
-      continue;
+    InspectedPeople people;
+    std::vector<FilesOfPerson> files;
+    std::map<std::string, const ProtectedFiles*> protected_files;
+    for (InspectedPerson* const person : all) {
+      if (std::ranges::count(person->known_files, address.name, &KnownFile::store) == 0) continue;
+      if (!store.failure.empty()) {
+        person->failure = store.failure;
+        continue;
+      }
+      people.push_back(person);
+      files.push_back({person->subject, person->known_files});
+      // A paused person's own files are among the protected ones, and must count as remaining.
+      if (person->may_clean_up) protected_files[person->subject] = &inspection.protected_files;
     }
+    if (people.empty()) continue;
     // A folder can be unmounted at any moment.
     const auto is_same_store = [&] {
       if (!store.is_recognised || address.folder.empty()) return store.is_recognised;
@@ -148,65 +207,103 @@ void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedP
       return info && info->identity == store.identity;
     };
     const bool was_same_store = is_same_store();
-    // A paused person's own files are among the protected ones, and must count as remaining.
-    auto swept = sweep_store(live, address, person.subject, person.known_files, was_same_store ? mode : Sweep::look,
-                             person.may_clean_up ? &inspection.protected_files : nullptr);
-    if (!swept) person.failure = swept.error().what;
-    if (!swept || mode == Sweep::remove) continue;
-    note_moved_files(live, address.name, *swept, person);
-    if (!swept->doubtful.empty())
-      person.doubt = about(
-          "files stay because a row of nobody or somebody else's wider prefix names them, or only an earlier mapping "
-          "did; correct those rows, or delete the files");
-    if (!swept->refusal.empty()) person.doubt = about(swept->refusal);
-    if (!was_same_store || !is_same_store()) person.doubt = about(kUnrecognisedStore);
-    // Nothing is removed from such a store, so its files must not block an erasure whose check is waived.
-    if (!was_same_store) swept->doubtful.merge(swept->removable);
-    person.files[address.name] = *std::move(swept);
+    auto swept = sweep_store(live, address, std::move(files), was_same_store ? mode : Sweep::look, protected_files);
+    const bool has_stayed = was_same_store && is_same_store();
+    for (std::size_t i = 0; i < people.size(); ++i) {
+      InspectedPerson& person = *people[i];
+      if (!swept[i]) person.failure = swept[i].error().what;
+      if (!swept[i] || mode == Sweep::remove) continue;
+      note_swept(live, address.name, *std::move(swept[i]), person);
+      if (!has_stayed) person.doubt = about_store(address.name, kUnrecognisedStore);
+      // Nothing is removed from such a store, so its files must not block an erasure whose check is waived.
+      if (SweptFiles& own = person.files[address.name]; !was_same_store) own.doubtful.merge(own.removable);
+    }
   }
 }
 
-Result<void> clean_up(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
-  HF_TRY(const auto named, live.files_of(person.subject));
-  std::set<std::pair<const FileMapping*, std::string>> known;
-  for (const KnownFile& file : person.known_files) known.emplace(file.mapped, file.location.path);
-  for (const KnownFile& file : named) {
-    if (!known.contains({file.mapped, file.location.path})) person.new_files.push_back(file);
+/// Returns those whose files and rows may be removed now.
+Result<InspectedPeople> select_for_clean_up(const LiveRows& live, const InspectedPeople& all) {
+  const auto named = live.files_of_each(subjects_of(all));
+  InspectedPeople candidates, out;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    InspectedPerson& person = *all[i];
+    if (!named[i]) {
+      person.failure = named[i].error().what;
+      continue;
+    }
+    std::set<std::pair<const FileMapping*, std::string>> known;
+    for (const KnownFile& file : person.known_files) known.emplace(file.mapped, file.location.path);
+    for (const KnownFile& file : *named[i]) {
+      if (!known.contains({file.mapped, file.location.path})) person.new_files.push_back(file);
+    }
+    const CollectionMapping* const people = person.people;
+    if (!person.new_files.empty() || !person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix))
+      continue;
+    if (!person.known_files.empty() || people->has_clean_up()) candidates.push_back(&person);
   }
-  if (!person.new_files.empty()) return {};
-  const CollectionMapping* const people = person.people;
-  if (!person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix)) return {};
-  if (person.known_files.empty() && !people->has_clean_up()) return {};
-  HF_TRY(const auto rows, live.rows_of({person.subject}, true));
-  if (!rows.front().is_deleted()) return {};
-  if (!person.is_requested && rows.front().account == RowsOfPerson::Account::none &&
-      live.catalogue.at(people->table).is_view) {
-    person.may_clean_up = false;  // The view may only hide them.
-    return {};
-  }
-  sweep_stores(live, inspection, person, Sweep::remove);
-  const std::string id = person.subject.substr(people->id_prefix.size());
-  Result<void> cleaned = SqlErasure{
-      live.database, live.mapping, live.catalogue, *people, people->clean_up, id, [&] {
-        return require_deleted(live, person.subject);
-      }}.commit();
-  for (const Program& program : people->clean_up_programs) {
-    if (cleaned) cleaned = run_program(program, id);
-  }
-  if (!cleaned) cleaned.error().what.insert(0, "'clean-up' failed: ");
-  return cleaned;
-}
-
-Result<void> look(const LiveRows& live, Inspection& inspection) {
-  std::vector<std::string> subjects;
-  for (InspectedPerson& person : inspection.people) {
-    subjects.push_back(person.subject);
-    if (const Result<void> cleaned = clean_up(live, inspection, person); !cleaned)
-      person.failure = cleaned.error().what;
-  }
-  HF_TRY(auto rows, live.rows_of(subjects));
+  HF_TRY(const auto rows, live.rows_of(subjects_of(candidates), true));
   for (std::size_t i = 0; i < rows.size(); ++i) {
-    InspectedPerson& person = inspection.people[i];
+    InspectedPerson& person = *candidates[i];
+    if (!rows[i].is_deleted()) continue;
+    // A view may only hide them.
+    person.may_clean_up = person.is_requested || rows[i].account != RowsOfPerson::Account::none ||
+                          !live.catalogue.at(person.people->table).is_view;
+    if (person.may_clean_up) out.push_back(&person);
+  }
+  return out;
+}
+
+void run_clean_up(const LiveRows& live, const CollectionMapping& people, InspectedPeople selected) {
+  std::erase_if(selected, [&](const InspectedPerson* person) { return person->people != &people; });
+  std::vector<std::string> ids = subjects_of(selected);
+  std::vector<SqlErasure> erasures;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    erasures.push_back({live.database, live.mapping, live.catalogue, people, people.clean_up,
+                        ids[i].erase(0, people.id_prefix.size()),
+                        [&live, person = selected[i]] { return require_deleted(live, person->subject); }});
+  }
+  std::vector<Result<void>> cleaned = commit_erasures(erasures);
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    // The others' programs may have taken long since the statements checked this.
+    if (cleaned[i] && !people.clean_up_programs.empty()) cleaned[i] = erasures[i].precondition();
+    for (const Program& program : people.clean_up_programs) {
+      if (cleaned[i]) cleaned[i] = run_program(program, ids[i]);
+    }
+    if (!cleaned[i]) selected[i]->failure = "'clean-up' failed: " + cleaned[i].error().what;
+  }
+}
+
+/// Most erasures leave none of the rows that the state lists. One read of a collection shows that for everybody, and
+/// saves a read for each person.
+void drop_cleared_rows(const InspectedPeople& people, std::vector<RowIds> InspectedPerson::*kind,
+                       const std::function<bool(std::span<const RowIds>)>& are_cleared) {
+  if (people.size() < 2) return;
+  std::map<const CollectionMapping*, RowIds> merged;
+  for (const InspectedPerson* const person : people) {
+    for (const RowIds& rows : person->*kind) {
+      RowIds& all = merged.try_emplace(rows.mapped, RowIds{rows.mapped, rows.is_polled, {}}).first->second;
+      all.ids.insert(all.ids.end(), rows.ids.begin(), rows.ids.end());
+    }
+  }
+  std::erase_if(merged, [&](const auto& each) { return !are_cleared({&each.second, 1}); });
+  for (InspectedPerson* const person : people)
+    std::erase_if(person->*kind, [&](const RowIds& rows) { return merged.contains(rows.mapped); });
+}
+
+Result<void> read_remaining_rows(const LiveRows& live, const InspectedPeople& people) {
+  HF_TRY(auto rows, live.rows_of(subjects_of(people)));
+  drop_cleared_rows(people, &InspectedPerson::joined_rows, [&](std::span<const RowIds> all) {
+    RowsOfPerson found;
+    return std::ranges::all_of(
+        in_parts(all), [&](const RowIds& part) { return live.add_orphans(part, found) && found.counts.empty(); });
+  });
+  drop_cleared_rows(people, &InspectedPerson::former_rows, [&](std::span<const RowIds> all) {
+    const auto moved = read_moved_rows(live, "", all);
+    const auto parts = find_moved_parts(live, "", all);
+    return moved && moved->counts.empty() && moved->files.empty() && parts && parts->empty();
+  });
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    InspectedPerson& person = *people[i];
     person.rows = std::move(rows[i]);
     for (const RowIds& joined : in_parts(person.joined_rows)) HF_CHECK(live.add_orphans(joined, person.rows));
     person.was_read = true;
@@ -217,7 +314,20 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
     HF_TRY(const auto parts, find_moved_parts(live, person.subject, person.former_rows));
     for (const CollectionMapping* const mapped : parts)
       person.gaps.insert(fmt::format("{} has content in rows that belong to a row which was theirs", mapped->table));
-    sweep_stores(live, inspection, person, Sweep::look);
+  }
+  return {};
+}
+
+/// Each step covers all people, because it may have to read a whole table.
+Result<void> look(const LiveRows& live, Inspection& inspection) {
+  InspectedPeople all;
+  for (InspectedPerson& person : inspection.people) all.push_back(&person);
+  HF_TRY(const InspectedPeople selected, select_for_clean_up(live, all));
+  sweep_stores(live, inspection, selected, Sweep::remove);
+  for (const CollectionMapping& people : live.mapping.people()) run_clean_up(live, people, selected);
+  HF_CHECK(read_remaining_rows(live, all));
+  sweep_stores(live, inspection, all, Sweep::look);
+  for (InspectedPerson& person : inspection.people) {
     for (const auto& [store, files] : person.files) {
       if (files.uncertain > 0)
         person.residue.push_back({store, "files or versions that others may need", files.uncertain});
@@ -314,22 +424,26 @@ bool InspectedPerson::awaits_search() const {
   return search == Search::none && rows.is_deleted() && !outcome().empty() && outcome() != "not-checked";
 }
 
-Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
-                               std::vector<KnownFile> known, Sweep mode, const ProtectedFiles* protected_files) {
-  std::erase_if(known, [&](const KnownFile& file) { return file.store != store.name; });
-  const auto ask = [&](const std::set<std::string>& paths) -> Result<Claims> {
-    HF_TRY(Claims claims, live.claims_on(store.name, paths, subject));
-    if (mode == Sweep::remove) HF_CHECK(require_deleted(live, subject));
-    if (!protected_files) return claims;
-    for (const std::string& path : paths) {
-      if (protected_files->contains(store.name, {path})) claims.paths[path] = Claim::needed;
-      for (const std::string& folder : folders_of(path)) {
-        if (protected_files->contains(store.name, {folder, true})) claims.prefixes[folder] = Claim::needed;
+std::vector<Result<SweptFiles>> sweep_store(const LiveRows& live, const StoreAddress& store,
+                                            std::vector<FilesOfPerson> people, Sweep mode,
+                                            const std::map<std::string, const ProtectedFiles*>& protected_files) {
+  for (FilesOfPerson& person : people)
+    std::erase_if(person.known, [&](const KnownFile& file) { return file.store != store.name; });
+  const auto ask = [&](std::span<const PathsOfPerson> asked) {
+    std::vector<Result<Claims>> out = ask_claims(live, store.name, asked, mode);
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      const auto spared = protected_files.find(asked[i].subject);
+      if (!out[i] || spared == protected_files.end()) continue;
+      for (const std::string& path : asked[i].paths) {
+        if (spared->second->contains(store.name, {path})) out[i]->paths[path] = Claim::needed;
+        for (const std::string& folder : folders_of(path)) {
+          if (spared->second->contains(store.name, {folder, true})) out[i]->prefixes[folder] = Claim::needed;
+        }
       }
     }
-    return claims;
+    return out;
   };
-  return sweep_files(*FileStore::open(store), known, ask, mode);
+  return sweep_files(*FileStore::open(store), people, ask, mode);
 }
 
 Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspection inspection) {

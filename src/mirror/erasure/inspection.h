@@ -70,9 +70,10 @@ struct Inspection {
 /// Fills in the results.
 Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspection inspection);
 
-/// Sweeps those of the person's files that are in this store.
-Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
-                               std::vector<KnownFile> known, Sweep mode,
-                               const ProtectedFiles* protected_files = nullptr);
+/// Sweeps those of the people's files that are in this store. `protected_files` says, by subject, whose sweep must
+/// spare which files.
+std::vector<Result<SweptFiles>> sweep_store(const LiveRows& live, const StoreAddress& store,
+                                            std::vector<FilesOfPerson> people, Sweep mode,
+                                            const std::map<std::string, const ProtectedFiles*>& protected_files = {});
 
 }  // namespace holdfast::mirror

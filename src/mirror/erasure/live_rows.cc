@@ -172,38 +172,45 @@ std::string plain_spelling(std::string_view path) {
   return std::string(path);
 }
 
-/// A placeholder can be named by millions of rows, so two of their owners stand for all.
+/// A placeholder can be named by millions of rows, so two of their owners stand for all. The rows that an erasure must
+/// remove are grouped apart under `leaver`, because they count against everybody but that person.
 constexpr std::string_view kClaimsOnPaths =
-    "SELECT path, max(CASE WHEN may_stay THEN 1 ELSE 0 END), min(owner), max(owner) FROM {} GROUP BY 1";
+    "SELECT path, leaver, max(CASE WHEN may_stay THEN 1 ELSE 0 END), min(owner), max(owner) FROM {} GROUP BY 1, 2";
 constexpr std::string_view kClaimingRows = R"(
-  (SELECT {} AS path, {} || {} AS owner, {} AS may_stay FROM {} WHERE {}) r
-  WHERE may_stay OR (owner = {}) IS NOT TRUE)";
+  (SELECT path, owner, may_stay, CASE WHEN may_stay IS NOT TRUE AND {} THEN owner END AS leaver
+   FROM (SELECT {} AS path, {} || {} AS owner, {} AS may_stay FROM {} WHERE {}) r) c)";
 
 /// The database cannot look into a list, so this reads them all. It returns the columns of kClaimsOnPaths.
 Result<std::vector<Row>> read_claims_of_lists(Connection& database, const FileMapping& file, const std::string& from,
                                               const Parameters& parameters, const std::set<std::string>& paths) {
-  std::map<std::string, Row> found;
-  const std::string sql = "SELECT path, may_stay IS TRUE, owner FROM " + from;
+  std::map<Row, Row> found;
+  const std::string sql = "SELECT path, leaver, may_stay IS TRUE, owner FROM " + from;
   HF_CHECK(database.stream(sql, parameters, [&](std::span<Cell> cells) {
-    for (const std::string& path : paths_claimed_by(file, cells[0].text)) {
-      if (!paths.contains(path)) continue;
-      Row& row = found.try_emplace(path, Row{path, {}, {}, {}}).first->second;
-      if (is_true(cells[1].text)) row[1] = "1";
-      if (cells[2].is_null) continue;
-      const std::string owner(cells[2].text);
-      row[2] = std::min(row[2].value_or(owner), owner);
-      row[3] = std::max(row[3].value_or(owner), owner);
+    for (const std::string& path : paths_claimed_by(file, cells[0].text, paths)) {
+      const Row group{path, std::string(cells[1].text)};
+      Row& row = found.try_emplace(group, Row{group[0], group[1], {}, {}, {}}).first->second;
+      if (is_true(cells[2].text)) row[2] = "1";
+      if (cells[3].is_null) continue;
+      const std::string owner(cells[3].text);
+      row[3] = std::min(row[3].value_or(owner), owner);
+      row[4] = std::max(row[4].value_or(owner), owner);
     }
     return Result<void>();
   }));
   std::vector<Row> out;
   out.reserve(found.size());
-  for (auto& [path, row] : found) out.push_back(std::move(row));
+  for (auto& [group, row] : found) out.push_back(std::move(row));
   return out;
 }
 
+/// By location, and then by the person for whom the claim does not count. An empty id stands for nobody.
+using ClaimsByLeaver = std::map<std::string, std::map<std::string, Claim>>;
+struct SharedClaims {
+  ClaimsByLeaver paths, prefixes;
+};
+
 Result<void> read_claims(const LiveRows& live, const std::string& store, const std::set<std::string>& paths,
-                         const std::string& subject, Claims& out) {
+                         const std::vector<std::string>& subjects, SharedClaims& out) {
   const auto& [database, mapping, catalogue, plan] = live;
   std::set<std::string> folders;
   for (const std::string& path : paths) std::ranges::move(folders_of(path), std::inserter(folders, folders.end()));
@@ -222,8 +229,10 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
       if (!file.is_list())
         named = select_among(mapped.engine, {{path, spellings_of(file.is_prefix ? folders : paths, file.is_prefix)}});
       const std::string prefix = text_sql(mapped, add_parameter(named.parameters, mapped.id_prefix));
-      const std::string claiming = fmt::format(kClaimingRows, path, prefix, text_sql(mapped, mapped.subject), may_stay,
-                                               from, named.where, add_parameter(named.parameters, subject));
+      const ValueList leavers{"owner", subjects};
+      const std::string claiming =
+          fmt::format(kClaimingRows, engine_of(database).is_among_sql({&leavers, 1}, named.parameters), path, prefix,
+                      text_sql(mapped, mapped.subject), may_stay, from, named.where);
       auto found = file.is_list() ? read_claims_of_lists(database, file, claiming, named.parameters, paths)
                                   : database.query(fmt::format(kClaimsOnPaths, claiming), named.parameters);
       // Skipping the rows on which it fails could remove a file that one of them needs.
@@ -235,9 +244,10 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
       }
       HF_TRY(const auto rows, std::move(found));
       for (const Row& row : rows) {
-        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[plain_spelling(row[0].value_or(""))];
-        claim = std::max(claim, is_true(row[1]) ? Claim::needed : Claim::of_nobody);
-        for (const auto& owner : {row[2], row[3]}) {
+        Claim& claim =
+            (file.is_prefix ? out.prefixes : out.paths)[plain_spelling(row[0].value_or(""))][row[1].value_or("")];
+        claim = std::max(claim, is_true(row[2]) ? Claim::needed : Claim::of_nobody);
+        for (const auto& owner : {row[3], row[4]}) {
           if (!owner) continue;
           owners.push_back(*owner);
           claims_of_owners.push_back(&claim);
@@ -250,6 +260,33 @@ Result<void> read_claims(const LiveRows& live, const std::string& store, const s
     if (!people[i].is_deleted()) *claims_of_owners[i] = Claim::needed;
   }
   return {};
+}
+
+void copy_claim(const ClaimsByLeaver& all, const std::string& location, const std::string& subject,
+                std::map<std::string, Claim>& out) {
+  const auto found = all.find(location);
+  if (found == all.end()) return;
+  for (const auto& [leaver, claim] : found->second) {
+    if (leaver != subject) out[location] = std::max(out[location], claim);
+  }
+}
+
+Result<std::vector<std::vector<KnownFile>>> read_files(const LiveRows& live, std::span<const std::string> subjects) {
+  std::vector<std::vector<KnownFile>> out(subjects.size());
+  for (const CollectionMapping& mapped : live.mapping.collections) {
+    for (const FileMapping& file : mapped.files) {
+      HF_TRY(const auto groups,
+             group_by_person(live, mapped, mapped.subject, mapped.id_prefix, subjects, {location_sql(mapped, file)}));
+      for (const Row& group : groups) {
+        const auto& value = group[2];
+        if (!value) continue;
+        for (std::string& path : locations_in(file, *value))
+          out.at(static_cast<std::size_t>(to_number(group[0])))
+              .push_back(known_file(live.plan, mapped, file, std::move(path)));
+      }
+    }
+  }
+  return out;
 }
 
 }  // namespace
@@ -335,15 +372,19 @@ Result<void> LiveRows::add_orphans(const RowIds& rows, RowsOfPerson& out) const 
 }
 
 Result<std::vector<KnownFile>> LiveRows::files_of(const std::string& subject) const {
-  std::vector<KnownFile> out;
-  for (const CollectionMapping& mapped : mapping.collections) {
-    for (const FileMapping& file : mapped.files) {
-      HF_TRY(const auto values, own_texts(*this, mapped, subject, location_sql(mapped, file)));
-      for (const std::string& value : values) {
-        for (std::string& path : locations_in(file, value))
-          out.push_back(known_file(plan, mapped, file, std::move(path)));
-      }
-    }
+  return std::move(files_of_each({&subject, 1}).front());
+}
+
+std::vector<Result<std::vector<KnownFile>>> LiveRows::files_of_each(std::span<const std::string> subjects) const {
+  std::vector<Result<std::vector<KnownFile>>> out;
+  if (subjects.empty()) return out;
+  if (auto files = read_files(*this, subjects)) {
+    std::ranges::move(*files, std::back_inserter(out));
+  } else if (is_bad_value(files) && subjects.size() > 1) {
+    out = files_of_each(subjects.first(subjects.size() / 2));
+    std::ranges::move(files_of_each(subjects.subspan(subjects.size() / 2)), std::back_inserter(out));
+  } else {
+    out.resize(subjects.size(), std::unexpected(files.error()));
   }
   return out;
 }
@@ -396,10 +437,23 @@ bool LiveRows::has_user_names(const CollectionMapping& people) const {
   return std::ranges::any_of(names_sql(people, fields_of(*this, people)), &NameSql::is_user_name);
 }
 
-Result<Claims> LiveRows::claims_on(const std::string& store, const std::set<std::string>& paths,
-                                   const std::string& subject) const {
-  Claims out;
-  HF_CHECK(in_snapshot(database, [&] { return read_claims(*this, store, paths, subject, out); }));
+Result<std::vector<Claims>> LiveRows::claims_on(const std::string& store, std::span<const PathsOfPerson> people) const {
+  std::set<std::string> paths;
+  std::vector<std::string> subjects;
+  for (const PathsOfPerson& person : people) {
+    paths.insert(person.paths.begin(), person.paths.end());
+    subjects.push_back(person.subject);
+  }
+  SharedClaims shared;
+  HF_CHECK(in_snapshot(database, [&] { return read_claims(*this, store, paths, subjects, shared); }));
+  std::vector<Claims> out;
+  for (const auto& [subject, own] : people) {
+    Claims& claims = out.emplace_back();
+    for (const std::string& path : own) {
+      copy_claim(shared.paths, plain_spelling(path), subject, claims.paths);
+      for (const std::string& folder : folders_of(path)) copy_claim(shared.prefixes, folder, subject, claims.prefixes);
+    }
+  }
   return out;
 }
 

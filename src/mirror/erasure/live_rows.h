@@ -45,6 +45,11 @@ struct Claims {
   std::map<std::string, Claim> paths, prefixes;  ///< a prefix has no final separator
 };
 
+struct PathsOfPerson {
+  std::string subject;
+  std::set<std::string> paths;
+};
+
 /// It borrows its members. Errors: those of Connection and from_sql.
 struct LiveRows {
   Connection& database;
@@ -59,13 +64,15 @@ struct LiveRows {
   Result<std::vector<RowIds>> row_ids_of(const std::string& subject) const;
   Result<void> add_orphans(const RowIds& rows, RowsOfPerson& out) const;
   Result<std::vector<KnownFile>> files_of(const std::string& subject) const;
+  /// The same for several people in one read. A bad value fails only its own person.
+  std::vector<Result<std::vector<KnownFile>>> files_of_each(std::span<const std::string> subjects) const;
   Result<Identifiers> identifiers_of(const std::string& subject) const;
   SearchScope search_scope() const;
   /// True if the agreement has a user name for these people.
   bool has_user_names(const CollectionMapping& people) const;
-  /// The claims on these files and their folders, other than by the rows that the erasure of `subject` must remove.
-  Result<Claims> claims_on(const std::string& store, const std::set<std::string>& paths,
-                           const std::string& subject) const;
+  /// For each person, the claims on their files and those files' folders, other than by the rows that this person's
+  /// erasure must remove. It reads each table once.
+  Result<std::vector<Claims>> claims_on(const std::string& store, std::span<const PathsOfPerson> people) const;
 };
 
 }  // namespace holdfast::mirror

@@ -42,7 +42,10 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
                             Selection selection, MovedRows& out) {
   const agreement::Collection collection = collection_or_texts(live, mapped);
   HF_TRY(const std::string from, from_sql(live.catalogue, mapped));
-  selection.parameters.push_back(subject);
+  if (!subject.empty()) {
+    selection.where += fmt::format(" AND ({} = {}) IS NOT TRUE", text_sql(mapped, mapped.subject),
+                                   add_parameter(selection.parameters, subject));
+  }
   std::string head = fmt::format("{} IS TRUE, {}", enclosed(mapped.anonymised_when), key_text_sql(mapped)), fields;
   for (const FileMapping& file : mapped.files)
     head += fmt::format(", TRIM(TRAILING '/' FROM {})", text_sql(mapped, file.sql));
@@ -55,8 +58,7 @@ Result<void> add_moved_rows(const LiveRows& live, const std::string& subject, co
   const auto read = [&](bool with_fields) {
     count = 0;
     const std::string sql =
-        fmt::format("SELECT {}{} FROM {} WHERE {} AND ({} = ${}) IS NOT TRUE", head, with_fields ? fields : "", from,
-                    selection.where, text_sql(mapped, mapped.subject), selection.parameters.size());
+        fmt::format("SELECT {}{} FROM {} WHERE {}", head, with_fields ? fields : "", from, selection.where);
     return live.database.stream(sql, selection.parameters, [&](std::span<Cell> cells) {
       auto cell = cells.begin() + 2;
       for (const FileMapping& file : mapped.files) {

@@ -15,7 +15,7 @@ struct MovedRows {
   const CollectionMapping* holder_of(const std::string& store, const std::string& path) const;
 };
 
-/// Errors: those of LiveRows.
+/// An empty `subject` stands for anybody, so that no row is left out as still theirs. Errors: those of LiveRows.
 Result<MovedRows> read_moved_rows(const LiveRows& live, const std::string& subject, std::span<const RowIds> former);
 
 /// The collections with content in rows that are joined to a former row. The mirror may never have seen those rows as

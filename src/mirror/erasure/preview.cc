@@ -46,7 +46,7 @@ Result<Preview> make_preview(Connection& database, const Mapping& mapping, const
   out.scope = live.search_scope();
   HF_TRY(const auto files, live.files_of(subject));
   for (const StoreAddress& store : mapping.stores) {
-    auto swept = sweep_store(live, store, subject, files, Sweep::look);
+    auto swept = sweep_store(live, store, {{subject, files}}, Sweep::look).front();
     out.files[store.name] = swept.value_or(SweptFiles());
     if (!swept) out.files[store.name].refusal = swept.error().what;
   }

@@ -79,8 +79,8 @@ Result<void> erase_and_check(const LiveRows& live, const CollectionMapping& peop
                   "'erase' succeeds, but the person's row stays");
     std::this_thread::sleep_for(kDeletionCheckEvery);
   }
-  if (!people.clean_up.empty())
-    HF_CHECK((SqlErasure{live.database, live.mapping, live.catalogue, people, people.clean_up, id}.commit()));
+  const SqlErasure clean_up{live.database, live.mapping, live.catalogue, people, people.clean_up, id};
+  HF_CHECK(commit_erasures({&clean_up, 1}).front());
   for (const Program& program : people.clean_up_programs) HF_CHECK(run_program(program, id));
   return {};
 }

@@ -42,8 +42,8 @@ class MysqlEngine final : public SourceEngine {
                                               std::span<const std::string> statements) const override;
   Result<std::string> confine_to_person(const SqlErasure& erasure, const std::string& statement) const override;
   Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const override;
-  Result<void> run_statements(Connection& source, std::span<const std::string> statements,
-                              const std::string& id) const override;
+  Result<void> run_deferring(Connection& source, std::span<const std::string> statements,
+                             const std::string& id) const override;
   Result<void> lock_account(const SqlErasure& erasure) const override;
   Result<bool> run_if_only_own_row(const SqlErasure& erasure) const override;
   Result<void> rehearse(const SqlErasure& erasure, Preview& out) const override;

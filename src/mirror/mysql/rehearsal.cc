@@ -169,7 +169,7 @@ Result<void> MysqlEngine::rehearse(const SqlErasure& whole, Preview& out) const 
   if (!first) return note_obstacle(first, out);
   HF_CHECK(erasure.begin(Snapshot::one));
   for (ComparedTable& table : tables) HF_CHECK(table.read_before());
-  HF_TRY(const auto others, erasure.count_others());
+  HF_TRY(const auto others, erasure.list_others());
   HF_CHECK(erasure.run_statements());
   for (ComparedTable& table : tables) HF_CHECK(table.add_fates(out));
   return note_obstacle(erasure.check_others(others), out);

@@ -29,8 +29,8 @@ Result<void> MysqlEngine::lock_account(const SqlErasure& erasure) const {
   return {};
 }
 
-Result<void> MysqlEngine::run_statements(Connection& source, std::span<const std::string> statements,
-                                         const std::string& id) const {
+Result<void> MysqlEngine::run_deferring(Connection& source, std::span<const std::string> statements,
+                                        const std::string& id) const {
   for (const std::string& statement : statements) {
     HF_TRY(const std::string sql, importer::mysql::with_exact_id(statement, id, source.mysql().collation()));
     HF_CHECK(source.query(sql, {id}));

@@ -36,8 +36,9 @@ class PostgresEngine final : public SourceEngine {
   std::string printed_sql(const importer::postgres::SourceColumn& column) const override;
   Result<void> check_statement(Connection& source, const std::string& statement) const override;
   Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const override;
-  Result<void> run_statements(Connection& source, std::span<const std::string> statements,
-                              const std::string& id) const override;
+  Result<void> run_deferring(Connection& source, std::span<const std::string> statements,
+                             const std::string& id) const override;
+  Result<void> run_deferred(Connection& source) const override;
   Result<void> lock_account(const SqlErasure& erasure) const override;
   Result<bool> run_if_only_own_row(const SqlErasure& erasure) const override;
   Result<void> rehearse(const SqlErasure& erasure, Preview& out) const override;

@@ -105,7 +105,7 @@ Result<void> PostgresEngine::rehearse(const SqlErasure& erasure, Preview& out) c
   for (const auto& [oid, table] : *first) {
     HF_TRY(candidates[oid], find_candidates(erasure, oid, table.name));
   }
-  HF_TRY(const auto others, erasure.count_others());
+  HF_TRY(const auto others, erasure.list_others());
   HF_TRY(const Writes writes, count_writes(erasure));
   for (const auto& [oid, table] : writes) HF_CHECK(add_fates(database, table, candidates[oid], out));
   return note_obstacle(erasure.check_others(others), out);

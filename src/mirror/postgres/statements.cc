@@ -13,6 +13,13 @@ constexpr const char* kWritesQuery = R"(
   FROM pg_stat_xact_user_tables s JOIN pg_class c ON c.oid = coalesce(pg_partition_root(s.relid), s.relid)
   WHERE n_tup_ins + n_tup_upd + n_tup_del > 0 GROUP BY 1, 2)";
 
+/// The person's rows, and the changes to the tables of people. It reads no other table's counters.
+constexpr std::string_view kOwnRowsQuery = R"(
+  SELECT count(*), current_setting('track_counts'), (
+    SELECT sum(pg_stat_get_xact_tuples_updated(part) + pg_stat_get_xact_tuples_deleted(part)) FROM (
+      SELECT unnest($2::oid[]) UNION SELECT relid FROM unnest($2::oid[]) root, pg_partition_tree(root)) parts (part))
+  FROM {} WHERE {} = $1 AND {})";
+
 Result<void> add_writes(Connection& database, std::int64_t sign, Writes& out) {
   HF_TRY(const auto rows, database.query(kWritesQuery));
   for (const auto& row : rows) {
@@ -46,10 +53,14 @@ Result<void> PostgresEngine::begin_writes(Connection& source, Snapshot snapshot,
 /// A write of a row that has changed since the snapshot fails by itself.
 Result<void> PostgresEngine::lock_account(const SqlErasure&) const { return {}; }
 
-Result<void> PostgresEngine::run_statements(Connection& source, std::span<const std::string> statements,
-                                            const std::string& id) const {
+Result<void> PostgresEngine::run_deferring(Connection& source, std::span<const std::string> statements,
+                                           const std::string& id) const {
   for (const std::string& statement : statements) HF_CHECK(source.query(statement, {id}));
-  HF_CHECK(source.query("SET CONSTRAINTS ALL IMMEDIATE"));  // Deferred triggers would run after the guard.
+  return {};
+}
+
+Result<void> PostgresEngine::run_deferred(Connection& source) const {
+  HF_CHECK(source.query("SET CONSTRAINTS ALL IMMEDIATE"));
   return {};
 }
 
@@ -75,16 +86,16 @@ Result<bool> PostgresEngine::run_if_only_own_row(const SqlErasure& erasure) cons
     tables.push_back(table.oid);
   }
   HF_TRY(const std::string from, from_sql(catalogue, people));
-  const std::string own_rows =
-      fmt::format("SELECT count(*), current_setting('track_counts') FROM {} WHERE {} = $1 AND {}", from,
-                  enclosed(people.subject), is_kept_sql(people));
+  const std::string own_rows = fmt::format(kOwnRowsQuery, from, enclosed(people.subject), is_kept_sql(people));
+  const Parameters parameters{id, fmt::format("{{{}}}", fmt::join(tables, ","))};
   HF_CHECK(erasure.begin(SqlErasure::Snapshot::per_statement));
-  HF_TRY(const auto before, database.query(own_rows, {id}));
-  HF_TRY(Writes writes, count_writes(erasure));
-  HF_TRY(const auto after, database.query(own_rows, {id}));
-  std::int64_t written = 0;
-  for (const std::uint32_t table : tables) written += writes[table].updated + writes[table].deleted;
-  if (before.at(0)[1] == "on" && written == to_number(before.at(0)[0]) - to_number(after.at(0)[0])) return true;
+  HF_TRY(const auto before, database.query(own_rows, parameters));
+  HF_CHECK(erasure.run_statements());
+  HF_TRY(const auto after, database.query(own_rows, parameters));
+  const auto growth = [&](std::size_t column) {
+    return to_number(after.at(0)[column]) - to_number(before.at(0)[column]);
+  };
+  if (before.at(0)[1] == "on" && growth(2) == -growth(0)) return true;
   HF_CHECK(database.query("ROLLBACK"));
   return false;
 }

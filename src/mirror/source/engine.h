@@ -112,9 +112,17 @@ class SourceEngine {
   virtual Result<void> begin_writes(Connection& source, Snapshot snapshot, std::chrono::seconds timeout) const = 0;
   /// Keeps the app from restoring the account unnoticed until the transaction ends. It precedes every read.
   virtual Result<void> lock_account(const SqlErasure& erasure) const = 0;
+  /// Deferred triggers wait for run_deferred.
+  virtual Result<void> run_deferring(Connection& source, std::span<const std::string> statements,
+                                     const std::string& id) const = 0;
+  /// The transaction defers nothing afterwards.
+  virtual Result<void> run_deferred(Connection& /*source*/) const { return {}; }
   /// All their triggers have run afterwards.
-  virtual Result<void> run_statements(Connection& source, std::span<const std::string> statements,
-                                      const std::string& id) const = 0;
+  Result<void> run_statements(Connection& source, std::span<const std::string> statements,
+                              const std::string& id) const {
+    HF_CHECK(run_deferring(source, statements, id));
+    return run_deferred(source);
+  }
   /// Runs the erasure if the engine can prove without a census that it removes nobody else, and returns true with the
   /// transaction open. Otherwise it leaves no change.
   virtual Result<bool> run_if_only_own_row(const SqlErasure& erasure) const = 0;

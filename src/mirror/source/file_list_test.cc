@@ -41,18 +41,27 @@ TEST(FileList, AnUnreadableListRemovesNothingButKeepsItsClaims) {
                                        "a:99999999999:{}", "a:0:{}x", deep, std::string(100'000, '[')})
     EXPECT_EQ(locations_in(list_at({"*"}), "||" + text), Paths{std::string(kUnreadableList)}) << text.substr(0, 40);
   EXPECT_EQ(locations_in(list_at({"*"}), std::string(2000, 'x') + R"(/||["a"])"), Paths{std::string(kUnreadableList)});
-  EXPECT_EQ(std::ranges::count(paths_claimed_by(list_at({"*"}), R"(d/||["e\/a.png", "b.p)"), "d/e/a.png"), 1);
+  EXPECT_EQ(paths_claimed_by(list_at({"*"}), R"(d/||["e\/a.png", "b.p)", {"d/e/a.png"}), Paths{"d/e/a.png"});
 }
 
 TEST(FileList, AClaimHoldsInAnySpelling) {
-  EXPECT_EQ(paths_claimed_by(list_at({"*"}), R"(/d/||["./a", "../e//b"])"), (Paths{"d/a", "e/b"}));
+  EXPECT_EQ(paths_claimed_by(list_at({"*"}), R"(/d/||["./a", "../e//b", "c"])", {"d/a", "e/b", "f"}),
+            (Paths{"d/a", "e/b"}));
 }
 
-TEST(FileList, ReadsALongList) {
-  constexpr std::size_t kCount = 200'000;
-  std::string text = fmt::format("||a:{}:{{", kCount);
-  for (std::size_t i = 0; i < kCount; ++i) text += fmt::format("i:{};s:1:\"x\";", i);
-  EXPECT_EQ(locations_in(list_at({"*"}), text + "}").size(), kCount);
+TEST(FileList, AListPastTheLimitsIsRefusedButKeepsItsClaims) {
+  const auto list_of = [](const std::string& folder, std::size_t count) {
+    std::string text = fmt::format("{}||a:{}:{{", folder, count);
+    for (std::size_t i = 0; i < count; ++i) text += fmt::format("i:{};{}", i, php(fmt::format("{:06}", i)));
+    return text + "}";
+  };
+  const Paths refused{std::string(kOverlongList)};
+  EXPECT_EQ(locations_in(list_at({"*"}), list_of("", kListNamesMax)).size(), kListNamesMax);
+  EXPECT_EQ(locations_in(list_at({"*"}), list_of("", kListNamesMax + 1)), refused);
+  const std::string folder = std::string(1017, 'x') + "/";
+  EXPECT_EQ(locations_in(list_at({"*"}), list_of(folder, 1024)).size(), 1024);
+  EXPECT_EQ(locations_in(list_at({"*"}), list_of(folder, 1025)), refused);
+  EXPECT_EQ(paths_claimed_by(list_at({"*"}), list_of("d/", 200'000), {"d/199999"}), Paths{"d/199999"});
 }
 
 }  // namespace

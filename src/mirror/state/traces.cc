@@ -75,8 +75,10 @@ void Traces::add_file(const std::string& subject, const FileMapping& file, std::
     add(subject, file.store, kRespelt, encode_location(as_location(normal, file.is_prefix)));
 }
 
-void Traces::add_files(const std::string& subject, const FileMapping& file, std::string_view value) {
-  for (const std::string& path : locations_in(file, value)) add_file(subject, file, path);
+bool Traces::add_files(const std::string& subject, const FileMapping& file, std::string_view value) {
+  const std::vector<std::string> paths = locations_in(file, value);
+  for (const std::string& path : paths) add_file(subject, file, path);
+  return paths.empty() || paths.front() != kOverlongList;
 }
 
 void Traces::add_value(const std::string& subject, std::string_view value) {

@@ -52,8 +52,8 @@ class Traces {
   explicit Traces(State& state) : state_(state) {}
 
   void add_file(const std::string& subject, const FileMapping& file, std::string_view path);
-  /// `value` is that of the mapping's expression, and can be a list.
-  void add_files(const std::string& subject, const FileMapping& file, std::string_view value);
+  /// `value` is that of the mapping's expression, and can be a list. Returns false if that is too long.
+  bool add_files(const std::string& subject, const FileMapping& file, std::string_view value);
   void add_value(const std::string& subject, std::string_view value);
   /// An empty name shows that the mirror has looked for one.
   void add_name(const std::string& subject, std::string_view name, bool is_user_name);

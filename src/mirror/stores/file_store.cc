@@ -22,6 +22,9 @@ Result<void> check_location(const FileLocation& location) {
   if (location.path == kUnreadableList)
     return refused_location(
         "a list is neither JSON nor serialised PHP, or 'names' leads to something other than a text");
+  if (location.path == kOverlongList)
+    return refused_location(
+        "a list has had over 10,000 names or 1 MiB of paths; divide it among rows, or map its folder with 'prefix'");
   if (location.path.empty()) return refused_location("it is empty; make the expression NULL for a row without a file");
   if (location.path.starts_with('/')) return refused_location("it is absolute; make it relative to the store");
   if (location.path.ends_with('/') && !location.is_prefix) return refused_location(stores::kPathIsFolder);

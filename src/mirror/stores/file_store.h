@@ -24,6 +24,9 @@ struct FileLocation {
 
 /// The path that stands for the files of a list that cannot be read. Every store refuses it.
 inline constexpr std::string_view kUnreadableList{"\0list", 5};
+/// The same for a list that exceeds one of these limits. The bytes are those of all its paths, with their folder.
+inline constexpr std::string_view kOverlongList{"\0long", 5};
+inline constexpr std::size_t kListNamesMax = 10'000, kListPathBytesMax = 1U << 20;
 
 /// A version or delete marker in S3, or a file or link in a folder.
 struct StoredObject {

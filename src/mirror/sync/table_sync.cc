@@ -194,7 +194,11 @@ void TableSync::remember_traces(const SourceRow& row) {
     note_row_without_person(state_, source_, row);
   Traces traces(state_);
   for (std::size_t i = 0; i < row.files.size(); ++i) {
-    if (!row.files[i].is_null) traces.add_files(row.subject, source_.mapping().files[i], row.files[i].text);
+    const FileMapping& file = source_.mapping().files[i];
+    if (row.files[i].is_null || traces.add_files(row.subject, file, row.files[i].text)) continue;
+    Rejection why = as_rejection(check_location({std::string(kOverlongList)}).error());
+    why.field = "files in " + file.store;
+    note_omission(state_, source_.tag(), row.id, why);
   }
   for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
   for (std::size_t i = 0; row.is_live && i < row.names.size(); ++i)

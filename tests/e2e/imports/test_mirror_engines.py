@@ -186,6 +186,44 @@ def test_the_preview_names_rows_and_owners_and_the_guard_rolls_back(shop):
     assert shop.users() == [1, 2, 3, 4, 6, 7, 8, 9, 10] and shop.sql("SELECT count(*) FROM follows") == "2"
 
 
+def test_erasures_share_a_census_but_neither_a_failure_nor_each_others_rows(shop):
+    """12 would take 3 along, and 13 would take 14 before their own statements. A payment blocks 15. The others change a living person's row."""
+    shop.sql(f"""INSERT INTO users (id) VALUES {", ".join(f"({n})" for n in range(11, 31))};
+                 ALTER TABLE users ADD boss int, ADD FOREIGN KEY (boss) REFERENCES users (id) ON DELETE CASCADE;
+                 UPDATE users SET boss = CASE id WHEN 3 THEN 12 WHEN 14 THEN 13 END, friend = 0, about = 'present';
+                 CREATE TABLE payments (payer int, FOREIGN KEY (payer) REFERENCES users (id)); INSERT INTO payments VALUES (15);
+                 CREATE TABLE marks AS SELECT id AS mark FROM users WHERE id > 10""")
+    shop.edit("erasures-per-hour: 5", "erasures-per-hour: 50")
+    shop.edit("        sql:\n", """        sql:
+          - UPDATE users SET friend = friend + 1 WHERE id = 1 AND CAST($1 AS CHAR(9)) <> ''
+          - DELETE FROM marks WHERE mark IN (SELECT id FROM users WHERE id = $1)
+""")
+    shop.start().wait()
+    shop.kill()
+    shop.erase(*range(11, 31))
+    status = shop.start().wait(lambda status: status["pending_erasures"] == 2)
+    assert shop.users() == [*range(1, 11), 12, 15] and shop.sql("SELECT mark FROM marks ORDER BY 1").split() == ["12", "15"]
+    assert shop.sql("SELECT friend FROM users WHERE id = 1") == "18"
+    assert sorted("1 other person" in each["detail"] for each in status["erasures"]) == [False, True]
+
+
+def test_a_list_past_the_limit_is_reported_and_its_row_outlasts_an_erasure(shop, tmp_path):
+    (uploads := tmp_path / "uploads").mkdir()
+    for name in ("7", "own", "other"):
+        (uploads / name).touch()
+    shop.sql(f"""UPDATE users SET friend = NULL; UPDATE users SET avatar = '["other"]' WHERE id = 5;
+                 UPDATE users SET avatar = '{json.dumps(["7"] * 10_001)}' WHERE id = 3""")
+    shop.sql("""UPDATE users SET avatar = '["7", "own"]' WHERE id = 4""")
+    shop.edit("collections:", f"stores: {{disk: {{folder: {uploads}}}}}\ncollections:")
+    shop.edit("    people:", "    files: {all: {store: disk, list: t.avatar}}\n    people:")
+    assert "10,000 names" in shop.start().wait()["rejected"][0]["detail"] and shop.read(3)["users"]["email"]
+    shop.erase(3, 4)
+    shop.wait(lambda status: status["outcomes"] and "10,000 names" in str(status["erasures"]))
+    assert 3 in shop.users() and sorted(os.listdir(uploads)) == ["7", "other"]
+    shop.sql("""UPDATE users SET avatar = '["7"]' WHERE id = 3""")
+    shop.wait(lambda status: "unchecked" in status["pauses"] and os.listdir(uploads) == ["other"])
+
+
 def test_a_burst_and_a_truncation_wait_for_confirmation(shop):
     shop.start().wait()
     shop.sql("TRUNCATE follows")
