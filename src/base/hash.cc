@@ -1,11 +1,8 @@
 #include "base/hash.h"
 
-#include <openssl/core_names.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/kdf.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <memory>
 
 namespace holdfast {
@@ -87,16 +84,13 @@ Hash hmac_sha256(ByteView key, ByteView data) {
 }
 
 Key256 derive_key(const Key256& key, std::string_view info) {
-  const std::unique_ptr<EVP_KDF, decltype(&EVP_KDF_free)> kdf(EVP_KDF_fetch(nullptr, "HKDF", nullptr), EVP_KDF_free);
-  const std::unique_ptr<EVP_KDF_CTX, decltype(&EVP_KDF_CTX_free)> context(EVP_KDF_CTX_new(kdf.get()), EVP_KDF_CTX_free);
-  char digest[] = "SHA256";
-  const OSSL_PARAM parameters[] = {
-      OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, const_cast<char*>(key.view().data()), Key256::kSize),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, const_cast<char*>(info.data()), info.size()),
-      OSSL_PARAM_construct_end()};
+  // RFC 5869, sections 2.2 and 2.3, for one block of output. EVP_KDF takes ten times as long, for each new person.
+  Hash extracted = hmac_sha256({}, key.view());
+  Hash expanded = hmac_sha256(extracted.view(), Bytes(info) + '\x01');
   Key256 out;
-  HF_ASSERT(EVP_KDF_derive(context.get(), out.data(), Key256::kSize, parameters) == 1);
+  std::ranges::copy(expanded.bytes, out.data());
+  wipe(extracted.bytes.data(), Hash::kSize);
+  wipe(expanded.bytes.data(), Hash::kSize);
   return out;
 }
 
