@@ -9,6 +9,7 @@
 #include "trustee/write/erasure_check.h"
 #include "trustee/write/record_schema.h"
 #include "trustee/write/record_write.h"
+#include "vault/keys/cipher.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
 
@@ -111,7 +112,7 @@ struct DepositRequest {
   std::string party, subject;
   std::string key;  ///< the idempotency key with its party; empty if there is none
   std::vector<RecordWrite> writes;
-  Hash digest;  ///< what a retry must repeat
+  Hash digest;  ///< with a key: what a retry must repeat
   bool recreates = false;
 };
 
@@ -128,7 +129,6 @@ Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, c
   DepositRequest out{nullptr, caller.name, subject, idempotency_key ? caller.name + "\n" + *idempotency_key : "",
                      {},      {}};
   HF_TRY(out.active, self.active());
-  Sha256 digest;
   for (std::size_t i = 0; i < writes.size(); ++i) {
     auto checked = check_write(self, *out.active, caller, writes[i]);
     if (!checked) return of_write(std::move(checked).error(), i, writes.size());
@@ -142,15 +142,19 @@ Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, c
           {Code::invalid, "request.precondition", "if_match", "an ETag belongs on the first write to a record"}, i,
           writes.size());
     }
+    out.writes.push_back(*std::move(checked));
+  }
+  if (!idempotency_key) return out;
+  Sha256 digest;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
     if (i > 0) digest.add(ByteView("\0", 1));
     digest.add(writes[i].collection)
         .add("\n")
         .add(subject)
         .add("\n")
-        .add(checked->fingerprint())
+        .add(out.writes[i].fingerprint())
         .add("\n")
         .add(writes[i].json);
-    out.writes.push_back(*std::move(checked));
   }
   out.digest = digest.finish();
   return out;
@@ -187,6 +191,7 @@ Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest&
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
 Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
                              std::optional<vault::Draft>& draft) {
+  const vault::CipherScope ciphers;
   // The draft comes first: if a twin of this request commits behind the look for its answer, it is overtaken.
   std::vector<Result<vault::Subject>> one;
   one.emplace_back(std::move(subject));
