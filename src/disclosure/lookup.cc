@@ -1,5 +1,7 @@
 #include "disclosure/lookup.h"
 
+#include <utility>
+
 #include "disclosure/lookup_text.h"
 #include "disclosure/phone.h"
 #include "disclosure/unicode.h"
@@ -36,14 +38,27 @@ std::string turkic_form(std::string_view name) {
   return without_soft_dots(folded_words(replace_all(composed, "I", "ı")));
 }
 
+thread_local PhoneScope::Forms* phone_forms = nullptr;
+
+std::string comparable_phone(std::string_view text, const std::string& country) {
+  const auto parse = [&] { return dialled_phone(folded_words(text), country); };
+  if (phone_forms == nullptr) return parse();
+  const auto [known, is_new] = phone_forms->try_emplace((country + ":").append(text));
+  if (is_new) known->second = parse();
+  return known->second;
+}
+
 }  // namespace
+
+PhoneScope::PhoneScope(Forms& forms) : outer_(std::exchange(phone_forms, &forms)) {}
+PhoneScope::~PhoneScope() { phone_forms = outer_; }
 
 std::string comparable_as(const agreement::FindBy& by, std::string_view text) {
   switch (by.as) {
     case agreement::FindBy::As::email:
       return comparable_email(text);
     case agreement::FindBy::As::phone:
-      return dialled_phone(folded_words(text), by.country);
+      return comparable_phone(text, by.country);
     case agreement::FindBy::As::exact:
       return trimmed(text).empty() ? std::string() : std::string(text);
     case agreement::FindBy::As::name:

@@ -25,6 +25,21 @@ TEST(Lookup, TakesForTheSameWhatPeopleDo) {
   EXPECT_NE(comparable_as({As::email}, "a.da@example.org"), comparable_as({As::email}, "ada@example.org"));
 }
 
+TEST(Lookup, KeepsNumbersOnlyWithinAScope) {
+  const agreement::FindBy american{.as = As::phone, .country = "US"}, german{.as = As::phone, .country = "DE"};
+  PhoneScope::Forms forms;
+  {
+    const PhoneScope scope(forms);
+    for (int repeats = 0; repeats < 2; ++repeats) {
+      EXPECT_EQ(comparable_as(american, "415 555 2671"), "+14155552671");
+      EXPECT_EQ(lookup_key(german, "415 555 2671"), "+494155552671");
+      EXPECT_FALSE(check_findable(american, "none"));
+    }
+  }
+  EXPECT_EQ(comparable_as(american, "415 555 2672"), "+14155552672");
+  EXPECT_EQ(forms.size(), 3u);
+}
+
 TEST(Lookup, KnowsWhatIsNoValue) {
   for (const char* text :
        {"", " ", "ada", "@", "ada@", "@example.org", "ada @example.org", "ada@exam ple.org", "\u200b"}) {

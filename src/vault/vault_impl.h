@@ -8,6 +8,7 @@
 
 #include "vault/files/uploads.h"
 #include "vault/gate.h"
+#include "vault/index/free_values.h"
 #include "vault/index/lookup_index.h"
 #include "vault/index/queries.h"
 #include "vault/index/record_entries.h"
@@ -135,6 +136,7 @@ struct Vault::Impl {
   SchemaState schema_state{store, kIndexLocker};
   LookupState lookup_state{store, kIndexLocker};
   LookupProblem lookup_problem;
+  mutable FreeValues free_values;
   StoreLocks locks;
   mutable KeyCache keys;
   mutable WrappedKeys wrapped_keys{store};

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "disclosure/lookup.h"
 #include "importer/ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
@@ -22,6 +23,8 @@
 #include "trustee/write/spelling.h"
 #include "trustee/write/sync.h"
 #include "trustee/write/writes.h"
+#include "vault/index/lookup_index.h"
+#include "vault/keys/cipher.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
@@ -125,6 +128,7 @@ class ImportStream final : public Import {
       if (!looked_up_) HF_CHECK(look_up());
       if (!key_.empty()) received_.add(bytes);
       if (known_) return {};
+      const disclosure::PhoneScope phones(phones_);
       HF_CHECK(reader_->feed(bytes));
       waiting_bytes_ += bytes.size();
       const bool crowded = share_.hold(waiting_bytes_) > self_.options.import_bytes_max;
@@ -141,6 +145,7 @@ class ImportStream final : public Import {
       const Hash request = received_.finish();
       if (known_ && known_->request == request) return decode_summary(known_->answer);
       if (known_) return key_reused();
+      const disclosure::PhoneScope phones(phones_);
       HF_CHECK(reader_->finish());
       HF_CHECK(deposit_batch());
       if (terms_.references == ReferenceStep::check) summary_.deferred = report_.json();
@@ -247,6 +252,7 @@ class ImportStream final : public Import {
   }
 
   Result<void> deposit_batch() {
+    const vault::CipherScope ciphers;
     std::vector<std::uint32_t> order;
     std::vector<Group> groups = grouped(order);
     HF_CHECK(leave_out_erased(groups));
@@ -257,6 +263,7 @@ class ImportStream final : public Import {
     const bool declares = terms_.references == ReferenceStep::declare;
     if (terms_.merge && !collection_.append_only() && !declares) HF_CHECK(leave_out_unheard_of(groups));
     if (!is_deferred) set_rivals_aside(groups);
+    const auto expected = expect_claims(groups);
     for (std::span<const Group> rest(groups); !rest.empty();) {
       // What is deposited already stays, and is found unchanged when it comes again.
       if (self_.changes.ended()) {
@@ -270,6 +277,7 @@ class ImportStream final : public Import {
     HF_CHECK(deposit_rivals());
     rows_.clear();
     claims_.clear();
+    phones_.clear();
     bytes_.clear();
     index_of_.clear();
     subjects_.clear();
@@ -412,6 +420,18 @@ class ImportStream final : public Import {
     });
   }
 
+  /// Known subjects mostly keep their values, which needs no search. The first groups are a random sample.
+  std::shared_ptr<const void> expect_claims(std::span<const Group> groups) const {
+    constexpr std::size_t kSampled = 4;
+    const auto is_known = [&](const Group& group) { return self_.vault->has_records(group.locker).value_or(true); };
+    if (claims_.empty() || groups.size() < kReadTogether || std::ranges::all_of(groups.first(kSampled), is_known)) {
+      return nullptr;
+    }
+    std::vector<ByteView> records;
+    for (const Group& group : groups) records.push_back(parts_of(group.rows.front()).record);
+    return self_.vault->lookups().expect(collection_.tag, records);
+  }
+
   /// Row by row, as they came, so that the first gets what only one may have, and who gives it up makes room for the
   /// next.
   Result<void> deposit_rivals() {
@@ -441,6 +461,7 @@ class ImportStream final : public Import {
   void give_memory_back() {
     rows_ = {};
     claims_ = {};
+    phones_ = {};
     bytes_ = {};
     index_of_ = {};
     share_.give_back();
@@ -763,6 +784,7 @@ class ImportStream final : public Import {
   std::unique_ptr<ingest::RowReader> reader_;
   std::vector<HeldRow> rows_;
   std::vector<Claim> claims_;  ///< of rows_, in their order
+  disclosure::PhoneScope::Forms phones_;  ///< of rows_
   std::vector<Group> rivals_;  ///< who may want what somebody else has; they come last, and in_turn_
   bool in_turn_ = false;
   Bytes bytes_;                       ///< of all rows, side by side: what is far apart in memory is slow to go through

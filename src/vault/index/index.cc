@@ -8,6 +8,7 @@
 // version, and so an entry of its own, which that never takes out; no lock is needed between the two.
 #include <algorithm>
 #include <set>
+#include <unordered_set>
 
 #include "vault/index/index_items.h"
 #include "vault/vault_impl.h"
@@ -99,13 +100,16 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
   if (!values.empty()) unique.emplace(locks.unique, std::move(values));
   const std::vector<bool> unindexed = are_unindexed(claims);
   std::size_t claim = 0;
-  LockerChange change = index_change();
+  std::vector<NewEntry> entries;
   std::vector<std::size_t> waiting;
-  std::set<Bytes> taking;  // by these drafts
+  std::unordered_set<Bytes> taking;  // by these drafts
   for (const std::size_t i : which) {
     const Draft& draft = drafts[i];
     const LockerId& locker = draft.subject().locker();
+    const std::size_t before = entries.size();
     for (const LookupChange& each : draft.found_by_) {
+      if (!each.fresh || each.plain.empty()) continue;
+      entries.push_back({value_prefix(index_key, each.each->id, each.plain), locker, draft.change_.expected + 1});
       if (!is_unique(each)) continue;
       const auto others = unindexed[claim] ? Result<bool>(false) : is_taken(claims[claim], locker);
       ++claim;
@@ -113,20 +117,18 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
         out[i] = std::unexpected<Error>(others.error());
       } else if (*others) {
         out[i] = taken(each.each->lookup);
-      } else if (!taking.insert(value_prefix(index_key, each.each->id, each.plain)).second) {
+      } else if (!taking.insert(entries.back().prefix).second) {
         out[i] = stale_draft();  // judged anew when the other is on disk
       }
     }
-    if (!out[i]) continue;
-    const std::size_t before = change.puts.size();
-    for (const LookupChange& each : draft.found_by_) {
-      if (!each.fresh || each.plain.empty()) continue;
-      add_entry(index_key, *each.each, each.plain, locker, draft.change_.expected + 1, change);
-    }
-    if (change.puts.size() > before) waiting.push_back(i);
+    if (!out[i]) entries.resize(before);
+    if (entries.size() > before) waiting.push_back(i);
   }
   if (waiting.empty()) return;
+  LockerChange change = index_change();
+  add_entries(index_key, entries, change);
   const auto written = write_entries(store, std::move(change));
+  free_values.remove(entries);  // A write that failed may have been applied too.
   if (written) return;
   for (const std::size_t i : waiting) out[i] = written;
 }

@@ -7,15 +7,47 @@ namespace holdfast::vault {
 
 using namespace index_items;
 
+namespace {
+
+/// Calls `visit` with each value of a unique lookup that the encoded record has.
+template <class Visit>
+void visit_unique_values(const Lookups& lookups, CollectionId collection, ByteView record, const Visit& visit) {
+  for (const auto& each : lookups.all) {
+    if (!each->lookup.unique || each->lookup.retention.collection != collection) continue;
+    const ByteView value = value_in(each->lookup, record);
+    std::string plain = value.empty() ? "" : each->lookup.plain(value);
+    if (!plain.empty() && plain != kUnfindable) visit(PlainWanted{each.get(), std::move(plain), value});
+  }
+}
+
+}  // namespace
+
+std::shared_ptr<const void> LookupIndex::expect(CollectionId collection, std::span<const ByteView> records) const {
+  auto lookups = impl_->lookup_state.current.load();
+  // A remote store has many searches in flight at once, which one pass would not.
+  if (!lookups || !lookups->complete() || !impl_->store.is_embedded()) return nullptr;
+  std::vector<Bytes> prefixes;
+  for (const ByteView record : records) {
+    visit_unique_values(*lookups, collection, record, [&](const PlainWanted& value) {
+      prefixes.push_back(value_prefix(impl_->index_key, value.each->id, value.plain));
+    });
+  }
+  return impl_->free_values.add(impl_->store, std::move(lookups), prefixes);
+}
+
 std::vector<bool> Vault::Impl::are_unindexed(std::span<const PlainWanted> wanted) const {
+  std::vector<bool> out(wanted.size());
   std::vector<storage::LockerRead> reads;
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
-    if (wanted[i].each->ids().size() > 1) continue;  // the value may be indexed under an earlier version
-    reads.push_back({kIndexLocker, std::nullopt, value_prefix(index_key, wanted[i].each->id, wanted[i].plain)});
+    const Lookups::Each& each = *wanted[i].each;
+    if (!each.complete && !each.earlier.empty()) continue;  // the value may be indexed under an earlier version
+    Bytes prefix = value_prefix(index_key, each.id, wanted[i].plain);
+    out[i] = free_values.contains(each, prefix);
+    if (out[i]) continue;
+    reads.push_back({kIndexLocker, std::nullopt, std::move(prefix)});
     places.push_back(i);
   }
-  std::vector<bool> out(wanted.size());
   const auto found = store.fetch(storage::Shelf::records, reads);
   for (std::size_t i = 0; i < found.size(); ++i) out[places[i]] = found[i] && found[i]->items.empty();
   return out;
@@ -28,14 +60,10 @@ void Vault::Impl::note_unindexed(std::span<Result<Draft>> drafts, CollectionId c
   for (std::size_t i = 0; i < records.size(); ++i) {
     // Most records of known subjects keep their values, and then the index is not read at all.
     if (!drafts[i] || !drafts[i]->lookups_ || drafts[i]->change_.expected != 0) continue;
-    for (const auto& each : drafts[i]->lookups_->all) {
-      if (!each->lookup.unique || each->lookup.retention.collection != collection) continue;
-      const ByteView value = value_in(each->lookup, records[i]);
-      std::string plain = value.empty() ? "" : each->lookup.plain(value);
-      if (plain.empty() || plain == kUnfindable) continue;
-      wanted.push_back({each.get(), std::move(plain), value});
+    visit_unique_values(*drafts[i]->lookups_, collection, records[i], [&](PlainWanted value) {
+      wanted.push_back(std::move(value));
       owners.push_back(&*drafts[i]);
-    }
+    });
   }
   const std::vector<bool> unindexed = are_unindexed(wanted);
   for (std::size_t i = 0; i < wanted.size(); ++i) {

@@ -7,15 +7,6 @@
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault::index_items {
-namespace {
-
-Bytes sealed(const Key256& key, ByteView item_key, ByteView plaintext) {
-  Bytes out;
-  seal(key, item_key, plaintext, out);
-  return out;
-}
-
-}  // namespace
 
 Bytes mac(const Key256& key, char purpose, std::initializer_list<ByteView> parts, std::size_t size) {
   constexpr std::size_t kUsualBytes = 128;
@@ -44,16 +35,18 @@ Result<Bytes> opened(const Key256& key, ByteView item_key, ByteView value) {
 
 storage::LockerChange index_change() { return {storage::Shelf::records, kIndexLocker, storage::kAnyVersion, {}, {}}; }
 
-void add_entry(const Key256& key, const Lookups::Each& each, std::string_view plain, const LockerId& locker,
-               storage::Version version, storage::LockerChange& out) {
-  Bytes forward = value_prefix(key, each.id, plain);
-  forward += mac(key, 's', {locker.view(), forward});
-  put_u64(forward, version);
-  Bytes backward = backward_item(key, locker, forward);
-  Bytes link = sealed(key, backward, forward);
-  Bytes whose = sealed(key, forward, locker.view());
-  out.puts.push_back({std::move(backward), std::move(link)});
-  out.puts.push_back({std::move(forward), std::move(whose)});
+void add_entries(const Key256& key, std::span<const NewEntry> entries, storage::LockerChange& out) {
+  const std::size_t first = out.puts.size();
+  for (const auto& [prefix, locker, version] : entries) {
+    Bytes forward = prefix + mac(key, 's', {locker.view(), prefix});
+    put_u64(forward, version);
+    out.puts.push_back({backward_item(key, locker, forward), forward});
+    out.puts.push_back({std::move(forward), Bytes(locker.view())});
+  }
+  std::vector<Sealing> values;
+  values.reserve(out.puts.size() - first);
+  for (storage::Item& item : std::span(out.puts).subspan(first)) values.push_back({key, item.key, item.value});
+  seal_all(values);
 }
 
 void add_bounds(storage::LockerChange& change) {

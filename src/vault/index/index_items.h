@@ -30,8 +30,12 @@ Bytes backward_item(const Key256& key, const LockerId& locker, ByteView forward)
 Result<Bytes> opened(const Key256& key, ByteView item_key, ByteView value);
 
 storage::LockerChange index_change();
-void add_entry(const Key256& key, const Lookups::Each& each, std::string_view plain, const LockerId& locker,
-               storage::Version version, storage::LockerChange& out);
+struct NewEntry {
+  Bytes prefix;  ///< as value_prefix
+  LockerId locker;
+  storage::Version version = 0;
+};
+void add_entries(const Key256& key, std::span<const NewEntry> entries, storage::LockerChange& out);
 /// RocksDB's manifest names the first and last key of each table, and a scrub does not rewrite it. A change with
 /// entries therefore also writes an item below and one above all entries.
 void add_bounds(storage::LockerChange& change);

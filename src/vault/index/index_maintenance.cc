@@ -228,7 +228,9 @@ Result<void> Vault::Impl::index_subject(const Lookups& now, const LockerId& lock
     }
     const ByteView value = value_in(each->lookup, record);
     const std::string plain = value.empty() ? "" : each->lookup.plain(value);
-    if (!plain.empty()) add_entry(index_key, *each, plain, locker, version, change);
+    if (plain.empty()) continue;
+    const NewEntry entry{value_prefix(index_key, each->id, plain), locker, version};
+    add_entries(index_key, {&entry, 1}, change);
   }
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include "storage/rocksdb/store.h"
 #include "storage/scratch_test.h"
+#include "vault/index/free_values.h"
 #include "vault/index/lookup_index.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/testing.h"
@@ -130,6 +131,69 @@ TEST_F(IndexTest, DraftsBegunTogetherKeepUniqueValuesUnique) {
   EXPECT_TRUE(results[1]);
   EXPECT_EQ(who(kEmail, "late"), "first");
   EXPECT_EQ(who(kEmail, "free"), "kim");
+}
+
+TEST_F(IndexTest, OnePassTellsWhichValuesAreFree) {
+  find_by({by(kEmail, true), by(kHandle, true)});
+  const auto lookups = std::make_shared<Lookups>();
+  lookups->all.push_back(std::unique_ptr<const Lookups::Each>(new Lookups::Each{by(kEmail), {}, {}, {}, {}}));
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_TRUE(deposit(std::to_string(i), record_of({{kEmail, std::to_string(i)}, {kHandle, std::to_string(i)}})));
+  }
+  std::vector<Bytes> held;
+  for (const storage::Item& item : items(kIndex)) {
+    if (item.key[0] == 'f') held.push_back(item.key.substr(0, index_items::kValuePrefixBytes));
+  }
+  for (const std::size_t distance : {1u, 7u, 50u, 399u}) {
+    std::vector<Bytes> taken, unused{"f" + Bytes(24, '\0'), "f" + Bytes(24, '\xff')};
+    for (std::size_t i = 0; i < held.size(); i += distance) {
+      taken.push_back(held[i]);
+      unused.push_back(held[i]);
+      unused.back().back() ^= 1;
+    }
+    std::vector<Bytes> both = taken;
+    both.append_range(unused);
+    FreeValues values;
+    auto set = values.add(*store, lookups, both);
+    const auto is_free = [&](const Bytes& prefix) { return values.contains(*lookups->all.front(), prefix); };
+    EXPECT_TRUE(std::ranges::none_of(taken, is_free)) << distance;
+    EXPECT_TRUE(std::ranges::all_of(unused, is_free)) << distance;
+    EXPECT_FALSE(is_free("f" + Bytes(24, 'x'))) << "nobody has looked for it";
+    set.reset();
+    EXPECT_TRUE(std::ranges::none_of(unused, is_free));
+  }
+}
+
+TEST_F(IndexTest, ExpectedValuesStayUnique) {
+  vault.reset();
+  store = std::move(*storage::open_rocksdb(folder.file("store")));
+  vault = std::move(*Vault::create(*store, *roots, clock));
+  find_by({by(kEmail, true)});
+  ASSERT_TRUE(deposit("ada", record_of({{kEmail, "early"}})));
+  std::vector<Bytes> encoded;
+  for (const char* value : {"EARLY", "late", "free", "unindexed"}) {
+    ASSERT_TRUE(encode_record(record_of({{kEmail, value}}), encoded.emplace_back()));
+  }
+  const std::vector<ByteView> records(encoded.begin(), encoded.end());
+  const auto expected = vault->lookups().expect(kProfile, records);
+  ASSERT_TRUE(expected);
+  const auto draft_of = [&](std::string_view id, std::size_t record) -> Result<Draft> {
+    auto begun = vault->drafts().begin(vault->open_or_create({&id, 1}), {kProfile, false}, {&records[record], 1});
+    HF_CHECK(vault->drafts().put_encoded(begun.front().value(), kKept, records[record]));
+    return std::move(begun.front());
+  };
+  EXPECT_TRUE(is_taken(draft_of("bob", 0).error()));
+  Draft overtaken = draft_of("eve", 1).value();
+  ASSERT_TRUE(deposit("first", record_of({{kEmail, "LATE"}})));
+  EXPECT_TRUE(is_taken(vault->drafts().commit(std::move(overtaken)).error()));
+  EXPECT_TRUE(vault->drafts().commit(draft_of("kim", 2).value()));
+  EXPECT_TRUE(is_taken(draft_of("lee", 2).error()));
+  // Under other agreements, the value gets its entry from a migration.
+  find_by({});
+  ASSERT_TRUE(deposit("between", record_of({{kEmail, "unindexed"}})));
+  find_by({by(kEmail, true)});
+  ASSERT_TRUE(vault->lookups().complete_index([] { return false; }));
+  EXPECT_TRUE(is_taken(draft_of("max", 3).error()));
 }
 
 TEST_F(IndexTest, AServerThatOnlyReadsUsesCompleteLookupsOfItsEdition) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -58,6 +59,9 @@ class LookupIndex {
   Result<std::vector<Found>> find_all(const Wanted& wanted) const;
   /// Does another subject than `holder` have a value that matches this one? unavailable "vault.find.incomplete".
   Result<bool> is_shared(const Wanted& wanted, const LockerId& holder) const;
+  /// Looks for the unique values of many encoded records at once. While the result exists, drafts and commits of those
+  /// records need not search the index for each value. It changes no outcome.
+  [[nodiscard]] std::shared_ptr<const void> expect(CollectionId collection, std::span<const ByteView> records) const;
 
  private:
   Vault::Impl* impl_;

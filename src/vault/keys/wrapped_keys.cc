@@ -1,5 +1,8 @@
 #include "vault/keys/wrapped_keys.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include "vault/keys/key_migration.h"
 #include "vault/records/items.h"
 
@@ -8,6 +11,7 @@ namespace {
 
 /// So many keys share one sync.
 constexpr std::size_t kKeysPerBatch = 512;
+constexpr std::size_t kKeysSampled = 32;
 /// The vault's own locker also changes at a scrub.
 constexpr int kRewrapTriesMax = 8;
 
@@ -29,8 +33,12 @@ Result<bool> WrappedKeys::exist_in(const storage::Store& store) {
 std::vector<Result<Bytes>> WrappedKeys::find_or_add(std::span<const LockerId> lockers, const Make& make) {
   std::vector<Result<Bytes>> out(lockers.size(), Bytes());
   // Only a new key needs its leaf's version. A remote store returns that with the key, and saves a round trip.
-  auto known =
-      store_.is_embedded() ? tree_.find_all(lockers) : std::vector<Result<std::optional<Bytes>>>(lockers.size());
+  std::vector<Result<std::optional<Bytes>>> known;
+  if (store_.is_embedded()) known = tree_.find_all(lockers.first(std::min(lockers.size(), kKeysSampled)));
+  // If the first are all new, the others probably are too, and the update would read each of them again.
+  if (std::ranges::any_of(known, [](const auto& each) { return each && *each; }))
+    known.append_range(tree_.find_all(lockers.subspan(known.size())) | std::views::as_rvalue);
+  known.resize(lockers.size());
   std::vector<LockerId> rest;
   std::vector<std::size_t> positions;
   for (std::size_t i = 0; i < lockers.size(); ++i) {

@@ -69,6 +69,22 @@ def test_the_first_in_a_file_has_what_only_one_may_have(holdfast, tmp_path):
         assert held(holdfast, "a7") and not held(holdfast, "b7")
 
 
+def test_many_new_people_get_no_value_that_is_held_in_another_spelling(holdfast, tmp_path):
+    """Enough of them for one pass over the index. Every fiftieth of the second file wants a number of the first."""
+    holdfast.adopt(2, edit=lambda text: text.replace("  views:\n    from:", """    find-by:
+      email: {as: email, unique: true}
+      id-number: {as: phone, country: US, unique: true}
+  views:
+    from:""", 1))
+    file, header = tmp_path / "people.csv", "subject,email,id-number\n"
+    file.write_text(header + "".join(f"a{i},a{i}@example.org,(415) 555-{i:04}\n" for i in range(300)))
+    assert "300 accepted" in holdfast.cli("import", "profile", file).stdout
+    file.write_text(header + "".join(f"b{i},b{i}@example.org,+1415{556 if i % 50 else 555}{i:04}\n" for i in range(300)))
+    done = holdfast.cli("import", "profile", file, check=False)
+    assert "294 accepted" in done.stdout and "6 rejected" in done.stdout and "[vault.find.taken]" in done.stderr, done.stderr
+    assert held(holdfast, "a50") and held(holdfast, "b51") and not held(holdfast, "b50")
+
+
 def test_late_events_bring_nobody_back(shared, tmp_path):
     file = tmp_path / "views.csv"
     file.write_text(f"subject,event,video\n{tmp_path.name},1,v\nnobody-{tmp_path.name},1,v\n")
