@@ -163,6 +163,7 @@ std::vector<Result<void>> check_lists(const LiveRows& live, const CollectionMapp
   };
   if (std::ranges::none_of(live.mapping.collections, has_list)) return out;
   std::vector<std::string> subjects;
+  subjects.reserve(ids.size());
   for (const std::string& id : ids) subjects.push_back(people.id_prefix + id);
   const auto files = live.files_of_each(subjects);
   for (std::size_t i = 0; i < ids.size(); ++i) {
@@ -244,7 +245,8 @@ std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMappi
       const auto group = std::span(ids).subspan(out.size(), std::min(size, ids.size() - out.size()));
       for (Result<void>& erased : erase_group({database, mapping, catalogue, nullptr}, people, group))
         out.push_back(erased ? erased : std::unexpected(watchdog->explain(erased.error())));
-      if (now() - begun > kHookTimeMs) break;
+      // If the connection is lost, the next hook has a new one for the rest.
+      if (now() - begun > kHookTimeMs || is_interrupted(out.back())) break;
       size = std::clamp<std::size_t>(now() - group_begun < kGroupTimeMs ? 2 * size : size / 2, 1, kGroupPeopleMax);
     }
     return {};

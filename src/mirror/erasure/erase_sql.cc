@@ -38,6 +38,7 @@ class CompanionGuard {
   Result<void> check(ErasureGroup group, const SqlErasure* erased = nullptr) {
     const SqlErasure& first = *group.front();
     Row ids;
+    ids.reserve(group.size());
     for (const SqlErasure* const each : group) ids.emplace_back(each->id);
     for (const CollectionMapping& people : first.mapping.people()) {
       if (people.id_prefix != first.people.id_prefix) continue;
@@ -223,6 +224,7 @@ std::vector<Result<void>> commit_erasures(std::span<const SqlErasure> erasures) 
   const auto irreversible = engine_of(first.database).find_irreversible(first.database, first.statements);
   if (irreversible && std::ranges::count(*irreversible, true) == 0) return commit_guarded(erasures);
   std::vector<Result<void>> out;
+  out.reserve(erasures.size());
   for (const SqlErasure& each : erasures)
     out.push_back(irreversible ? commit_in_steps(each, *irreversible) : std::unexpected(irreversible.error()));
   return out;

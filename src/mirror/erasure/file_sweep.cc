@@ -208,6 +208,7 @@ Result<void> sweep_person(FileStore& store, SweptPerson& person, Result<Claims> 
 std::vector<Result<SweptFiles>> sweep_files(FileStore& store, std::span<const FilesOfPerson> people,
                                             const AskClaims& ask, Sweep mode) {
   std::vector<SweptPerson> swept;
+  swept.reserve(people.size());
   for (const FilesOfPerson& person : people) swept.push_back({&person});
   list_variants(store, swept);
   std::vector<SweptPerson*> batch;

@@ -58,6 +58,7 @@ using InspectedPeople = std::vector<InspectedPerson*>;
 
 std::vector<std::string> subjects_of(const InspectedPeople& people) {
   std::vector<std::string> out;
+  out.reserve(people.size());
   for (const InspectedPerson* const person : people) out.push_back(person->subject);
   return out;
 }
@@ -257,6 +258,7 @@ void run_clean_up(const LiveRows& live, const CollectionMapping& people, Inspect
   std::erase_if(selected, [&](const InspectedPerson* person) { return person->people != &people; });
   std::vector<std::string> ids = subjects_of(selected);
   std::vector<SqlErasure> erasures;
+  erasures.reserve(ids.size());
   for (std::size_t i = 0; i < ids.size(); ++i) {
     erasures.push_back({live.database, live.mapping, live.catalogue, people, people.clean_up,
                         ids[i].erase(0, people.id_prefix.size()),
@@ -321,6 +323,7 @@ Result<void> read_remaining_rows(const LiveRows& live, const InspectedPeople& pe
 /// Each step covers all people, because it may have to read a whole table.
 Result<void> look(const LiveRows& live, Inspection& inspection) {
   InspectedPeople all;
+  all.reserve(inspection.people.size());
   for (InspectedPerson& person : inspection.people) all.push_back(&person);
   HF_TRY(const InspectedPeople selected, select_for_clean_up(live, all));
   sweep_stores(live, inspection, selected, Sweep::remove);

@@ -85,6 +85,19 @@ def test_the_guard_sees_a_deferred_soft_delete_behind_an_added_row(shop):
     assert shop.sql("SELECT count(*), count(gone) FROM users") == "10|0"
 
 
+def test_a_shared_transaction_defers_constraints_for_everybody_and_guards_their_triggers(shop):
+    shop.sql("""CREATE TABLE keys (owner int REFERENCES users DEFERRABLE INITIALLY DEFERRED); INSERT INTO keys SELECT id FROM users;
+                GRANT SELECT, DELETE ON keys TO mirror;
+                CREATE FUNCTION hide() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE users SET gone = OLD.id = 5 WHERE id = 9; RETURN NULL; END';
+                CREATE CONSTRAINT TRIGGER hide AFTER DELETE ON users INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hide()""")
+    shop.edit("'DELETE FROM users WHERE id = $1'", "'DELETE FROM users WHERE id = $1', 'DELETE FROM keys WHERE owner = $1'")
+    shop.start().wait()
+    shop.kill()
+    shop.erase(3, 4, 5)
+    shop.start().wait(lambda status: ["1 other person" in each["detail"] for each in status["erasures"]] == [True])
+    assert shop.sql("SELECT id FROM users WHERE id IN (3, 4, 5, 9) AND gone IS NOT TRUE ORDER BY 1").split() == ["5", "9"]
+
+
 def test_a_call_by_name_reads_its_token_each_time_and_bystanders_wait(shop, tmp_path):
     def delete(request):
         calls.append((request.path, request.headers["Authorization"]))
