@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "base/priority.h"
 #include "vault/vault_impl.h"
@@ -13,14 +14,14 @@ struct FreeValues::Set {
 
   std::shared_ptr<const Lookups> lookups;  ///< Under later ones, a migration may have added entries.
   std::vector<Prefix> prefixes;            ///< sorted and distinct
+  boost::unordered_flat_map<ByteView, std::size_t, std::hash<ByteView>> places;  ///< in `prefixes`
   std::vector<std::atomic<bool>> has_entry;
   std::atomic<bool> is_read = false;
 
   /// Null if the value is not in the set.
   std::atomic<bool>* find(ByteView prefix) {
-    const auto found = std::ranges::lower_bound(prefixes, prefix, {}, &Prefix::view);
-    if (found == prefixes.end() || found->view() != prefix) return nullptr;
-    return &has_entry[static_cast<std::size_t>(found - prefixes.begin())];
+    const auto found = places.find(prefix);
+    return found == places.end() ? nullptr : &has_entry[found->second];
   }
 
   /// Steps through the entries where the values are dense, and seeks where they are far apart.
@@ -52,6 +53,8 @@ std::shared_ptr<const void> FreeValues::add(const storage::Store& store, std::sh
   for (const Bytes& each : prefixes) set->prefixes.push_back(Set::Prefix::from(each).value_or(Set::Prefix()));
   std::ranges::sort(set->prefixes, {}, &Set::Prefix::view);
   set->prefixes.erase(std::ranges::unique(set->prefixes).begin(), set->prefixes.end());
+  set->places.reserve(set->prefixes.size());
+  for (const Set::Prefix& each : set->prefixes) set->places.emplace(each.view(), set->places.size());
   set->has_entry = std::vector<std::atomic<bool>>(set->prefixes.size());
   {
     const std::lock_guard lock(mutex_);
