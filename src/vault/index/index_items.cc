@@ -36,17 +36,18 @@ Result<Bytes> opened(const Key256& key, ByteView item_key, ByteView value) {
 storage::LockerChange index_change() { return {storage::Shelf::records, kIndexLocker, storage::kAnyVersion, {}, {}}; }
 
 void add_entries(const Key256& key, std::span<const NewEntry> entries, storage::LockerChange& out) {
-  const std::size_t first = out.puts.size();
+  const CipherScope ciphers;
+  const auto put = [&](const Bytes& item_key, ByteView plaintext) {
+    Bytes sealed;
+    seal(key, item_key, plaintext, sealed);
+    out.puts.push_back({item_key, std::move(sealed)});
+  };
   for (const auto& [prefix, locker, version] : entries) {
     Bytes forward = prefix + mac(key, 's', {locker.view(), prefix});
     put_u64(forward, version);
-    out.puts.push_back({backward_item(key, locker, forward), forward});
-    out.puts.push_back({std::move(forward), Bytes(locker.view())});
+    put(backward_item(key, locker, forward), forward);
+    put(forward, locker.view());
   }
-  std::vector<Sealing> values;
-  values.reserve(out.puts.size() - first);
-  for (storage::Item& item : std::span(out.puts).subspan(first)) values.push_back({key, item.key, item.value});
-  seal_all(values);
 }
 
 void add_bounds(storage::LockerChange& change) {

@@ -6,7 +6,6 @@
 #include <climits>
 #include <cstring>
 #include <memory>
-#include <vector>
 
 namespace holdfast::vault {
 namespace {
@@ -43,25 +42,13 @@ int length(ByteView bytes) {
   return static_cast<int>(bytes.size());
 }
 
-void draw_nonces(std::span<Nonce> out) {
-  random_bytes(out.data(), out.size_bytes());
-  const std::int64_t now = std::chrono::system_clock::now().time_since_epoch().count();
-  for (Nonce& nonce : out) {
-    for (std::size_t i = 0; i < sizeof now; ++i) nonce[i] ^= static_cast<unsigned char>(now >> 8 * i);
-  }
-}
-
-void seal_with(const Key256& key, const Nonce& nonce, ByteView aad, ByteView plaintext, Bytes& out) {
-  out.reserve(out.size() + plaintext.size() + kSealBytes);
-  out.append(reinterpret_cast<const char*>(nonce.data()), nonce.size());
-  encrypt(key, nonce, aad, plaintext, out);
-}
-
 }  // namespace
 
 Nonce next_nonce() {
   Nonce out;
-  draw_nonces({&out, 1});
+  random_bytes(out.data(), out.size());
+  const std::int64_t now = std::chrono::system_clock::now().time_since_epoch().count();
+  for (std::size_t i = 0; i < sizeof now; ++i) out[i] ^= static_cast<unsigned char>(now >> 8 * i);
   return out;
 }
 
@@ -112,19 +99,10 @@ CipherScope::~CipherScope() {
 }
 
 void seal(const Key256& key, ByteView aad, ByteView plaintext, Bytes& out) {
-  seal_with(key, next_nonce(), aad, plaintext, out);
-}
-
-void seal_all(std::span<const Sealing> all) {
-  if (all.empty()) return;
-  std::vector<Nonce> nonces(all.size());
-  draw_nonces(nonces);
-  const CipherScope scope;
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    Bytes sealed;
-    seal_with(all[i].key, nonces[i], all[i].aad, all[i].value, sealed);
-    all[i].value = std::move(sealed);
-  }
+  const Nonce nonce = next_nonce();
+  out.reserve(out.size() + plaintext.size() + kSealBytes);
+  out.append(reinterpret_cast<const char*>(nonce.data()), nonce.size());
+  encrypt(key, nonce, aad, plaintext, out);
 }
 
 bool unseal(const Key256& key, ByteView aad, ByteView sealed, Bytes& out) {

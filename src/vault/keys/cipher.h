@@ -1,7 +1,6 @@
 #pragma once
 
 #include <array>
-#include <span>
 
 #include "base/bytes.h"
 #include "base/secret.h"
@@ -33,15 +32,6 @@ class CipherScope {
 /// AES-256-GCM (NIST SP 800-38D) under a fresh nonce. Appends nonce, ciphertext and tag to `out`. Thread-safe, as
 /// all here; the key schedule is wiped before return, except within a CipherScope.
 void seal(const Key256& key, ByteView aad, ByteView plaintext, Bytes& out);
-/// A plaintext that seal_all replaces with what `seal` would append.
-struct Sealing {
-  const Key256& key;
-  Bytes aad;
-  Bytes& value;
-};
-/// Draws all nonces with one system call, which costs more than a small seal. Every input is fixed before the draw, so
-/// a machine that goes back to a snapshot taken after it repeats the same ciphertexts, and reveals nothing.
-void seal_all(std::span<const Sealing> all);
 /// Replaces `out` by the plaintext; false, and nothing in `out`, unless key, aad and bytes are those of a seal.
 [[nodiscard]] bool unseal(const Key256& key, ByteView aad, ByteView sealed, Bytes& out);
 

@@ -126,22 +126,6 @@ TEST(Cipher, NoticesEveryFlippedBit) {
   for (std::size_t size = 0; size < kSealBytes; ++size) EXPECT_FALSE(unseal(key, "", sealed.substr(0, size), opened));
 }
 
-TEST(Nonce, DiffersForEachValueThatIsSealedTogether) {
-  const std::array keys{Key256::random(), Key256::random()};
-  std::vector<Bytes> values(100, "the same");
-  std::vector<Sealing> all;
-  for (std::size_t i = 0; i < values.size(); ++i) all.push_back({keys[i % 2], std::to_string(i), values[i]});
-  seal_all(all);
-  std::set<Bytes> nonces;
-  for (std::size_t i = 0; i < values.size(); ++i) {
-    Bytes opened;
-    EXPECT_TRUE(unseal(keys[i % 2], std::to_string(i), values[i], opened));
-    EXPECT_EQ(opened, "the same");
-    nonces.insert(values[i].substr(0, kNonceBytes));
-  }
-  EXPECT_EQ(nonces.size(), values.size());
-}
-
 TEST(Nonce, IsNeverGivenTwiceByThreads) {
   constexpr int kThreads = 4, kEach = 50'000;
   std::vector<std::vector<Nonce>> given(kThreads);

@@ -133,15 +133,16 @@ Result<void> KeyTree::seal_puts(std::vector<storage::LockerChange>& changes) {
   KeyNode::Slots indices;
   for (const storage::LockerChange& change : changes) indices.set(change.locker.bytes[0]);
   HF_CHECK(branches_.create_branches(indices));
-  std::vector<KeyBranches::NodePtr> branches;  // own the keys until all are used
-  std::vector<Sealing> entries;
   for (storage::LockerChange& change : changes) {
-    HF_TRY(branches.emplace_back(), branches_.branch(change.locker.bytes[0]));
-    if (!branches.back()) return key_tree_damaged(change.locker);
-    const Key256& key = branches.back()->keys.keys(change.locker.bytes[1]).front();
-    for (storage::Item& item : change.puts) entries.push_back({key, key_entry_context(item.key), item.value});
+    HF_TRY(const auto branch, branches_.branch(change.locker.bytes[0]));
+    if (!branch) return key_tree_damaged(change.locker);
+    const Key256& key = branch->keys.keys(change.locker.bytes[1]).front();
+    for (storage::Item& item : change.puts) {
+      Bytes sealed;
+      seal(key, key_entry_context(item.key), item.value, sealed);
+      item.value = std::move(sealed);
+    }
   }
-  seal_all(entries);
   return {};
 }
 
