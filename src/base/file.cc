@@ -2,17 +2,25 @@
 
 #include <fcntl.h>
 #include <linux/limits.h>
+#include <linux/magic.h>
 #include <linux/xattr.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <map>
+#include <set>
+#include <utility>
 
 #include "base/descriptor.h"
+#include "base/file_batch.h"
 #include "base/file_writer.h"
 
 namespace holdfast {
@@ -173,6 +181,60 @@ Result<void> write_file(const std::string& path, std::string_view content, unsig
   HF_CHECK(file.open(mode));
   HF_CHECK(file.write(content));
   return file.commit();
+}
+
+bool sync_file_system(int descriptor) {
+  // These may not pass syncfs on to whatever stores their files.
+  constexpr std::array<unsigned, 4> kRelaying{FUSE_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC, V9FS_MAGIC};
+  struct statfs about {};
+  if (::fstatfs(descriptor, &about) != 0 || std::ranges::contains(kRelaying, static_cast<unsigned>(about.f_type)))
+    return false;
+  return ::syncfs(descriptor) == 0;  // A failure may concern another program's file.
+}
+
+// Another caller of syncfs may have consumed the error, but the file still reports it.
+bool has_write_error(int descriptor) { return ::sync_file_range(descriptor, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) != 0; }
+
+Result<void> FileBatch::write(const std::filesystem::path& path, std::string_view content, unsigned mode) {
+  const std::filesystem::path whole = folder_ / path;
+  std::error_code failed;
+  std::filesystem::create_directories(whole.parent_path(), failed);
+  if (failed)
+    return fail(Code::unavailable, "file.io", whole.parent_path(), "cannot create this folder: " + failed.message());
+  FileWriter file(whole);
+  HF_CHECK(file.open(mode));
+  HF_CHECK(file.write(content));
+  // A link leads out of the folders that sync() knows.
+  if (file.temporary_path().empty() || std::filesystem::is_symlink(whole, failed)) return file.commit();
+  if (std::rename(file.temporary_path().c_str(), whole.c_str()) != 0) return io_error(whole, "rename into place");
+  return add(path);
+}
+
+Result<void> FileBatch::add(const std::filesystem::path& path) {
+  constexpr std::size_t kUnsyncedMax = 4096;
+  unsynced_.push_back(path);
+  return unsynced_.size() < kUnsyncedMax ? Result<void>() : sync();
+}
+
+Result<void> FileBatch::sync() {
+  // syncfs also waits for other programs' writes, which a few files do not justify.
+  constexpr std::size_t kSingleSyncsMax = 16;
+  const std::vector<std::filesystem::path> paths = std::exchange(unsynced_, {});
+  std::map<dev_t, bool> is_synced;  // A subfolder may be on another disk.
+  std::set<std::filesystem::path> names;  // one in each folder that needs a sync
+  for (const std::filesystem::path& path : paths) {
+    const std::filesystem::path whole = folder_ / path;
+    const Descriptor file(::open(whole.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    struct stat status {};
+    if (!file || ::fstat(file.get(), &status) != 0) return io_error(whole, "sync");
+    const auto [disk, is_new] = is_synced.try_emplace(status.st_dev, false);
+    if (is_new && paths.size() > kSingleSyncsMax) disk->second = sync_file_system(file.get());
+    if (disk->second ? has_write_error(file.get()) : ::fsync(file.get()) != 0) return io_error(whole, "sync");
+    for (auto name = path; !disk->second && name.has_filename(); name = name.parent_path())
+      names.insert(folder_ / name.parent_path() / ".");
+  }
+  for (const std::filesystem::path& name : names) HF_CHECK(sync_folder_of(name));
+  return {};
 }
 
 Result<void> require_no_pipe(const std::string& path) {

@@ -20,9 +20,9 @@ fs::path backup_path(const fs::path& folder, const Manifest& manifest) {
   return folder / (std::string(kBackupPrefix) + std::to_string(manifest.entry));
 }
 
-fs::path large_path(const fs::path& folder, const Digest& id) {
+fs::path large_name(const Digest& id) {
   const std::string name = to_hex(id.view());
-  return folder / "large" / name.substr(0, 2) / name;
+  return fs::path("large") / name.substr(0, 2) / name;
 }
 
 std::vector<fs::path> paths_in(const fs::path& folder) {
@@ -64,7 +64,7 @@ fs::path key_change_path(const fs::path& folder, std::uint64_t key_id) {
 
 /// Nothing if the unit is damaged or missing. The frame points into `bytes`.
 std::optional<Frame> read_large(const fs::path& folder, const Digest& id, Bytes& bytes) {
-  bytes = read_file(large_path(folder, id), kFrameBytesMax).value_or("");
+  bytes = read_file(folder / large_name(id), kFrameBytesMax).value_or("");
   const auto frame = parse_frame(bytes);
   return frame && frame->id == id && frame->kind == Frame::Kind::unit ? std::optional(*frame) : std::nullopt;
 }
@@ -87,13 +87,6 @@ Result<Descriptor> lock_copy(const fs::path& folder) {
   return fail(Code::unavailable, "escrow.folder.busy", folder, "another fetch is writing this copy; wait for it");
 }
 
-Result<void> write_copy_file(const fs::path& path, ByteView bytes) {
-  std::error_code failed;
-  if (fs::create_directories(path.parent_path(), failed)) HF_CHECK(sync_folder_of(path.parent_path()));
-  HF_CHECK(require_done(failed, path));
-  return write_file(path, bytes, 0600);
-}
-
 Result<void> read_backup(const fs::path& folder, const Manifest& manifest, const FrameVisitor& visit,
                          const std::function<Result<void>(const std::string& path)>& on_damage) {
   Sha256 ids;
@@ -103,7 +96,7 @@ Result<void> read_backup(const fs::path& folder, const Manifest& manifest, const
     if (frame.kind != Frame::Kind::reference) return visit(frame);
     Bytes bytes;
     const auto large = read_large(folder, frame.id, bytes);
-    return large ? visit(*large) : on_damage(large_path(folder, frame.id));
+    return large ? visit(*large) : on_damage(folder / large_name(frame.id));
   }));
   return ids.finish() == manifest.digest ? Result<void>() : damaged(backup_path(folder, manifest));
 }
@@ -147,6 +140,7 @@ Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
     static_cast<void>(read_frames(path, [&](const Frame& frame) {
                         if (frame.kind == Frame::Kind::unit && !frame.is_damaged)
                           packed_.push_back({frame.id, offset, frame.encoded.size()});
+                        if (frame.kind == Frame::Kind::reference) synced_.insert(frame.id);
                         offset += frame.encoded.size();
                         return Result<void>();
                       }).has_value());
@@ -160,7 +154,7 @@ Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
       if (std::error_code ignored; !id) fs::remove(path, ignored);
     }
   }
-  HF_CHECK(next_.open(0600));
+  HF_CHECK(next_.open(kCopyFileMode));
   return ids;
 }
 
@@ -168,8 +162,12 @@ Result<void> CopyUpdate::take(const Frame& frame) {
   ids_.add(frame.id.view());
   const bool is_reference = frame.kind == Frame::Kind::reference;
   const bool is_large = frame.kind == Frame::Kind::unit && frame.payload.size() > kPackedBytesMax;
-  if (is_large) HF_CHECK(write_copy_file(large_path(folder_, frame.id), frame.encoded));
   if (is_large || (is_reference && large_.contains(frame.id))) {
+    // A fetch that was killed may have left a unit unsynced. A later fetch would take a repaired one to be on disk.
+    const bool is_named = synced_.contains(frame.id);
+    if (is_large) HF_CHECK(large_files_.write(large_name(frame.id), frame.encoded, kCopyFileMode));
+    if (is_large && is_named) HF_CHECK(large_files_.sync());
+    if (!is_large && !is_named) HF_CHECK(large_files_.add(large_name(frame.id)));
     large_[frame.id] = true;
     put_frame(unwritten_, {Frame::Kind::reference, frame.id});
   } else if (is_reference) {
@@ -187,6 +185,7 @@ Result<void> CopyUpdate::take(const Frame& frame) {
 
 Result<void> CopyUpdate::commit(const Manifest& manifest, std::string_view signed_text) {
   if (ids_.finish() != manifest.digest) return damaged(folder_);
+  HF_CHECK(large_files_.sync());
   HF_CHECK(next_.write(unwritten_));
   HF_CHECK(next_.commit());
   const fs::path path = backup_path(folder_, manifest);
@@ -194,10 +193,10 @@ Result<void> CopyUpdate::commit(const Manifest& manifest, std::string_view signe
   fs::rename(folder_ / "backup-next", path, failed);
   HF_CHECK(require_done(failed, path));
   HF_CHECK(sync_folder_of(path));
-  HF_CHECK(write_copy_file(folder_ / kManifestFile, signed_text));
+  HF_CHECK(write_file(folder_ / kManifestFile, signed_text, kCopyFileMode));
   HF_CHECK(keep_only_backup(folder_, path));
   for (const auto& [id, is_needed] : large_) {
-    if (!is_needed) fs::remove(large_path(folder_, id), failed);
+    if (!is_needed) fs::remove(folder_ / large_name(id), failed);
     HF_CHECK(require_done(failed, folder_));
   }
   return {};

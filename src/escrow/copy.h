@@ -3,8 +3,10 @@
 
 #include <filesystem>
 #include <optional>
+#include <set>
 
 #include "base/descriptor.h"
+#include "base/file_batch.h"
 #include "base/file_writer.h"
 #include "base/hash.h"
 #include "escrow/frames.h"
@@ -13,12 +15,12 @@
 namespace holdfast::escrow {
 
 inline constexpr std::string_view kManifestFile = "manifest", kMirrorFolder = "log";
+/// Only the keyholder can read what is not in the public log.
+inline constexpr unsigned kCopyFileMode = 0600;
 
 /// Creates the folder if necessary, and keeps other fetches out of it. Errors: invalid "escrow.folder.other";
 /// unavailable "escrow.folder.busy".
 Result<Descriptor> lock_copy(const std::filesystem::path& folder);
-/// Writes a file that only its owner can read, and creates its folder.
-Result<void> write_copy_file(const std::filesystem::path& path, ByteView bytes);
 /// Visits the units of the backup in order. corrupt "escrow.damaged" unless they are exactly those of the manifest.
 /// `on_damage` is called in place of a unit whose content is damaged, and may accept that.
 Result<void> read_backup(const std::filesystem::path& folder, const Manifest& manifest, const FrameVisitor& visit,
@@ -53,6 +55,8 @@ class CopyUpdate {
   Descriptor present_;
   std::vector<Packed> packed_;    ///< the units in `present_`, sorted by id
   std::map<Digest, bool> large_;  ///< true if the next backup needs it
+  std::set<Digest> synced_;       ///< the large units that the present backup names
+  FileBatch large_files_{folder_};
   FileWriter next_;
   Bytes unwritten_;
   Sha256 ids_;

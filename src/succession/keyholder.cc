@@ -6,6 +6,7 @@
 #include "audit/verify/auditor.h"
 #include "audit/verify/lineage.h"
 #include "base/file.h"
+#include "base/file_batch.h"
 #include "base/of_file.h"
 #include "escrow/copy.h"
 #include "escrow/shares.h"
@@ -72,23 +73,24 @@ struct Fetch {
     present = backup.manifest;
     HF_CHECK(client.call("POST", fmt::format("/v1/escrow/backups/{}/stored", backup.manifest.entry)));
     // Otherwise the copy would always lack that entry, and every succession would need a gap.
-    return log(folder, key_id);
+    return log(folder, key_id, log_copy::Check::new_files);
   }
 
   /// Without `key_id`, the server's response sets it.
-  Result<void> bundle(const fs::path& target, const std::string& path, std::optional<std::uint64_t>& key_id) {
+  Result<void> bundle(FileBatch& files, const std::string& path, std::optional<std::uint64_t>& key_id) {
     HF_TRY(const auto response, client.call("GET", "/v1/escrow/" + path));
     out.bytes += response.body.size();
     const auto sent = escrow::key_id_of_bundle(path, response.body);
     if (!sent) return escrow::damaged(path);
     if (!key_id) key_id = sent;
-    if (sent == key_id) return escrow::write_copy_file(target / path, response.body);
+    if (sent == key_id) return files.write(path, response.body, escrow::kCopyFileMode);
     return fail(Code::unavailable, "escrow.key.changed", folder,
                 "the transfer key changed during the fetch; run the command again");
   }
 
   /// The private parts come first, because the mirror's checkpoint promises them.
-  Result<void> log(const fs::path& target, std::optional<std::uint64_t> key_id) {
+  Result<void> log(const fs::path& target, std::optional<std::uint64_t> key_id,
+                   log_copy::Check check = log_copy::Check::all_files) {
     const std::string url = client.server() + "/log";
     std::optional<VerifierKey> key;
     if (present) {
@@ -105,14 +107,23 @@ struct Fetch {
     HF_TRY(const bool is_continued, mirror ? continues(served, mirror->checkpoint) : Result<bool>(true));
     if (!is_continued) bundles.clear();
     std::vector<std::string> fetched;
+    FileBatch files(target);
     for (const evidence::TileId& id : bundles) {
       const std::string path = evidence::private_path(id);
       const bool is_kept = id.number * evidence::kTileWidth + id.width <= kept;
-      if (is_kept && key_id && stored_key_id(target, path) == key_id) continue;
-      HF_CHECK(bundle(target, fetched.emplace_back(path), key_id));
+      if (is_kept && check == log_copy::Check::new_files) continue;
+      // The present backup does not use the folder of a key change, so an interrupted fetch may have left it unsynced.
+      const bool is_in_use = is_kept && target == folder;
+      if (is_kept && key_id && stored_key_id(target, path) == key_id) {
+        if (!is_in_use) HF_CHECK(files.add(path));
+        continue;
+      }
+      HF_CHECK(bundle(files, fetched.emplace_back(path), key_id));
+      if (is_in_use) HF_CHECK(files.sync());
     }
-    HF_TRY(const log_copy::Copied copied,
-           log_copy::update_copy(served, target / escrow::kMirrorFolder, reporter.progress("log export", "tiles")));
+    HF_CHECK(files.sync());
+    HF_TRY(const log_copy::Copied copied, log_copy::update_copy(served, target / escrow::kMirrorFolder,
+                                                                reporter.progress("log export", "tiles"), check));
     std::error_code ignored;
     for (const std::string& path : fetched) fs::remove_all(target / (path + ".p"), ignored);
     out.bytes += copied.bytes;

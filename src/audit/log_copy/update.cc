@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 #include <vector>
 
 #include "agreement/agreement.h"
 #include "base/file.h"
+#include "base/file_batch.h"
 #include "base/hash.h"
 #include "base/of_file.h"
 #include "evidence/formats/entry.h"
@@ -61,10 +63,11 @@ Result<void> require_copy(const fs::path& to) {
 }
 
 /// What a copy has is proof of what the log was: it is never replaced by what does not go on from there.
-Result<void> require_continuation(const Evidence& log, verify::Source& copy, const std::string& path,
-                                  const HashReader& hashes) {
+/// Returns the size of the copy's checkpoint.
+Result<std::uint64_t> require_continuation(const Evidence& log, verify::Source& copy, const std::string& path,
+                                           const HashReader& hashes) {
   const auto kept = read_file(path);
-  if (!kept && kept.error().code == Code::not_found) return {};
+  if (!kept && kept.error().code == Code::not_found) return 0;
   HF_TRY(const std::string text, kept);
   const auto note = Note::parse(text);
   const auto old = note ? evidence::Checkpoint::parse(note->text) : std::unexpected<Error>(note.error());
@@ -102,9 +105,9 @@ Result<void> require_continuation(const Evidence& log, verify::Source& copy, con
   if (old->size > now.size)
     return other("evidence.rollback", "the later entries were rolled back, or this server is behind");
   if (old->size == now.size && old->root != now.root) return other("evidence.split-view", "it has a different history");
-  if (old->size == 0 || old->size == now.size) return {};
+  if (old->size == 0 || old->size == now.size) return old->size;
   HF_TRY(const auto proof, evidence::consistency_proof(old->size, now.size, hashes));
-  if (evidence::check_consistency(old->size, old->root, now.size, now.root, proof)) return {};
+  if (evidence::check_consistency(old->size, old->root, now.size, now.root, proof)) return old->size;
   return other("evidence.split-view", "it does not extend the copied log");
 }
 
@@ -112,15 +115,19 @@ Result<void> require_continuation(const Evidence& log, verify::Source& copy, con
 /// does not is fetched again.
 class Copying {
  public:
-  Copying(const Evidence& log, verify::Source& copy, fs::path to, const OnProgress& progress)
-      : log_(log), copy_(copy), to_(std::move(to)), progress_(progress) {}
+  Copying(const Evidence& log, verify::Source& copy, fs::path to, std::uint64_t old_size, Check check,
+          const OnProgress& progress)
+      : log_(log), copy_(copy), to_(std::move(to)), old_size_(old_size), check_(check), progress_(progress) {}
 
-  /// `hashes` of the log.
+  /// `hashes` of the log. All files are on disk on return.
   Result<void> run(const HashReader& hashes);
   Copied done() const { return {tiles(), fetched_, bytes_}; }
 
  private:
   std::uint64_t tiles() const;
+  bool is_in_old_checkpoint(const TileId& id) const {
+    return id.number * kTileWidth + id.width <= old_size_ >> (8U * id.level);
+  }
   Result<void> take(const TileId& id, const std::vector<Hash>& proven);
   Result<std::vector<Hash>> full_tile(const TileId& id, const Hash& root);
   Result<void> take_bundle(const TileId& id, const std::vector<Hash>& leaves);
@@ -128,10 +135,15 @@ class Copying {
   Result<void> take_document(DocumentKind kind, const Hash& hash);
   Result<void> take_documents(const Bytes& bundle, const TileId& id);
   Result<void> keep(const TileId& id, const Bytes& content, bool is_there);
+  Result<void> store(const TileId& id, const std::string& path, std::optional<ByteView> content);
 
   const Evidence& log_;
   verify::Source& copy_;
   const fs::path to_;
+  const std::uint64_t old_size_;
+  const Check check_;
+  FileBatch files_{to_};
+  std::vector<fs::path> superseded_;  ///< folders of partial tiles whose full tile is in `files_`
   std::uint64_t seen_ = 0, fetched_ = 0, bytes_ = 0;
   const OnProgress& progress_;
 };
@@ -156,6 +168,9 @@ Result<void> Copying::run(const HashReader& hashes) {
     }
     if (!edge.empty()) HF_CHECK(take(id, edge));
   }
+  HF_CHECK(files_.sync());
+  // The old checkpoint needs these until the full tiles are on disk.
+  for (std::error_code ignored; const fs::path& partial : superseded_) fs::remove_all(partial, ignored);
   return {};
 }
 
@@ -164,6 +179,7 @@ Result<void> Copying::take(const TileId& id, const std::vector<Hash>& proven) {
   if (id.level == 0) HF_CHECK(take_bundle(id, proven));
   for (std::size_t i = 0; id.level > 0 && i < proven.size(); ++i) {
     const TileId below{.level = static_cast<std::uint8_t>(id.level - 1), .number = id.number * kTileWidth + i};
+    if (check_ == Check::new_files && is_in_old_checkpoint(below)) continue;
     HF_TRY(const auto tile, full_tile(below, proven[i]));
     HF_CHECK(take(below, tile));
   }
@@ -215,7 +231,12 @@ Result<void> Copying::take_private_parts(const Bytes& bundle, const TileId& id) 
     }
     return {};
   };
-  if (const auto kept = verify::fetch_private_parts(copy_, id); kept && check(*kept)) return {};
+  const std::string path = evidence::private_path(id);
+  if (const auto kept = verify::fetch_private_parts(copy_, id); kept && check(*kept)) {
+    if (withheld.empty() || is_in_old_checkpoint(id)) return {};
+    // The parts may have come from the full bundle, in place of this partial one.
+    if (std::error_code ignored; fs::exists(to_ / path, ignored)) return store(id, path, std::nullopt);
+  }
   HF_TRY(const auto parts, verify::fetch_private_parts(*log_.source, id));
   HF_CHECK(check(parts));
   std::error_code ignored;  // A folder that cannot be made fails the write below.
@@ -226,10 +247,7 @@ Result<void> Copying::take_private_parts(const Bytes& bundle, const TileId& id) 
     put_u16(content, static_cast<std::uint16_t>(part.size()));
     content += part;
   }
-  const fs::path path = to_ / evidence::private_path(id);
-  HF_CHECK(write_tile(path, content));
-  if (id.width == kTileWidth) fs::remove_all(path.string() + ".p", ignored);
-  return {};
+  return store(id, path, content);
 }
 
 /// A document that lies beside the log, and in the copy already or not.
@@ -248,7 +266,10 @@ Result<void> Copying::take_document(DocumentKind kind, const Hash& hash) {
 
 /// The agreements, statements and orders that the entries of a bundle name lie beside the log; they go along.
 Result<void> Copying::take_documents(const Bytes& bundle, const TileId& id) {
-  const auto names = [&bundle](std::string_view what) { return bundle.find(what) != Bytes::npos; };
+  // std::string::find stops at every occurrence of the first character, and is several times slower here.
+  const auto names = [&bundle](std::string_view what) {
+    return ::memmem(bundle.data(), bundle.size(), what.data(), what.size()) != nullptr;
+  };
   if (!names("agreement.adopted") && !names("\"statement\":") && !names("order.given") && !names("handover.started")) return {};
   HF_TRY(const auto entries, evidence::split_bundle(bundle, id.width));
   for (const ByteView raw : entries) {
@@ -272,33 +293,38 @@ Result<void> Copying::take_documents(const Bytes& bundle, const TileId& id) {
 Result<void> Copying::keep(const TileId& id, const Bytes& content, bool is_there) {
   progress_(seen_, tiles());
   ++seen_;
-  if (is_there) return {};
-  const fs::path path = to_ / id.path();
-  HF_CHECK(write_tile(path, content));
+  if (is_there) return store(id, id.path(), std::nullopt);
   ++fetched_;
   bytes_ += content.size();
-  // Partial tiles of earlier copies are not needed beside the full one.
-  std::error_code ignored;
-  if (id.width == kTileWidth) fs::remove_all(path.string() + ".p", ignored);
-  return {};
+  return store(id, id.path(), content);
+}
+
+/// Without `content`, the copy has the right file. It may be from an update that was killed before its sync.
+Result<void> Copying::store(const TileId& id, const std::string& path, std::optional<ByteView> content) {
+  if (!content && is_in_old_checkpoint(id)) return {};
+  HF_CHECK(content ? files_.write(path, *content) : files_.add(path));
+  if (std::error_code ignored; id.width == kTileWidth && fs::exists(to_ / (path + ".p"), ignored))
+    superseded_.push_back(to_ / (path + ".p"));
+  // A later update would take a repaired file to be on disk.
+  return is_in_old_checkpoint(id) ? files_.sync() : Result<void>();
 }
 
 }  // namespace
 
-Result<Copied> update_copy(const Evidence& log, const fs::path& to, const OnProgress& progress) {
+Result<Copied> update_copy(const Evidence& log, const fs::path& to, const OnProgress& progress, Check check) {
   HF_CHECK(require_copy(to));
   HF_TRY(const HashReader hashes, log.hashes());
   std::error_code wrong;
   fs::create_directories(to, wrong);
   if (wrong) return fail(Code::unavailable, "cli.log.directory", to, "cannot create this folder: " + wrong.message());
   HF_TRY(const auto copy, verify::Source::open(to, {}));
-  HF_CHECK(require_continuation(log, *copy, (to / "checkpoint").string(), hashes));
+  HF_TRY(const std::uint64_t old_size, require_continuation(log, *copy, (to / "checkpoint").string(), hashes));
   if (copy->has_private_parts() && !log.source->has_private_parts()) {
     return fail(Code::invalid, "cli.log.mirror.private", to.string(),
                 "this copy contains private parts, and this export would omit the new ones; update it as an auditor, "
                 "with --as or --cert and --key");
   }
-  Copying copying(log, *copy, to, progress);
+  Copying copying(log, *copy, to, old_size, check, progress);
   HF_CHECK(copying.run(hashes));
   const auto lineage = log.source->get(ledger::kLineagePath, verify::kLineageBytesMax);
   HF_CHECK(write_tile(to / "checkpoint", log.note));  // last: it promises all the rest
