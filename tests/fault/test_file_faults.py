@@ -75,6 +75,17 @@ def test_a_fault_at_any_call_leaves_the_old_file_or_the_new_one_and_no_space_is_
     assert memory.findings == []
 
 
+def test_an_upload_in_one_request_syncs_its_file_once_and_only_the_folders_that_changed(server: campaign.Server) -> None:  # noqa: F811
+    app, memory = server.client("app-us"), judge.Memory()
+    prepared(memory, app.call, "put")
+    earlier, lines = set(stored_files(server)), len(server.journal.read_text().splitlines())
+    prepared(memory, app.call, "put")
+    (file,) = set(stored_files(server)) - earlier
+    synced = [int(line.split()[1]) for line in server.journal.read_text().splitlines()[lines:] if line[0] in "SD"]
+    is_new_shard = file.parent not in {each.parent for each in earlier}
+    assert [synced.count(path.stat().st_ino) for path in (file, *file.parents[:3])] == [1, 1, int(is_new_shard), 0]
+
+
 @pytest.fixture
 def media(tmp_path: pathlib.Path) -> Iterator[campaign.Server]:
     """The agreement of media.py with shorter times. The flow `watch` has its last day in two days."""

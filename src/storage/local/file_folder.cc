@@ -2,13 +2,13 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 
 #include "base/descriptor.h"
+#include "base/file_batch.h"
 #include "storage/local/disk.h"
 
 namespace holdfast::storage {
@@ -17,7 +17,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kShardDigits = 3;
-constexpr int kFuseMagic = 0x65735546;
 
 std::unexpected<Error> file_failure(int reason, const fs::path& path) {
   if (reason == ENOSPC || reason == EDQUOT) return no_room_for_file();
@@ -46,7 +45,7 @@ Result<void> FileFolder::prepare_name(const StoredFileId& id) {
   const std::scoped_lock lock(making_folders_, naming_);
   for (const fs::path& folder : {folder_, path_of(id).parent_path()}) {
     if (::mkdir(folder.c_str(), 0700) == 0) {
-      has_new_folders_ = true;
+      unsynced_folders_.insert(folder.parent_path());
     } else if (errno != EEXIST) {
       return file_failure(errno, folder);
     }
@@ -57,10 +56,8 @@ Result<void> FileFolder::prepare_name(const StoredFileId& id) {
 
 Result<void> FileFolder::sync_folders() {
   const std::lock_guard lock(making_folders_);  // Another thread must not rely on a folder before it is synced.
-  if (!has_new_folders_) return {};
-  HF_CHECK(storage::sync(folder_));
-  HF_CHECK(storage::sync(folder_.parent_path()));
-  has_new_folders_ = false;
+  for (const fs::path& folder : unsynced_folders_) HF_CHECK(storage::sync(folder));
+  unsynced_folders_.clear();
   return {};
 }
 
@@ -109,16 +106,12 @@ Result<void> FileFolder::sync_all(std::span<const StoredFileId> ids) {
   // syncfs also waits for other programs' writes, which one file does not justify.
   if (ids.size() <= 1) return FileStore::sync_all(ids);
   const Descriptor disk(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
-  struct statfs about {};
-  if (!disk || ::fstatfs(disk.get(), &about) != 0) return file_failure(errno, folder_);
-  // FUSE does not pass syncfs on. A failure may concern another program's file.
-  if (about.f_type == kFuseMagic || ::syncfs(disk.get()) != 0) return FileStore::sync_all(ids);
+  if (!disk) return file_failure(errno, folder_);
+  if (!sync_file_system(disk.get())) return FileStore::sync_all(ids);
   for (const StoredFileId& id : ids) {
-    // Another caller of syncfs may have consumed a write error. The file still reports it, without any I/O.
     const fs::path path = path_of(id);
     const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file || ::sync_file_range(file.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
-      return file_failure(errno, path);
+    if (!file || has_write_error(file.get())) return file_failure(errno, path);
     const std::lock_guard lock(naming_);
     new_names_.erase(id);
   }

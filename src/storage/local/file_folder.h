@@ -38,7 +38,8 @@ class FileFolder final : public FileStore {
 
   std::filesystem::path folder_;
   std::mutex removing_, making_folders_, naming_;
-  bool has_new_folders_ = true;       ///< guarded by making_folders_; a killed process may have left some
+  /// Guarded by making_folders_. The folders that have unsynced subfolders, which a killed process may have left.
+  std::set<std::filesystem::path> unsynced_folders_{folder_.parent_path(), folder_};
   std::set<StoredFileId> new_names_;  ///< guarded by naming_; the files whose names are not synced
 };
 

@@ -109,7 +109,8 @@ class RunningUpload final : public Upload {
     HF_CHECK(store());
     work_.note_upload(expires_);
     auto created = self_.store.files().create(file().id, state_.wanted.size_bytes.value_or(0));
-    if (created) created = self_.store.files().sync(file().id);  // The upload can be resumed after a power cut.
+    // It can then be resumed after a power cut. Any other upload is synced once, when it is complete.
+    if (created && state_.wanted.is_resumable) created = self_.store.files().sync(file().id);
     if (!created) static_cast<void>(self_.vault->files().drop_uploads({&file().id, 1}));  // Otherwise it expires.
     return created;
   }
@@ -151,7 +152,12 @@ class RunningUpload final : public Upload {
     HF_CO_CHECK(check_file_size(file().size_bytes + bytes.size(), size_bytes()));
     if (bytes.empty()) co_return Result<void>{};
     const auto append = [&] { return writer_->append(bytes); };
-    HF_CO_CHECK(co_await await_job(work_.upload_threads(), append));
+    // Bytes that complete no segment are only copied, which is cheaper than waking a thread.
+    if (file().size_bytes % vault::kSegmentBytes + bytes.size() < vault::kSegmentBytes) {
+      HF_CO_CHECK(append());
+    } else {
+      HF_CO_CHECK(co_await await_job(work_.upload_threads(), append));
+    }
     const bool is_due = file().size_bytes - saved_bytes_ >= kSaveEveryBytes ||
                         std::chrono::steady_clock::now() - saved_at_ >= kSaveEvery;
     if (is_due && state_.wanted.is_resumable && file().size_bytes != size_bytes()) co_return co_await save();
