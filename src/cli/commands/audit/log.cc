@@ -1,5 +1,6 @@
 // holdfast log export|entry|proof|check-receipt|tail
 #include <fmt/format.h>
+#include <malloc.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -54,6 +55,10 @@ Result<void> print_entries(const Evidence& log, std::uint64_t begin, std::uint64
 }
 
 Result<int> export_log(const LogOptions& options, bool as_json) {
+  // glibc would return each bundle's buffers to the kernel, and fault them in again for the next one.
+  constexpr int kKeptHeapBytes = 8 << 20;
+  ::mallopt(M_TRIM_THRESHOLD, kKeptHeapBytes);
+  ::mallopt(M_MMAP_THRESHOLD, kKeptHeapBytes / 2);
   HF_TRY(const Evidence log, open_evidence(options.place));
   HF_TRY(const log_copy::Copied done,
          log_copy::update_copy(log, options.directory, show_progress("log export", "tiles")));
