@@ -14,6 +14,7 @@ namespace http = boost::beast::http;
 namespace {
 
 constexpr std::size_t kFirstBodyBytes = 64u << 10;
+constexpr std::size_t kChunkBytesMax = 1u << 20;
 /// The header fields of a release fit, so they need one allocation.
 constexpr std::size_t kUsualFieldBytes = 224;
 
@@ -136,11 +137,15 @@ Task<void> Exchange::begin(unsigned status, std::string_view content_type) {
 }
 
 Task<void> Exchange::send(std::string_view piece) {
-  if (piece.empty()) co_return Result<void>{};  // an empty chunk would end the stream
-  if (!chunked_) co_return co_await wire_.write(piece);
-  std::string chunk = fmt::format("{:x}\r\n", piece.size());
-  chunk.append(piece).append("\r\n");
-  co_return co_await wire_.write(chunk);
+  if (!chunked_ && !piece.empty()) co_return co_await wire_.write(piece);
+  // An empty chunk would end the stream, and copying a very large one would delay other connections.
+  for (std::size_t at = 0; at < piece.size(); at += kChunkBytesMax) {
+    const std::string_view part = piece.substr(at, kChunkBytesMax);
+    std::string chunk = fmt::format("{:x}\r\n", part.size());
+    chunk.append(part).append("\r\n");
+    HF_CO_CHECK(co_await wire_.write(chunk));
+  }
+  co_return Result<void>{};
 }
 
 }  // namespace holdfast::server

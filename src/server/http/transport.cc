@@ -158,12 +158,19 @@ Async<Transport::error_code> Transport::write(std::string_view bytes) {
     const auto [error, sent] = co_await asio::async_write(socket_, buffer, kNoThrow);
     co_return error;
   }
+  constexpr std::size_t kBytesPerTurn = 1u << 20;
   while (!bytes.empty()) {
+    // A fast reader never makes a write wait, and would have the event loop to itself.
+    if (written_in_turn_ >= kBytesPerTurn) {
+      written_in_turn_ = 0;
+      co_await asio::post(socket_.get_executor(), trustee::kAwait);
+    }
     clear_errors();
     std::size_t sent = 0;
     const int done = SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &sent);
     if (done == 1) {
       bytes.remove_prefix(sent);
+      written_in_turn_ += sent;
       continue;
     }
     const error_code error = co_await wait_after(done);

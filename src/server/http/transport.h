@@ -85,6 +85,7 @@ class Transport {
   std::unique_ptr<SSL, Free> tls_;
   std::string received_;  ///< room for one receive; from next_ to end_ what OpenSSL has not taken yet
   std::size_t next_ = 0, end_ = 0;
+  std::size_t written_in_turn_ = 0;  ///< since `write` last let other connections run
   bool resets_ = false;
 };
 

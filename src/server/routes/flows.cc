@@ -11,6 +11,7 @@
 #include "server/routes/routes.h"
 #include "trustee/errors.h"
 #include "trustee/read/reads.h"
+#include "trustee/read/store_readers.h"
 
 namespace holdfast::server {
 namespace {
@@ -36,6 +37,14 @@ void append_disclosure(std::string& out, const trustee::Disclosure& disclosure) 
   }
   out.append(R"("receipt":)").append(fmt::format_int(disclosure.receipt).c_str()).append(R"(,"salt":")");
   out.append(to_hex(disclosure.salt)).append(R"(","data":)").append(disclosure.payload).push_back('}');
+}
+
+/// Calls `copy` and returns true, unless it copies too many bytes for the event loop.
+template <class Copy>
+bool try_copying(std::size_t bytes, const Copy& copy) {
+  constexpr std::size_t kBytesOnLoopMax = 1u << 20;
+  if (bytes <= kBytesOnLoopMax) copy();
+  return bytes <= kBytesOnLoopMax;
 }
 
 using std::chrono::steady_clock;
@@ -120,8 +129,13 @@ Task<void> query_index(Service& service, Exchange& exchange) {
   std::string body = R"({"records":[)";
   body.reserve(512 * page.records.size());
   const std::string origin = link_origin(service, exchange);
-  for (const trustee::QueryResult& result : page.records) append_result(body, origin, result);
-  body += page.next ? R"(],"next":")" + *page.next + "\"}" : "]}";
+  const auto append = [&] {
+    for (const trustee::QueryResult& result : page.records) append_result(body, origin, result);
+    body += page.next ? R"(],"next":")" + *page.next + "\"}" : "]}";
+  };
+  std::size_t data_bytes = 0;
+  for (const trustee::QueryResult& result : page.records) data_bytes += result.disclosure.payload.size();
+  if (!try_copying(data_bytes, append)) co_await service.trustee.readers().run_off_loop(append);
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(body));
   co_return Result<void>{};
@@ -154,7 +168,8 @@ Task<void> find(Service& service, Exchange& exchange) {
   exchange.set_field("Holdfast-Receipt", std::to_string(disclosure.receipt));
   exchange.set_field("Cache-Control", "no-store");
   std::string body = found->id ? fmt::format(R"({{"subject":{},)", json_string(*found->id)) : "{";
-  append_disclosure(body, disclosure);
+  const auto append = [&] { append_disclosure(body, disclosure); };
+  if (!try_copying(disclosure.payload.size(), append)) co_await service.trustee.readers().run_off_loop(append);
   exchange.answer(200, kJson, std::move(body));
   co_return Result<void>{};
 }
@@ -229,7 +244,10 @@ Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchR
     if (request.subject) {
       HF_ASSERT(item != items.end());
       item->subject = *request.subject;  // as it was asked for
-      append_item(out, origin, *item++);
+      const auto append = [&] { append_item(out, origin, *item); };
+      if (!try_copying(item->disclosure ? item->disclosure->payload.size() : 0, append))
+        co_await service.trustee.readers().run_off_loop(append);
+      ++item;
     } else {
       fmt::format_to(std::back_inserter(out), R"({{"line":{},)", request.line);
       append_error(out, request.subject.error());

@@ -196,25 +196,38 @@ Async<std::vector<Result<Prepared>>> run_module(Trustee::Impl& self, const Calle
   std::vector<Reading> readings;
   std::vector<std::size_t> index_of;
   std::vector<sealed::Request> requests;
-  for (std::size_t i = 0; i < asked.size(); ++i) {
-    const auto read = [&] { return read_for(self, asked[i], *what); };
-    auto reading = co_await self.readers.run(read);
-    if (!reading) {
-      out[i] = std::unexpected<Error>(std::move(reading).error());
-      continue;
+  std::size_t next = 0;
+  const auto read = [&] {
+    for (; next < asked.size(); ++next) {
+      auto reading = read_for(self, asked[next], *what);
+      if (vault::ReadBudget::is_spent()) return;  // The next call continues with this subject.
+      if (!reading) {
+        out[next] = std::unexpected<Error>(std::move(reading).error());
+        continue;
+      }
+      requests.push_back(request_of(self, asked[next].flow(), reading->run, std::move(reading->read.frame)));
+      readings.push_back(std::move(*reading));
+      index_of.push_back(next);
     }
-    requests.push_back(request_of(self, asked[i].flow(), reading->run, std::move(reading->read.frame)));
-    readings.push_back(std::move(*reading));
-    index_of.push_back(i);
-  }
+  };
+  const bool is_short = self.readers.try_on_loop(read);
+  if (!is_short) co_await self.readers.run_off_loop(read);
   if (requests.empty()) co_return out;
 
   Running running;
   co_await RunService::run(self.runs->pool(), what->key(), std::move(requests), self.runs->options().beat, running);
 
   // 5. form, 6. inspect
-  for (std::size_t k = 0; k < readings.size(); ++k) {
-    out[index_of[k]] = prepare(self, caller, asked[index_of[k]], readings[k], std::move(running.answers[k]));
+  const auto inspect = [&] {
+    for (std::size_t k = 0; k < readings.size(); ++k) {
+      out[index_of[k]] = prepare(self, caller, asked[index_of[k]], readings[k], std::move(running.answers[k]));
+    }
+    readings.clear();
+  };
+  if (is_short) {
+    inspect();
+  } else {
+    co_await self.readers.run_off_loop(inspect);  // It searches the output for all that was read and withheld.
   }
   co_return out;
 }

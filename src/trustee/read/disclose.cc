@@ -191,19 +191,15 @@ Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string su
     Result<Prepared> prepared;
     std::vector<Asked> to_run;
     const auto read = [&] {
+      to_run.clear();
       auto asked = ask(*impl_, caller, flow, subject, ticket);
       if (wanted || !runs_module(asked)) {
         prepared = form(*impl_, caller, asked, wanted);
       } else {
         to_run.push_back(std::move(*asked));
       }
-      return !to_run.empty();
     };
-    if (impl_->readers.is_remote()) {
-      co_await impl_->readers.run(read);
-    } else {
-      read();
-    }
+    if (!impl_->readers.try_on_loop(read)) co_await impl_->readers.run_off_loop(read);
     if (!to_run.empty()) {
       auto of_one = co_await run_module(*impl_, caller, std::move(to_run));
       prepared = std::move(of_one.front());
@@ -248,24 +244,25 @@ Async<std::vector<InBatch>> prepare_batch(Trustee::Impl& self, const Caller& cal
   std::vector<std::size_t> item_of_waiting;
   const auto read = [&] {
     for (std::size_t i = out.size(); i < subjects.size() && waiting.size() < kRunsAtOnce; ++i) {
+      Result<Prepared> prepared;
+      std::optional<Asked> to_run;
       if (links && links->any()) {
-        out.push_back({subjects[i], form_with_links(self, caller, flow, subjects[i], ticket, *links)});
-        continue;
-      }
-      auto asked = ask(self, caller, flow, subjects[i], ticket);
-      out.push_back({std::move(subjects[i]), Prepared{}});
-      if (runs_module(asked)) {
-        waiting.push_back(std::move(*asked));
-        item_of_waiting.push_back(i);
+        prepared = form_with_links(self, caller, flow, subjects[i], ticket, *links);
+      } else if (auto asked = ask(self, caller, flow, subjects[i], ticket); runs_module(asked)) {
+        to_run.emplace(std::move(*asked));
       } else {
-        out[i].prepared = form(self, caller, asked, std::nullopt);
+        prepared = form(self, caller, asked, std::nullopt);
       }
+      if (vault::ReadBudget::is_spent()) return;  // The next call continues with this subject.
+      out.push_back({std::move(subjects[i]), std::move(prepared)});
+      if (!to_run) continue;
+      waiting.push_back(*std::move(to_run));
+      item_of_waiting.push_back(i);
     }
-    return !waiting.empty();
   };
   while (out.size() < subjects.size()) {
-    const bool runs = co_await self.readers.run(read);
-    if (!runs) break;
+    co_await self.readers.run_repeatable(read);
+    if (waiting.empty()) break;
     auto run = co_await run_module(self, caller, std::move(waiting));
     for (std::size_t k = 0; k < run.size(); ++k) out[item_of_waiting[k]].prepared = std::move(run[k]);
     waiting.clear();

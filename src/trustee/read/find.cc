@@ -151,8 +151,12 @@ Error answer_to_miss(const Error& why) {
 
 Task<Found> find_once(Trustee::Impl& self, const Caller& caller, const Lookup& lookup) {
   bool there = false;
-  const auto read = [&] { return look(self, caller, lookup, there); };
-  auto hit = co_await self.readers.run(read);
+  Result<Hit> hit;
+  const auto read = [&] {
+    there = false;
+    hit = look(self, caller, lookup, there);
+  };
+  if (!self.readers.try_on_loop(read)) co_await self.readers.run_off_loop(read);
   if (hit) {
     auto released = co_await Exit::release(self, hit->prepared);
     if (released) co_return Found{*std::move(released), std::move(hit->id)};

@@ -193,8 +193,10 @@ struct PreparedPage {
   std::optional<Bytes> next;
 };
 
-/// Steps 4 to 6. A failure after the first record ends the page there, and the next page reports it.
-Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, const IndexRead& read, ByteView after) {
+/// Steps 4 to 6. A failure after the first record ends the page there, and the next page reports it. `skipped`
+/// gets the refusals of single records, which the caller logs.
+Result<PreparedPage> prepare_page(const Trustee::Impl& self, const Caller& caller, const IndexRead& read,
+                                  ByteView after, std::vector<Error>& skipped) {
   HF_TRY(RecordLinks links, RecordLinks::create(self, read, read.request.links, read.request.grant->collection));
   HF_CHECK(check_room(self, read));
   vault::Selection selection = selection_of(self, read, read.request.values);
@@ -204,13 +206,14 @@ Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, con
   PreparedPage out{{}, std::move(page.next)};
   out.results.reserve(page.records.size());
   for (vault::FoundRecord& found : page.records) {
+    HF_CHECK(vault::ReadBudget::spend());
     // A record of the other shape is left over from before the collection gained or lost its key.
     if (found.key.empty() == read.collection().append_only()) continue;
     auto prepared = prepare_result(self, caller, read, std::move(found), links);
     if (!prepared && prepared.error().code == Code::not_found) continue;
     // Such a record can never leave, and it must not block the pages behind it.
     if (!prepared && (prepared.error().slug == "limit.size" || prepared.error().slug == "release.devices.many")) {
-      self.refuse(caller, "query", read.flow().name, prepared.error());
+      skipped.push_back(prepared.error());
       continue;
     }
     if (!prepared && out.results.empty()) return std::unexpected<Error>(prepared.error());
@@ -270,13 +273,18 @@ Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const I
   if (!read.request.cursor.empty()) {
     HF_CO_TRY(after, open_cursor(key, read));
   }
-  const auto prepare = [&] { return prepare_page(self, caller, read, after); };
   Result<PreparedPage> page;
+  std::vector<Error> skipped;
+  const std::function<void()> prepare = [&] {
+    skipped.clear();
+    page = prepare_page(self, caller, read, after, skipped);
+  };
   if (read.request.values.size() > kValuesOnLoopMax || !read.request.words.empty()) {
-    page = co_await await_job(self.jobs, prepare);
+    co_await run_on(self.jobs, prepare);
   } else {
-    page = co_await self.readers.run(prepare);
+    co_await self.readers.run_repeatable(prepare);
   }
+  for (const Error& refusal : skipped) self.refuse(caller, "query", read.flow().name, refusal);
   if (!page) co_return std::unexpected<Error>(page.error());
   HF_CO_TRY(QueryResults out, co_await release_page(self, caller, read, *page));
   if (const std::optional<Bytes>& next = page->next; next)

@@ -35,6 +35,24 @@ TEST(StoreReaders, OnlyARemoteReadLeavesTheEventLoop) {
   }
 }
 
+TEST(StoreReaders, AReadThatSpendsItsBudgetIsRepeatedOffTheLoop) {
+  const std::thread::id loop = std::this_thread::get_id();
+  for (const int steps : {3, 1000}) {
+    StoreReaders readers(false, std::chrono::milliseconds(0));
+    std::vector<std::pair<bool, int>> calls;  // whether on the loop, and the steps done
+    const auto read = [&] {
+      int done = 0;
+      while (done < steps && vault::ReadBudget::spend()) ++done;
+      calls.emplace_back(std::this_thread::get_id() == loop, done);
+    };
+    run_to_end(readers, readers.run_repeatable(read));
+    std::vector<std::pair<bool, int>> expected{{true, 3}};
+    if (steps > 3) expected.emplace_back(false, steps);
+    EXPECT_EQ(calls, expected);
+    EXPECT_TRUE(vault::ReadBudget::spend()) << "the budget has ended with the read";
+  }
+}
+
 TEST(StoreReaders, AnExceptionReachesTheCaller) {
   for (const bool is_remote : {false, true}) {
     StoreReaders readers(is_remote);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "vault/index/postings.h"
+#include "vault/records/read_budget.h"
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault {
@@ -68,6 +69,7 @@ class Vault::Impl::Candidates {
     std::vector<Candidate> out;
     out.reserve(postings.size());
     for (Posting& posting : postings) {
+      HF_CHECK(ReadBudget::spend());
       HF_TRY(auto entry, record_entries::EntryPayload::open(vault_->index_key, posting.item));
       HF_TRY(const bool passes, includes(entry));
       if (passes) out.push_back({std::move(posting), std::move(entry)});

@@ -5,12 +5,15 @@
 #include <array>
 
 #include "vault/keys/cipher.h"
+#include "vault/records/read_budget.h"
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault {
 namespace {
 
 constexpr std::size_t kChunksPerPage = 64;
+/// One large row makes a chunk of up to 1 MiB.
+constexpr std::size_t kPageBytes = 2u << 20;
 constexpr int kSnapshotTriesMax = 4;
 
 struct TailItems {
@@ -54,6 +57,32 @@ Result<std::optional<StoredTail>> join_headers(const LockerId& locker, Collectio
   return std::optional(StoredTail{header, *std::move(items.tail), std::move(items.head)});
 }
 
+bool is_full_page(const std::vector<storage::Item>& chunks) {
+  std::size_t bytes = 0;
+  for (const storage::Item& chunk : chunks) bytes += chunk.value.size();
+  return chunks.size() == kChunksPerPage || bytes >= kPageBytes;
+}
+
+/// The head, and then a page of chunks. A remote store gets both reads at once, and can limit only the number of items.
+std::vector<Result<storage::LockerContent>> fetch_page_items(const storage::Store& store,
+                                                             const std::array<storage::LockerRead, 2>& reads) {
+  if (!store.is_embedded()) return store.fetch(storage::Shelf::records, reads);
+  auto out = store.fetch(storage::Shelf::records, std::span(reads).first(1));
+  const storage::LockerRead& read = reads[1];
+  storage::LockerContent page;
+  std::size_t bytes = 0;
+  const auto take = [&](ByteView key, ByteView value) {
+    page.items.push_back({Bytes(key), Bytes(value)});
+    bytes += value.size();
+    return page.items.size() < read.limit && bytes < kPageBytes;
+  };
+  const Bytes from = read.after.empty() ? Bytes() : read.after + '\0';
+  const Result<void> scanned = store.scan(storage::Shelf::records, read.locker, read.prefix, from, std::ref(take));
+  if (scanned) out.emplace_back(std::move(page));
+  if (!scanned) out.emplace_back(std::unexpected<Error>(scanned.error()));
+  return out;
+}
+
 }  // namespace
 
 Result<ChunkPage> fetch_chunk_page(const storage::Store& store, const LockerId& locker, CollectionId collection,
@@ -64,7 +93,7 @@ Result<ChunkPage> fetch_chunk_page(const storage::Store& store, const LockerId& 
   const Bytes tail_key = chunk_item(collection, kTail);
   TailItems before;
   for (int tries = 1;; ++tries) {
-    auto fetched = store.fetch(storage::Shelf::records, reads);
+    auto fetched = fetch_page_items(store, reads);
     HF_TRY(storage::LockerContent head, std::move(fetched[0]));
     HF_TRY(storage::LockerContent chunks, std::move(fetched[1]));
     TailItems items;
@@ -73,7 +102,7 @@ Result<ChunkPage> fetch_chunk_page(const storage::Store& store, const LockerId& 
       items.tail = std::move(chunks.items.back().value);
       chunks.items.pop_back();
     }
-    if (chunks.items.size() == kChunksPerPage) return ChunkPage{std::move(chunks.items), std::nullopt, true};
+    if (!items.tail && is_full_page(chunks.items)) return ChunkPage{std::move(chunks.items), std::nullopt, true};
     HF_TRY(const bool is_usable, belong_together(locker, collection, items));
     if (!is_usable && items == before) return chunks_missing(locker, tail_key);
     // An embedded store reads a version before the items, and a remote one with them.
@@ -118,6 +147,7 @@ Result<Head> Vault::Impl::open_head(const Subject& subject, CollectionId collect
 
 Result<Chunk> Vault::Impl::open_with_head(const Subject& subject, ByteView item_key, ByteView value,
                                           const std::optional<Bytes>& head) const {
+  HF_CHECK(ReadBudget::spend());
   const CipherScope ciphers;
   HF_TRY(Chunk chunk, open_chunk(subject, item_key, value));
   if (!head) return chunk;

@@ -1,5 +1,6 @@
 #include <map>
 
+#include "vault/records/read_budget.h"
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault {
@@ -44,6 +45,7 @@ std::unexpected<Error> unknown_record() {
 Result<bool> Vault::Impl::visit_opened(CollectionId collection, const StoredRow& stored,
                                        const RowVisitor& visit) const {
   if (!has_envelope(stored.record)) return visit(stored);
+  HF_CHECK(ReadBudget::spend());
   HF_TRY(const OpenedRecord opened, open_stored(collection, stored.record));
   const std::vector<Referenced> referenced = opened.referenced();
   return opened.is_removed || visit({stored.key, stored.deposited, opened.record, referenced});
@@ -64,6 +66,7 @@ Result<bool> Vault::Impl::visit_rows(const LockerId& locker, CollectionId collec
 }
 
 Result<StoredRecord> Vault::Impl::stored_record(const Subject& subject, ByteView item_key, ByteView value) const {
+  HF_CHECK(ReadBudget::spend());
   const LockerId& locker = subject.locker();
   HF_TRY(const RecordHeader header, read_record_header(locker, item_key, value));
   HF_TRY(const Bytes plaintext, open_record(subject, item_key, value));
