@@ -1151,6 +1151,16 @@ paths:
       tags: [subjects]
       operationId: exportSubject
       summary: Export a subject's data and disclosure history (GDPR Art. 15 and 20)
+      description: |
+        An export can have any size. The server reads all of it and logs it before the first byte, so a large one takes time to begin. It
+        breaks off before its `Content-Length` if the caller is suspended, or somebody in it is erased.
+      parameters:
+        - name: Holdfast-Export
+          in: header
+          description: |
+            For a page that shows the data. The records and entries then have at most 4 MiB together, because the longest lists lose their
+            first items. `omitted` and `omitted-entries` count those.
+          schema: {enum: [brief]}
       responses:
         '200':
           description: |
@@ -1189,6 +1199,7 @@ paths:
                 properties:
                   collections: {type: object, description: The subject's own records, additionalProperties: {$ref: '#/components/schemas/ExportedCollection'}}
                   missing-file-count: {type: integer, description: How many files the records name in `missing-files`. Absent if there are none}
+                  omitted-entries: {type: integer, description: How many older `entries` a brief export leaves out. Absent if there are none}
                   restriction-exceptions: {type: string, description: 'What the subject''s restriction does not stop, in English'}
                   restored:
                     type: object
@@ -1691,11 +1702,27 @@ paths:
     get:
       tags: [files]
       operationId: downloadLinkedArchive
-      summary: Download an archive by its link
+      summary: Download an archive, or a part of it, by its link
       security: []
+      parameters:
+        - name: only
+          in: query
+          description: '`json` for the export without its files; `collections/NAME` or `referenced-in/NAME` for those records as CSV'
+          schema: {type: string}
       responses:
-        '200': {$ref: '#/components/responses/Archive'}
+        '200':
+          description: The archive, as `exportArchive` returns it. With `only`, that part, with a `Content-Length`; the log entry then covers its bytes.
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Salt: {$ref: '#/components/headers/Salt'}
+            Content-Disposition: {description: An attachment with the file's name, schema: {type: string}}
+            Holdfast-Content-Size: {description: Of an archive, schema: {type: integer, format: int64}}
+          content:
+            application/zip: {schema: {$ref: '#/components/schemas/Bytes'}}
+            application/json: {schema: {type: object}}
+            text/csv: {schema: {type: string}}
         '304': {$ref: '#/components/responses/NotModified'}
+        '400': {$ref: '#/components/responses/Invalid'}
         '404': {$ref: '#/components/responses/LinkEnded'}
         '412': {$ref: '#/components/responses/FileChanged'}
         '429': {$ref: '#/components/responses/SubjectRate'}
@@ -5041,6 +5068,11 @@ components:
             type: object
             required: [fields, reason]
             properties: {fields: {type: array, items: {type: string}}, reason: {type: string}}
+        omitted:
+          type: array
+          description: How many records a brief export leaves out, by their `as`. Absent if there are none
+          items: {type: object, required: [count], properties: {as: {type: array, items: {type: string}}, count: {type: integer}}}
+        stored-fields: {type: array, items: {type: string}, description: 'With `omitted`, the fields that any of the records has'}
         parent: {type: string, description: The collection whose records these belong to and are removed with}
         legal-hold:
           type: object

@@ -108,7 +108,7 @@ holdfast_room(importer_table DIR importer/table
   LIBS PkgConfig::icu Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
 # Rows that wait until the people whom they reference are stored.
 holdfast_room(importer_deferred DIR importer/deferred
-  USES importer_table vault base
+  USES importer_table base
   LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 # A live database as the source of an import, a draft or a mirror.
 holdfast_room(importer_postgres DIR importer/postgres

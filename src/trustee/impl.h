@@ -209,5 +209,6 @@ struct Salted {
   Hash digest;
 };
 Salted salted(ByteView payload);
+Bytes new_salt();
 
 }  // namespace holdfast::trustee

@@ -32,10 +32,14 @@
 
 namespace holdfast::trustee {
 
+Bytes new_salt() {
+  Bytes out(16, '\0');
+  random_bytes_buffered(out.data(), out.size());
+  return out;
+}
+
 Salted salted(ByteView payload) {
-  Salted out;
-  out.salt.resize(16);
-  random_bytes_buffered(out.salt.data(), out.salt.size());
+  Salted out{new_salt(), {}};
   out.digest = sha256({out.salt, payload});
   return out;
 }
@@ -67,7 +71,7 @@ struct Trustee::Facades {
   Reads reads{impl};
   Writes writes{trustee, impl};
   Uploads uploads{trustee, impl};
-  Downloads downloads{trustee, impl};
+  Downloads downloads{impl};
   Rights rights{trustee, impl};
   ConsoleSessions console_sessions{trustee, impl};
   Upkeep upkeep{impl};

@@ -116,6 +116,8 @@ def exercise_exports(call, server, app, operator, nobody, file_id):
         for client, subject in ((unknown, "unknown"), (app, "ana"), (nobody, "ana"), (ana, "ana")):
             answer = call(client, "POST", f"/v1/subjects/{subject}/{end}")
     call(nobody, "GET", "/v1/archives/none")
+    for only in ("json", "collections/profile", "other"):
+        call(nobody, "GET", f"{answer.json()['path']}?only={only}")
     for headers in FAILING:
         call(app, "GET", "/v1/subjects/ana/export.zip", None, headers)
         call(nobody, "GET", answer.json()["path"], None, headers)

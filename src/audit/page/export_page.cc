@@ -76,49 +76,90 @@ std::string gives_text(const json::value& gives) {
   return out;
 }
 
+/// Where the template leaves room for lines of any number. Escaping replaces this character, so no value has it.
+constexpr std::string_view kLinesGap = "\x01";
+/// Writes the lines of one gap.
+using GapWriter = std::function<Result<void>(const ExportPage::Sink&)>;
+
+/// A record as ExportPage::add has spooled it. Its texts are escaped.
+struct SpooledRecord {
+  ByteView key, deposited;
+  std::vector<std::pair<std::size_t, ByteView>> fields;
+};
+
+/// `append` adds the HTML of one record.
+Result<void> write_records(const ExportPage::Records& records, const ExportPage::Sink& sink,
+                           const std::function<void(const SpooledRecord&, std::string&)>& append) {
+  constexpr std::size_t kPieceBytes = 64u << 10;
+  SpooledRecord record;
+  std::string html;
+  HF_CHECK(records.rows.visit_blocks([&](ByteView block) -> Result<void> {
+    for (ByteReader in(block); in.left() > 0;) {
+      record.key = in.sized();
+      record.deposited = in.sized();
+      record.fields.resize(in.varint());
+      for (auto& [number, text] : record.fields) {
+        number = in.varint();
+        text = in.sized();
+      }
+      append(record, html);
+      if (html.size() < kPieceBytes) continue;
+      HF_CHECK(sink(html));
+      html.clear();
+    }
+    return {};
+  }));
+  return sink(html);
+}
+
 /// Of one record a line for each field; empty cells say nothing, so they are left out.
-json::object one_record(const json::object& record, const json::object& categories, const json::value* kept) {
-  json::array fields;
-  for (const auto& [name, value] : record.at("fields").as_object()) {
-    const json::value* category = categories.if_contains(name);
-    fields.push_back(json::object{{"name", name},
-                                  {"value", value_text(value)},
-                                  {"category", category ? breakable(std::string_view(category->as_string())) : ""}});
+json::object one_record(const ExportPage::Records& records, const json::object& categories, const json::value* kept,
+                        std::vector<GapWriter>& gaps) {
+  std::vector<std::string> kinds;
+  for (const std::string& name : records.fields) {
+    const json::value* const category = categories.if_contains(name);
+    kinds.push_back(category ? breakable(std::string_view(category->as_string())) : "");
   }
-  json::object out{{"fields", std::move(fields)}, {"deposited", minute(record.at("deposited"))}};
-  const auto at = from_rfc3339(std::string_view(record.at("deposited").as_string()));
+  gaps.emplace_back([&records, kinds = std::move(kinds)](const ExportPage::Sink& sink) {
+    return write_records(records, sink, [&](const SpooledRecord& record, std::string& html) {
+      for (const auto& [number, text] : record.fields) {
+        html += fmt::format("<tr><td><b>{}</b></td><td class=\"long\">{}</td><td class=\"soft\">{}</td></tr>\n",
+                            escaped(records.fields[number]), text, kinds[number]);
+      }
+    });
+  });
+  json::object out{{"deposited", minute(json::value(records.last_deposited))}};
+  const auto at = from_rfc3339(records.last_deposited);
   if (kept && at) out["until"] = to_rfc3339(*at + kept->as_int64() * 1000).substr(0, 10);
   return out;
 }
 
 /// Of many a row for each, with a column for what any of them has.
-json::object many_records(const json::array& records, const json::object& categories, const json::value* kept) {
-  std::vector<std::string> names;
-  const auto add = [&names](std::string_view name) {
-    if (std::ranges::find(names, name) == names.end()) names.emplace_back(name);
-  };
-  for (const auto& field : categories) add(std::string_view(field.key()));
-  for (const json::value& record : records) {
-    for (const auto& field : record.at("fields").as_object()) add(std::string_view(field.key()));
+json::object many_records(const ExportPage::Records& records, const json::object& categories, const json::value* kept,
+                          std::vector<GapWriter>& gaps) {
+  std::vector<std::string_view> names;
+  for (const auto& field : categories) names.emplace_back(field.key());
+  std::vector<std::size_t> column_of;
+  for (const std::string& name : records.fields) {
+    column_of.push_back(static_cast<std::size_t>(std::ranges::find(names, name) - names.begin()));
+    if (column_of.back() == names.size()) names.emplace_back(name);
   }
+  json::array columns;
   // A key can be all that a record says, as that of a like does.
-  const bool has_keys = std::ranges::any_of(records, [](const json::value& each) { return each.as_object().contains("key"); });
-  json::array columns, rows;
-  if (has_keys) columns.push_back(json::object{{"name", "Key"}});
-  for (const std::string& name : names) columns.push_back(json::object{{"name", name}});
-  for (const json::value& record : records) {
-    const json::value* const deposited = record.as_object().if_contains("deposited");
-    const json::value* const key = record.as_object().if_contains("key");
-    json::array cells;
-    if (has_keys) cells.push_back(json::object{{"value", key ? value_text(*key) : ""}});
-    for (const std::string& name : names) {
-      const json::value* value = record.at("fields").as_object().if_contains(name);
-      cells.push_back(json::object{{"value", value ? value_text(*value) : ""}});
-    }
-    rows.push_back(json::object{{"cells", std::move(cells)}, {"deposited", deposited ? minute(*deposited) : ""}});
-  }
+  if (records.has_keys) columns.push_back(json::object{{"name", "Key"}});
+  for (const std::string_view name : names) columns.push_back(json::object{{"name", name}});
+  gaps.emplace_back([&records, column_of = std::move(column_of), count = names.size()](const ExportPage::Sink& sink) {
+    std::vector<ByteView> cells;
+    return write_records(records, sink, [&](const SpooledRecord& record, std::string& html) {
+      cells.assign(count, {});
+      for (const auto& [number, text] : record.fields) cells[column_of[number]] = text;
+      html += "<tr>";
+      if (records.has_keys) html.append("<td>").append(record.key).append("</td>");
+      for (const ByteView cell : cells) html.append("<td>").append(cell).append("</td>");
+      html.append("<td class=\"nowrap\">").append(record.deposited).append("</td></tr>\n");
+    });
+  });
   return {{"columns", std::move(columns)},
-          {"rows", std::move(rows)},
           {"kept", kept ? agreement::span_text(std::chrono::seconds(kept->as_int64())) : ""}};
 }
 
@@ -251,42 +292,29 @@ json::array collection_notes(const json::object& collection) {
 }
 
 /// The person's own collections, or with `of_others` the records of other people that name the person.
-void add_collections(json::array& out, const json::object& collections, bool of_others) {
+void add_collections(json::array& out, const json::object& collections, bool of_others,
+                     const std::deque<ExportPage::Records>& lists, std::vector<GapWriter>& gaps) {
   for (const auto& [name, collection] : collections) {
-    json::array records = collection.at("records").as_array();
+    const auto list = collection.at("records").at(0).to_number<std::size_t>();
     const json::object& categories = collection.at("categories").as_object();
     const json::value* kept = collection.as_object().if_contains("kept-for-seconds");
-    if (records.empty()) continue;
-    for (json::value& record : records) {
-      const std::string owner = member_text(record.as_object(), "subject");
-      if (!owner.empty()) record.at("fields").as_object()["whose record"] = owner;
-    }
+    if (list >= lists.size() || lists[list].count == 0) continue;
+    const ExportPage::Records& records = lists[list];
     json::object one{{"name", name},
-                     {"count", counted(records.size(), "record", "records")},
+                     {"count", counted(records.count, "record", "records")},
                      {"of_others", of_others},
                      {"notes", collection_notes(collection.as_object())}};
-    const bool single = !of_others && records.size() == 1 && !records.front().as_object().contains("key");
+    const bool single = !of_others && records.count == 1 && !records.has_keys;
     one[single ? "one" : "many"] =
-        single ? one_record(records.front().as_object(), categories, kept) : many_records(records, categories, kept);
+        single ? one_record(records, categories, kept, gaps) : many_records(records, categories, kept, gaps);
     out.push_back(std::move(one));
   }
 }
 
-json::array missing_file_rows(const json::object& held) {
-  json::array out;
-  for (const char* const part : {"collections", "referenced-in"}) {
-    if (!held.contains(part)) continue;
-    for (const auto& [name, collection] : held.at(part).as_object()) {
-      for (const json::value& record : collection.at("records").as_array()) {
-        for (const json::value& file : json_items(record, "missing-files")) {
-          json::object& row = out.emplace_back(file).as_object();
-          row["collection"] = name;
-          row["key"] = member_text(record.as_object(), "key");
-        }
-      }
-    }
-  }
-  return out;
+std::string missing_file_item(std::string_view collection, const std::string& key, const json::object& file) {
+  const auto text = [&file](std::string_view name) { return escaped(member_text(file, name)); };
+  return fmt::format("<li><bdi>{}</bdi> ({}.{}{}): {}</li>", text("name"), escaped(collection), text("field"),
+                     key.empty() ? "" : ", record <bdi>" + key + "</bdi>", text("detail"));
 }
 
 std::string restore_text(const json::object& held) {
@@ -298,11 +326,8 @@ std::string restore_text(const json::object& held) {
                      countries.empty() ? "" : " Data may have gone abroad, to " + countries + ".");
 }
 
-json::object view_of(const json::object& held) {
-  json::array collections, recipients;
-  add_collections(collections, held.at("collections").as_object(), false);
-  if (const json::value* const others = held.if_contains("referenced-in"))
-    add_collections(collections, others->as_object(), true);
+json::object view_of(const json::object& held, json::array collections) {
+  json::array recipients;
   for (const json::value& each : held.at("recipients").as_array()) {
     const json::object& said = each.as_object();
     const json::value *countries = said.if_contains("countries"), *use = said.if_contains("use");
@@ -337,7 +362,7 @@ json::object view_of(const json::object& held) {
           {"restore", restore_text(held)},
           {"waivers", held.contains("waivers") ? held.at("waivers") : json::array()},
           {"has_missing_files", held.contains("missing-file-count")},
-          {"missing_files", missing_file_rows(held)},
+          {"gap", kLinesGap},
           {"has_collections", !collections.empty()},
           {"collections", std::move(collections)},
           {"has_recipients", !recipients.empty()},
@@ -358,16 +383,65 @@ json::object view_of(const json::object& held) {
 
 }  // namespace
 
-Result<std::string> export_page(std::string_view text) {
-  try {
-    json::parse_options options;
-    options.max_depth = 128;  // A json field can have 64 levels, below those of the export.
-    const json::value held = json::parse(text, {}, options);
-    return page(std::string_view(held.at("subject").as_string()), export_template(), view_of(held.as_object()));
-  } catch (const std::exception&) {
-    return fail(Code::corrupt, "page.export", "",
-                "the server's response is not an export; omit --html to see it unchanged");
+void ExportPage::add(const ExportReader::List& list, const json::object& record) {
+  while (lists_.size() <= list.number) {
+    if (!lists_.empty()) lists_.back().rows.flush();
+    lists_.push_back({SpooledText(spool_)});
   }
+  Records& records = lists_[list.number];
+  ++records.count;
+  records.has_keys = records.has_keys || record.contains("key");
+  const json::value* const deposited = record.if_contains("deposited");
+  if (deposited) records.last_deposited = deposited->as_string();
+  const std::string key = escaped(member_text(record, "key")), owner = member_text(record, "subject");
+  const json::object& fields = record.at("fields").as_object();
+  Bytes row;
+  put_sized(row, key);
+  put_sized(row, deposited ? escaped(minute(*deposited)) : "");
+  put_varint(row, fields.size() + (owner.empty() ? 0 : 1));
+  const auto add_field = [&](std::string_view name, std::string_view text) {
+    auto known = records.number_of_field.find(name);
+    if (known == records.number_of_field.end()) {
+      known = records.number_of_field.emplace(name, records.fields.size()).first;
+      records.fields.emplace_back(name);
+    }
+    put_varint(row, known->second);
+    put_sized(row, escaped(text));
+  };
+  for (const auto& field : fields) add_field(field.key(), value_text(field.value()));
+  if (!owner.empty()) add_field("whose record", owner);
+  records.rows.append(row);
+  if (const json::value* const missing = record.if_contains("missing-files")) {
+    for (const json::value& file : missing->as_array())
+      missing_files_.append(missing_file_item(list.collection, key, file.as_object()));
+  }
+}
+
+Result<void> ExportPage::write(const json::object& outline, const Sink& sink) {
+  HF_CHECK(spool_.health());
+  std::vector<GapWriter> gaps;
+  if (outline.contains("missing-file-count"))
+    gaps.emplace_back([this](const Sink& to) { return missing_files_.visit_blocks(to); });
+  std::string html;
+  try {
+    json::array collections;
+    add_collections(collections, outline.at("collections").as_object(), false, lists_, gaps);
+    if (const json::value* const others = outline.if_contains("referenced-in"))
+      add_collections(collections, others->as_object(), true, lists_, gaps);
+    html = page(std::string_view(outline.at("subject").as_string()), export_template(),
+                view_of(outline, std::move(collections)));
+  } catch (const std::exception&) {
+    return not_an_export();
+  }
+  std::string_view rest = html;
+  for (const GapWriter& write_gap : gaps) {
+    const std::size_t gap = rest.find(kLinesGap);
+    HF_ASSERT(gap != std::string_view::npos);
+    HF_CHECK(sink(rest.substr(0, gap)));
+    HF_CHECK(write_gap(sink));
+    rest.remove_prefix(gap + kLinesGap.size());
+  }
+  return sink(rest);
 }
 
 }  // namespace holdfast::page

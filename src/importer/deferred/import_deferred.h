@@ -30,8 +30,8 @@ class DeferredChunks {
   std::uint64_t hash(std::string_view text) const;
   Result<ReferenceGraph> solve() const;
 
-  std::vector<Chunk> chunks_;  ///< without their rows
-  Spool spool_;                ///< for each chunk, the server's report and then the rows
+  std::vector<Chunk> chunks_;   ///< without their rows
+  Spool spool_ = make_spool();  ///< for each chunk, the server's report and then the rows
   ReferenceGraph::Size size_;
   Bytes salt_ = random_bytes(16);  ///< so that the graph's file confirms no id
 };

@@ -4,8 +4,11 @@
 #include "server/files/file_fields.h"
 #include "server/files/transfers.h"
 #include "server/files/zip_stream.h"
-#include "server/routes/receipt.h"
+#include "server/http/query.h"
+#include "server/routes/export_response.h"
 #include "server/routes/subject_limits.h"
+#include "trustee/files/file_name.h"
+#include "trustee/rights/rights.h"
 
 namespace holdfast::server {
 namespace {
@@ -67,45 +70,76 @@ Task<std::string> add_to_archive(Service& service, Exchange& exchange, ZipStream
                         offset);
 }
 
-/// It is the archive's last entry, where the command line looks for it.
-Result<void> add_missing_list(ZipStream& zip, const std::string& lines) {
-  if (lines.empty()) return {};
-  const std::string text =
+/// It is the archive's last entry, where the command line looks for it. `damaged` follows the export's own lines.
+Task<void> add_missing_list(Exchange& exchange, ZipStream& zip, trustee::ExportSpool& rest,
+                            const std::string& damaged) {
+  const std::uint64_t list_bytes = rest.missing_files_bytes() + damaged.size();
+  if (list_bytes == 0) co_return Result<void>{};
+  std::string piece =
       "This archive is incomplete. The files below are missing or damaged.\n"
-      "Everything else is complete. Try again later, or ask the service that holds your data for them.\n\n" +
-      lines;
-  HF_CHECK(zip.begin_file("missing-files.txt", text.size()));
-  return zip.write(text);
+      "Everything else is complete. Try again later, or ask the service that holds your data for them.\n\n";
+  HF_CO_CHECK(zip.begin_file("missing-files.txt", piece.size() + list_bytes));
+  while (!piece.empty()) {
+    HF_CO_CHECK(co_await send_in_archive(exchange, zip, piece));
+    HF_CO_TRY(piece, co_await rest.next_missing_files());
+  }
+  co_return damaged.empty() ? Result<void>() : zip.write(damaged);
 }
 
 /// If a file is removed meanwhile, the response breaks off, because the export no longer describes the records.
 Task<void> send_archive(Service& service, Exchange& exchange, const Caller& caller, const std::string& subject) {
   exchange.set_standing_fields(kFileFields);
-  trustee::Downloads& downloads = service.trustee.downloads();
-  HF_CO_TRY(const trustee::Archive archive, co_await downloads.export_archive(caller, subject));
-  const std::string& json = archive.disclosure.payload;
-  std::uint64_t size_bytes = json.size();
-  for (const trustee::ExportedFile& each : archive.files.stored) size_bytes += each.file.size_bytes;
+  const trustee::ExportWanted wanted{trustee::ExportWanted::Form::archive};
+  HF_CO_TRY(trustee::Export exported, co_await service.trustee.rights().export_subject(caller, subject, wanted));
+  trustee::ExportSpool& rest = *exported.rest;
   ZipStream zip;
-  HF_CO_CHECK(zip.begin_file("export.json", json.size()));
-  HF_CO_CHECK(zip.write(json));
-  set_receipt_fields(exchange, archive.disclosure);
+  HF_CO_CHECK(zip.begin_file("export.json", rest.size_bytes()));
+  set_receipt_fields(exchange, exported);
   if (answer_failed_precondition(exchange, "")) co_return Result<void>{};
-  exchange.set_field("Holdfast-Content-Size", std::to_string(size_bytes));
+  exchange.set_field("Holdfast-Content-Size", std::to_string(rest.size_bytes() + exported.file_bytes));
   exchange.set_field("Content-Disposition", content_disposition(false, "my-data.zip"));
-  exchange.watch(archive.check);
+  exchange.watch(exported.check);
   HF_CO_CHECK(co_await exchange.begin_stream("application/zip"));
-  std::string missing;
-  for (const std::string& line : archive.files.missing) missing += line + "\n";
-  for (const trustee::ExportedFile& each : archive.files.stored) {
-    HF_CO_TRY(const auto download, co_await downloads.open_exported(subject, each));
-    HF_CO_TRY(const std::string line, co_await add_to_archive(service, exchange, zip, each.path, *download));
-    missing += line;
+  for (std::string piece = std::move(exported.payload); !piece.empty();) {
+    HF_CO_CHECK(exported.check());
+    HF_CO_CHECK(co_await send_in_archive(exchange, zip, piece));
+    HF_CO_TRY(piece, co_await rest.next_piece());
   }
-  HF_CO_CHECK(add_missing_list(zip, missing));
+  std::string damaged;
+  for (;;) {
+    HF_CO_TRY(const std::vector<trustee::ExportedFile> files, co_await rest.next_files());
+    if (files.empty()) break;
+    for (const trustee::ExportedFile& each : files) {
+      HF_CO_TRY(const auto download, co_await service.trustee.downloads().open_exported(subject, each));
+      HF_CO_TRY(const std::string line, co_await add_to_archive(service, exchange, zip, each.path, *download));
+      damaged += line;
+    }
+  }
+  HF_CO_CHECK(co_await add_missing_list(exchange, zip, rest, damaged));
   HF_CO_CHECK(zip.finish());
-  const Bytes rest = zip.take();
-  co_return co_await exchange.send(rest);
+  const Bytes end = zip.take();
+  co_return co_await exchange.send(end);
+}
+
+/// `only` is "json", "collections/NAME" or "referenced-in/NAME".
+Result<trustee::ExportWanted> part_wanted(const std::string& only) {
+  if (only == "json") return trustee::ExportWanted{};
+  const bool is_of_others = only.starts_with("referenced-in/");
+  if (!is_of_others && !only.starts_with("collections/"))
+    return fail(Code::invalid, "request.query", "only", "expected json, collections/NAME or referenced-in/NAME");
+  return trustee::ExportWanted{trustee::ExportWanted::Form::table, only.substr(only.find('/') + 1), is_of_others};
+}
+
+/// The export without its files, or one of its collections as a table.
+Task<void> send_part(Service& service, Exchange& exchange, const Caller& owner, const std::string& only) {
+  exchange.set_standing_fields(kFileFields);
+  HF_CO_TRY(const trustee::ExportWanted wanted, part_wanted(only));
+  HF_CO_TRY(trustee::Export exported, co_await service.trustee.rights().export_subject(owner, owner.name, wanted));
+  const bool is_table = wanted.form == trustee::ExportWanted::Form::table;
+  const std::string table = (wanted.is_of_others ? "referenced-in-" : "") + wanted.collection + ".csv";
+  exchange.set_field("Content-Disposition",
+                     content_disposition(false, is_table ? trustee::safe_file_name(table) : "my-data.json"));
+  co_return co_await send_export(exchange, is_table ? "text/csv; charset=utf-8" : kJson, exported);
 }
 
 Task<void> export_archive(Service& service, Exchange& exchange) {
@@ -125,6 +159,9 @@ Task<void> link_archive(Service& service, Exchange& exchange) {
 Task<void> download_linked_archive(Service& service, Exchange& exchange) {
   HF_CO_TRY(const Caller owner, service.trustee.downloads().archive_owner(exchange.parameter(0)));
   HF_CO_CHECK(limit_own_request(service, kArchiveLinkPath, owner));
+  static constexpr std::string_view kKnown[] = {"only"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  if (const auto only = query.text("only")) co_return co_await send_part(service, exchange, owner, *only);
   co_return co_await send_archive(service, exchange, owner, owner.name);
 }
 
@@ -138,7 +175,7 @@ std::vector<Operation> archive_routes() {
        .discloses = exports,
        .handler = link_archive,
        .guards = Guards::none},
-      {.route = {"GET", kArchiveLinkPath},
+      {.route = {"GET", kArchiveLinkPath, false, true},
        .discloses = exports,
        .audience = Audience::link,
        .handler = download_linked_archive,

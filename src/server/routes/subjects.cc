@@ -6,8 +6,8 @@
 #include "agreement/taxonomy.h"
 #include "server/http/problem.h"
 #include "server/routes/batch.h"
+#include "server/routes/export_response.h"
 #include "server/routes/guards.h"
-#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
 #include "server/routes/subject_limits.h"
@@ -66,14 +66,14 @@ Task<void> hinting(Service& service, Exchange& exchange) {
 Task<void> export_subject(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_CHECK(limit_party_export(service, exchange.caller(), held.front()));
-  HF_CO_TRY(trustee::Disclosure disclosed,
-            co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
+  trustee::ExportWanted wanted;
+  if (exchange.field("Holdfast-Export") == "brief") wanted.form = trustee::ExportWanted::Form::brief;
+  HF_CO_TRY(trustee::Export exported,
+            co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front()), wanted));
   if (held.size() > 1) exchange.set_field("Holdfast-Other-Spellings", std::to_string(held.size() - 1));
-  if (disclosed.files > 0) exchange.set_field("Holdfast-Files", std::to_string(disclosed.files));
-  set_receipt_fields(exchange, disclosed);
+  if (exported.files > 0) exchange.set_field("Holdfast-Files", std::to_string(exported.files));
   exchange.set_field("Cache-Control", "no-store");
-  exchange.answer(200, kJson, std::move(disclosed.payload));
-  co_return Result<void>{};
+  co_return co_await send_export(exchange, kJson, exported);
 }
 
 void answer_receipt(Exchange& exchange, std::uint64_t receipt) {

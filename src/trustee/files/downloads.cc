@@ -9,7 +9,6 @@
 #include "trustee/held.h"
 #include "trustee/read/referenced_people.h"
 #include "trustee/rights/export_records.h"
-#include "trustee/rights/rights.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/records.h"
 
@@ -171,11 +170,6 @@ Task<Disclosure> release_file(Trustee::Impl& self, const FileRequest& request, P
   }
 }
 
-/// What a subject does in a session ends with that session's party. Only the leader can make one.
-Permit own_permit(const Trustee::Impl& self, const Caller& caller, std::vector<Pseudonym> people) {
-  return {self.log().size(), {}, {}, std::move(people), caller.opened_by};
-}
-
 /// A party that serves subjects gets their files in the archive, and no link that anybody could use.
 Result<vault::Subject> open_self(Trustee::Impl& self, const Caller& caller, const std::string& subject) {
   HF_CHECK(self.speaks_for(caller, "export", subject));
@@ -189,11 +183,12 @@ Result<Prepared> link_own_file(Trustee::Impl& self, const Caller& caller, const 
                                const std::string& id, FileLink& out) {
   HF_TRY(const vault::Subject subject, open_self(self, caller, subject_id));
   HF_TRY(const auto active, self.active());
-  ExportedFiles files;
-  HF_CHECK(export_records(*self.vault, *self.declared(), subject, files));
-  const auto found =
-      std::ranges::find_if(files.stored, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
-  if (found == files.stored.end()) return no_file("");
+  std::optional<ExportedFile> found;
+  const auto on_file = [&](const ExportedFile& each) {
+    if (!found && to_hex(each.file.id.view()) == id) found = each;
+  };
+  HF_CHECK(export_records(*self.vault, *self.declared(), subject, {.on_file = on_file}));
+  if (!found) return no_file("");
   out = {{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
   out.token = link_to_file(self, own_permit(self, caller, {found->address.owner, subject.pseudonym()}), out.expires,
                            found->address, found->file, active->plan->version);
@@ -312,17 +307,6 @@ Task<LinkedDownload> Downloads::follow_link(std::string token, std::string membe
   }
   HF_CO_CHECK(co_await out.download->select_member(std::move(member)));
   co_return out;
-}
-
-Task<Archive> Downloads::export_archive(Caller caller, std::string subject) {
-  const auto open = [&] { return impl_->vault->open(subject); };
-  const Result<vault::Subject> opened =
-      co_await impl_->readers.run(open);  // The export reports a failure, if the caller may know it.
-  const Permit permit = own_permit(*impl_, caller, {opened ? opened->pseudonym() : Pseudonym()});
-  ExportedFiles files;
-  HF_CO_TRY(Disclosure disclosure,
-            co_await trustee_.rights().export_subject(std::move(caller), std::move(subject), &files));
-  co_return Archive{std::move(disclosure), std::move(files), permit.as_check(*impl_)};
 }
 
 Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, ExportedFile exported) {

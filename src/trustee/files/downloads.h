@@ -61,17 +61,10 @@ struct FileLink {
   std::string file;  ///< StoredFile::json; empty for an archive
 };
 
-/// A person's export with its files.
-struct Archive {
-  Disclosure disclosure;
-  ExportedFiles files;
-  TransferCheck check;
-};
-
 /// Releases of files, directly and by links. Each has one entry, which is on disk before the first byte leaves.
 class Downloads {
  public:
-  Downloads(Trustee& trustee, Trustee::Impl& impl) : trustee_(trustee), impl_(&impl) {}
+  explicit Downloads(Trustee::Impl& impl) : impl_(&impl) {}
 
   /// Refusals: as Reads::disclose; "flow.file", "flow.range". not_found "file.none".
   Task<ReleasedFile> release(Caller caller, std::string flow, FilePlace place, std::optional<std::uint64_t> ticket);
@@ -84,8 +77,6 @@ class Downloads {
   /// `member` is empty, or names a file of a set.
   Task<LinkedDownload> follow_link(std::string token, std::string member);
 
-  /// Errors: as Rights::export_subject.
-  Task<Archive> export_archive(Caller caller, std::string subject);
   /// One of the files of an archive that was exported for `subject`.
   Task<std::unique_ptr<Download>> open_exported(std::string subject, ExportedFile exported);
   /// For a subject: a link to their own archive, because a browser cannot save a large response of a script.
@@ -94,7 +85,6 @@ class Downloads {
   Result<Caller> archive_owner(std::string_view token) const;
 
  private:
-  Trustee& trustee_;
   Trustee::Impl* impl_;
 };
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "base/stored_file.h"
 #include "vault/records/record.h"
@@ -22,11 +21,6 @@ struct ExportedFile {
   std::string path;  ///< in the archive
   StoredFile file;
   FileAddress address;
-};
-
-struct ExportedFiles {
-  std::vector<ExportedFile> stored;
-  std::vector<std::string> missing;  ///< one line for each file that the app has and the vault lacks
 };
 
 }  // namespace holdfast::trustee

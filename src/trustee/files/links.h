@@ -34,6 +34,11 @@ struct Permit {
   }
 };
 
+/// What a subject does in a session ends with that session's party. Only the leader can make one.
+inline Permit own_permit(const Trustee::Impl& self, const Caller& caller, std::vector<Pseudonym> people) {
+  return {self.log().size(), {}, {}, std::move(people), caller.opened_by};
+}
+
 /// not_found "file.link.ended". A link's holder may be anybody, so it does not say why.
 std::unexpected<Error> link_ended();
 

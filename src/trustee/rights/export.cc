@@ -4,10 +4,12 @@
 
 #include "agreement/checks/decisions.h"
 #include "analysis/abroad.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/json_access.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/governance/document.h"
+#include "trustee/files/links.h"
 #include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
 #include "trustee/rights/export_records.h"
@@ -20,6 +22,9 @@ namespace holdfast::trustee {
 namespace {
 
 namespace json = boost::json;
+
+/// The lists of a brief export have at most this size, which a phone's browser parses in a moment.
+constexpr std::size_t kBriefExportBytes = 4u << 20;
 
 json::array list_choices(const std::map<std::string, ledger::Choice>& chosen, const SubjectHistory::ChosenAt& at) {
   json::array out;
@@ -77,6 +82,94 @@ json::array list_waivers(const agreement::Plan& plan, const SubjectHistory& hist
   return out;
 }
 
+/// The members that stand after "recipients" and before "entries", each after a comma.
+Result<std::string> describe_standing_terms(Trustee::Impl& self, const Declared& declared, std::uint32_t version,
+                                            const ledger::Custody& custody) {
+  HF_TRY(const json::array channels, list_channels(self, declared, version, custody));
+  std::string out = ",\"channels\":" + json::serialize(channels);
+  const auto add = [&out](std::string_view name, const json::array& items) {
+    if (!items.empty()) out.append(",\"").append(name).append("\":").append(json::serialize(items));
+  };
+  add("holders", ledger::holders_json(custody, self.clock.now()));
+  add("workloads", list_workloads(declared, version));
+  add("staff-access", self.state->ledger([&](const auto& l) { return list_staff_access(declared, l, self.clock.now()); }));
+  add("parties", list_parties(declared, version));
+  return out;
+}
+
+/// Writes one export into its spool.
+struct ExportWriter {
+  Trustee::Impl& self;
+  const Rights& rights;
+  const ExportWanted& wanted;
+  const agreement::Plan& plan;
+  const vault::Subject& subject;
+  ExportSpool& out;
+  std::shared_ptr<const Declared> declared = self.declared();
+  std::uint64_t file_count = 0, file_bytes = 0, missing_file_count = 0;
+
+  /// Without `lists`, it writes the wanted table.
+  Result<void> write_records(SpooledText& text, ExportLists* lists) {
+    const bool is_archive = wanted.form == ExportWanted::Form::archive;
+    const auto on_file = [&](const ExportedFile& each) {
+      ++file_count;
+      file_bytes += each.file.size_bytes;
+      if (is_archive) out.add_file(each);
+    };
+    const auto on_missing_file = [&](std::string_view line) {
+      ++missing_file_count;
+      if (is_archive) out.add_missing_file(line);
+    };
+    const auto on_person = [&](const Pseudonym& person) { out.add_person(person); };
+    return export_records(*self.vault, *declared, subject,
+                          {on_file, on_missing_file, on_person, &text, lists, lists ? nullptr : &wanted, &out.spool()});
+  }
+
+  Result<void> write_json(const std::string& subject_id) {
+    const bool is_brief = wanted.form == ExportWanted::Form::brief;
+    ExportLists lists(out.spool(), is_brief ? std::optional(kBriefExportBytes) : std::nullopt);
+    // The history comes first, so that a brief export has shortened all lists before it writes one.
+    const std::size_t entries = lists.add_list();
+    HF_TRY(const SubjectHistory history, read_history(*self.role.leader().subject_index, *declared, subject.pseudonym(),
+                                                      [&](std::string_view entry) { lists.add(entries, entry); }));
+    SpooledText records(out.spool());
+    HF_CHECK(write_records(records, &lists));
+    const ledger::Custody custody = self.state->ledger([](const auto& l) { return l.custody(); });
+    HF_TRY(const std::string terms, describe_standing_terms(self, *declared, plan.version, custody));
+
+    SpooledText& text = out.text();
+    text.append(head(subject_id, history, custody));
+    text.append(std::move(records));
+    text.append(",\"recipients\":" + json::serialize(history.recipients) + terms);
+    for (const auto& [group, count] : lists.omitted(entries)) text.append(",\"omitted-entries\":" + std::to_string(count));
+    text.append(",\"entries\":");
+    lists.move_to(entries, text);
+    text.append("}");
+    return {};
+  }
+
+  /// All that stands before the records.
+  std::string head(const std::string& subject_id, const SubjectHistory& history, const ledger::Custody& custody) const {
+    std::string text = "{\"subject\":";
+    append_json_string(text, subject_id);
+    text += ",\"pseudonym\":\"" + to_base64url(subject.pseudonym().view()) + "\",\"agreement\":";
+    append_json_string(text, plan.agreement);
+    text += ",\"version\":" + std::to_string(plan.version);
+    text += ",\"exported\":\"" + to_rfc3339(self.clock.now()) + "\"";
+    const bool restricted = self.state->ledger([&](const auto& l) { return l.restricted(subject.pseudonym()); });
+    text += std::string(",\"restricted\":") + (restricted ? "true" : "false");
+    if (const std::string exceptions = restricted ? rights.restriction_exceptions() : ""; !exceptions.empty())
+      append_json_string(text += ",\"restriction-exceptions\":", exceptions);
+    if (missing_file_count > 0) text += ",\"missing-file-count\":" + std::to_string(missing_file_count);
+    if (const json::object restore = describe_restore(self, *declared, custody); !restore.empty())
+      text += ",\"restored\":" + json::serialize(restore);
+    if (const json::array waivers = list_waivers(plan, history); !waivers.empty())
+      text += ",\"waivers\":" + json::serialize(waivers);
+    const auto chosen = self.state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
+    return text + ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at)) + ",";
+  }
+};
+
 }  // namespace
 
 std::string Rights::restriction_exceptions() const {
@@ -99,9 +192,11 @@ std::string Rights::restriction_exceptions() const {
   return out;
 }
 
-Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, ExportedFiles* files) {
+Task<Export> Rights::export_subject(Caller caller, std::string subject_id, ExportWanted wanted) {
+  std::unique_ptr<ExportSpool> rest;
+  std::uint64_t file_bytes = 0;
+  Permit permit;
   const std::function<Result<Prepared>()> prepare = [&]() -> Result<Prepared> {
-    if (files) *files = {};
     HF_TRY(const auto active, impl_->active());
     const auto party = impl_->serves(*active, caller, subject_id);
     if (!party) {
@@ -109,58 +204,26 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, E
       return std::unexpected<Error>(party.error());
     }
     HF_TRY(const vault::Subject subject, impl_->open_known(subject_id));
-    const agreement::Plan& plan = *active->plan;
-
-    const auto declared = impl_->declared();
-    ExportedFiles listed;
-    HF_TRY(const std::string records, export_records(*impl_->vault, *declared, subject, files ? *files : listed));
-    HF_TRY(const SubjectHistory history,
-           read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
-    const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
-    const ledger::Custody custody = impl_->state->ledger([](const auto& l) { return l.custody(); });
-    HF_TRY(const json::array channels, list_channels(*impl_, *declared, plan.version, custody));
+    permit = own_permit(*impl_, caller, {subject.pseudonym()});
+    rest = std::make_unique<ExportSpool>(*impl_);
+    ExportWriter writer{*impl_, *this, wanted, *active->plan, subject, *rest};
+    HF_CHECK(wanted.form == ExportWanted::Form::table ? writer.write_records(rest->text(), nullptr) : writer.write_json(subject_id));
+    HF_CHECK(rest->spool().health());
+    file_bytes = writer.file_bytes;
 
     Formed out;
-    out.payload = "{\"subject\":";
-    append_json_string(out.payload, subject_id);
-    out.payload += ",\"pseudonym\":\"" + to_base64url(subject.pseudonym().view()) + "\",\"agreement\":";
-    append_json_string(out.payload, plan.agreement);
-    out.payload += ",\"version\":" + std::to_string(plan.version);
-    out.payload += ",\"exported\":\"" + to_rfc3339(impl_->clock.now()) + "\"";
-    const bool restricted = impl_->state->ledger([&](const auto& l) { return l.restricted(subject.pseudonym()); });
-    out.payload += std::string(",\"restricted\":") + (restricted ? "true" : "false");
-    if (const std::string exceptions = restricted ? restriction_exceptions() : ""; !exceptions.empty())
-      append_json_string(out.payload += ",\"restriction-exceptions\":", exceptions);
-    if (const std::size_t count = (files ? *files : listed).missing.size(); count > 0)
-      out.payload += ",\"missing-file-count\":" + std::to_string(count);
-    if (const json::object restore = describe_restore(*impl_, *declared, custody); !restore.empty())
-      out.payload += ",\"restored\":" + json::serialize(restore);
-    if (const json::array waivers = list_waivers(plan, history); !waivers.empty())
-      out.payload += ",\"waivers\":" + json::serialize(waivers);
-    out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
-    out.payload += "," + records + ",\"recipients\":" + json::serialize(history.recipients);
-    out.payload += ",\"channels\":" + json::serialize(channels);
-    if (const json::array holders = ledger::holders_json(custody, impl_->clock.now()); !holders.empty()) {
-      out.payload += ",\"holders\":" + json::serialize(holders);
-    }
-    if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
-      out.payload += ",\"workloads\":" + json::serialize(workloads);
-    }
-    const json::array staff =
-        impl_->state->ledger([&](const auto& l) { return list_staff_access(*declared, l, impl_->clock.now()); });
-    if (!staff.empty()) out.payload += ",\"staff-access\":" + json::serialize(staff);
-    if (const json::array parties = list_parties(*declared, plan.version); !parties.empty()) {
-      out.payload += ",\"parties\":" + json::serialize(parties);
-    }
-    out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
-
-    std::uint64_t size_bytes = out.payload.size();
-    for (std::size_t i = 0; files && i < files->stored.size(); ++i) size_bytes += files->stored[i].file.size_bytes;
-    out.files = (files ? *files : listed).stored.size();
-    const evidence::SubjectExported event{subject.pseudonym(), salt_payload(out), size_bytes};
+    out.files = writer.file_count;
+    out.salt = new_salt();
+    Sha256 digest;
+    digest.add(out.salt);
+    HF_CHECK(rest->text().visit_blocks([&digest](ByteView block) { return digest.add(block), Result<void>(); }));
+    HF_TRY(out.payload, rest->first_piece());
+    const std::uint64_t size_bytes = rest->size_bytes() + (wanted.form == ExportWanted::Form::archive ? file_bytes : 0);
+    const evidence::SubjectExported event{subject.pseudonym(), digest.finish(), size_bytes};
     return Prepared{std::move(out), impl_->entry(*active, *party, event)};
   };
-  co_return co_await Exit::prepare_and_release(*impl_, prepare);
+  HF_CO_TRY(Disclosure disclosure, co_await Exit::prepare_and_release(*impl_, prepare));
+  co_return Export{std::move(disclosure), std::move(rest), file_bytes, permit.as_check(*impl_)};
 }
 
 }  // namespace holdfast::trustee

@@ -1,7 +1,11 @@
 #include "trustee/rights/export_records.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
+#include <deque>
 #include <map>
 #include <set>
 
@@ -12,6 +16,7 @@
 #include "disclosure/value.h"
 #include "importer/ingest/missing_file.h"
 #include "trustee/files/file_name.h"
+#include "trustee/rights/export_table.h"
 #include "vault/index/queries.h"
 #include "vault/records/records.h"
 
@@ -26,13 +31,34 @@ std::string undeclared_name(std::uint32_t tag) {
   return "undeclared-" + to_hex(bytes);
 }
 
+/// What the collections of one export share.
+struct ExportState {
+  const Declared& declared;
+  const RecordsExport& to;
+  Pseudonym subject;
+  std::size_t file_count = 0;
+  std::string record{};  ///< the JSON of the record at hand
+  std::optional<ExportTable> table{};
+  std::vector<std::string> table_fields{};  ///< as they are declared
+};
+
 /// One collection of an export, under the names that the newest agreement with that collection or field gives.
 class ExportedCollection {
  public:
-  ExportedCollection(const Declared& declared, vault::CollectionId id, ExportedFiles& files)
-      : id_(id), collection_(declared.find(id)), files_(&files) {
+  ExportedCollection(ExportState& state, vault::CollectionId id, bool is_of_others)
+      : state_(state),
+        record_(state.record),
+        id_(id),
+        collection_(state.declared.find(id)),
+        name_(collection_ ? collection_->name : undeclared_name(id)),
+        list_(state.to.lists ? state.to.lists->add_list() : 0) {
+    const ExportWanted* const table = state.to.table;
+    is_table_ = table && table->collection == name_ && table->is_of_others == is_of_others;
     if (!collection_) return;
-    for (const agreement::Field& field : collection_->fields) noted_fields_[ingest::missing_file_tag(field)] = &field;
+    for (const agreement::Field& field : collection_->fields) {
+      noted_fields_[ingest::missing_file_tag(field)] = &field;
+      if (is_table_) state.table_fields.push_back(field.name);
+    }
   }
 
   /// `roles` are the ways in which the record names the person. `owner` is the id of the record's subject, if that is
@@ -51,13 +77,15 @@ class ExportedCollection {
     const bool is_anonymous = !is_own && !is_shown(kOwnerRole, roles);
     const auto is_visible = [&](const vault::FieldValue& value) { return is_shown(name_of(value.tag), roles); };
     if (is_anonymous && std::ranges::none_of(row.record.values, is_visible)) return;
-    records_ += records_.empty() ? "{" : ",{";
-    if (!is_own) records_ += "\"as\":" + boost::json::serialize(boost::json::array(roles.begin(), roles.end())) + ",";
-    if (!owner.empty() && !is_only_named && is_shown(kOwnerRole, roles)) add_text("subject", owner);
+    const std::string as =
+        is_own ? "" : "\"as\":" + boost::json::serialize(boost::json::array(roles.begin(), roles.end())) + ",";
+    record_.assign("{").append(as);
+    if (is_table_ && !is_own) row_.roles = fmt::to_string(fmt::join(roles, ", "));
+    if (!owner.empty() && !is_only_named && is_shown(kOwnerRole, roles)) add_text("subject", owner, &row_.subject);
     const bool has_key = !row.key.empty() && is_shown(collection_ ? collection_->key.value_or("") : "", roles);
-    if (has_key) add_text("key", row.key);
-    if (!is_anonymous) add_text("deposited", to_rfc3339(row.deposited));
-    records_ += R"("fields":{)";
+    if (has_key) add_text("key", row.key, &row_.key);
+    if (!is_anonymous) add_text("deposited", to_rfc3339(row.deposited), &row_.deposited);
+    record_ += R"("fields":{)";
     boost::json::array missing;
     for (const vault::FieldValue& value : row.record.values) {
       const std::string name = name_of(value.tag);
@@ -68,11 +96,18 @@ class ExportedCollection {
         add_missing(value, row, has_key, missing);
         continue;
       }
+      shown_fields_.insert(value.tag);
       add_field(name, value.value);
       if (auto file = StoredFile::decode(value.value))
         add_file(*std::move(file), {holder.locker(), holder.pseudonym(), id_, Bytes(row.key), value.tag});
     }
-    records_ += missing.empty() ? "}}" : R"(},"missing-files":)" + boost::json::serialize(missing) + "}";
+    record_ += missing.empty() ? "}}" : R"(},"missing-files":)" + boost::json::serialize(missing) + "}";
+    if (state_.to.lists) state_.to.lists->add(list_, record_, as);
+    if (is_table_ && state_.table) state_.table->add(std::exchange(row_, {}));
+    note_person(holder.pseudonym());
+    for (const vault::Referenced& each : row.referenced) {
+      if (each.field != vault::Referenced::kParent) note_person(each.pseudonym);
+    }
   }
 
   /// The note on a missing file has its field's name, so it is withheld whenever the file would be.
@@ -84,12 +119,22 @@ class ExportedCollection {
     return undeclared_name(tag);
   }
 
-  void append_to(std::string& out) const {
-    if (out.back() != '{') out.push_back(',');
-    append_json_string(out, collection_ ? collection_->name : undeclared_name(id_));
-    out += ":" + boost::json::serialize(description());
-    out.back() = ',';
-    out += "\"records\":[" + records_ + "]}";
+  void move_to(SpooledText& out) const {
+    std::string head;
+    append_json_string(head, name_);
+    head += ":" + boost::json::serialize(description());
+    head.back() = ',';
+    if (const ExportLists::Omitted& omitted = state_.to.lists->omitted(list_); !omitted.empty()) {
+      head += R"("omitted":[)";
+      for (const auto& [as, count] : omitted) head += fmt::format(R"({{{}"count":{}}},)", as, count);
+      head.back() = ']';
+      boost::json::array names;
+      for (const vault::FieldTag tag : shown_fields_) names.emplace_back(name_of(tag));
+      head += R"(,"stored-fields":)" + boost::json::serialize(names) + ",";
+    }
+    out.append(head + R"("records":)");
+    state_.to.lists->move_to(list_, out);
+    out.append("}");
   }
 
  private:
@@ -98,30 +143,36 @@ class ExportedCollection {
            std::ranges::any_of(roles, [&](const std::string& role) { return !is_withheld(*collection_, name, role); });
   }
 
-  void add_text(std::string_view name, std::string_view text) {
-    append_json_string(records_, name);
-    records_.push_back(':');
-    append_json_string(records_, text);
-    records_.push_back(',');
+  void note_person(const Pseudonym& person) const {
+    if (state_.to.on_person && (state_.to.lists || is_table_) && person != state_.subject) state_.to.on_person(person);
+  }
+
+  void add_text(std::string_view name, std::string_view text, std::string* cell) {
+    append_json_string(record_, name);
+    record_.push_back(':');
+    append_json_string(record_, text);
+    record_.push_back(',');
+    if (is_table_) *cell = text;
   }
 
   /// The value as it was deposited, also where the agreement has given its field another type since.
   void add_field(std::string_view name, ByteView value) {
-    if (records_.back() != '{') records_.push_back(',');
-    append_json_string(records_, name);
-    records_.push_back(':');
+    if (record_.back() != '{') record_.push_back(',');
+    append_json_string(record_, name);
+    record_.push_back(':');
+    const std::size_t start = record_.size();
     const auto type = disclosure::stored_type(value);
-    if (!type || !disclosure::append_json(records_, *type, value)) append_json_string(records_, to_base64(value));
+    if (!type || !disclosure::append_json(record_, *type, value)) append_json_string(record_, to_base64(value));
+    if (is_table_) row_.fields.emplace_back(name, ExportTable::text_of(std::string_view(record_).substr(start)));
   }
 
   /// Adds the file's path in the archive to the object that add_field has just written. The number makes it unique.
   void add_file(StoredFile file, FileAddress address) {
-    std::string path = "files/" + (collection_ ? collection_->name : undeclared_name(id_)) + "/" +
-                       std::to_string(files_->stored.size() + 1) + "-" + safe_file_name(file.name);
-    records_.back() = ',';
-    add_text("path", path);
-    records_.back() = '}';
-    files_->stored.push_back({std::move(path), std::move(file), std::move(address)});
+    std::string path = fmt::format("files/{}/{}-{}", name_, ++state_.file_count, safe_file_name(file.name));
+    record_.back() = ',';
+    add_text("path", path, is_table_ ? &row_.fields.back().second : nullptr);
+    record_.back() = '}';
+    if (state_.to.on_file) state_.to.on_file({std::move(path), std::move(file), std::move(address)});
   }
 
   void add_missing(const vault::FieldValue& note, const vault::StoredRow& row, bool has_key, boost::json::array& out) {
@@ -133,7 +184,9 @@ class ExportedCollection {
     out.push_back(
         boost::json::object{{"field", field.name}, {"name", file->name}, {"reason", file->reason}, {"detail", detail}});
     const std::string place = collection_->name + "." + field.name + (has_key ? ", record " + Bytes(row.key) : "");
-    files_->missing.push_back(to_plain(std::string(file->name) + " (" + place + "): " + detail));
+    if (state_.to.on_missing_file)
+      state_.to.on_missing_file(to_plain(fmt::format("{} ({}): {}", file->name, place, detail)));
+    if (is_table_) row_.missing_files += fmt::format("{}{}: {}", out.size() > 1 ? "\n" : "", file->name, detail);
   }
 
   boost::json::object description() const {
@@ -159,49 +212,61 @@ class ExportedCollection {
     return out;
   }
 
+  ExportState& state_;
+  std::string& record_;
   vault::CollectionId id_;
   const agreement::Collection* collection_;
-  ExportedFiles* files_;
+  std::string name_;
+  std::size_t list_;
+  bool is_table_ = false;
+  ExportTable::Row row_;                                             ///< the record at hand, if `is_table_`
   std::map<vault::FieldTag, const agreement::Field*> noted_fields_;  ///< by the tag of their note
   std::set<std::string> roles_;
-  std::string records_;
+  std::set<vault::FieldTag> shown_fields_;
 };
 
 /// Collections in the order of their first record.
 class ExportedCollections {
  public:
-  ExportedCollections(const Declared& declared, ExportedFiles& files) : declared_(declared), files_(files) {}
+  ExportedCollections(ExportState& state, bool is_of_others) : state_(state), is_of_others_(is_of_others) {}
   ExportedCollection& operator[](vault::CollectionId id) {
     const auto [place, is_new] = places_.try_emplace(id, collections_.size());
-    return is_new ? collections_.emplace_back(declared_, id, files_) : collections_[place->second];
+    return is_new ? collections_.emplace_back(state_, id, is_of_others_) : collections_[place->second];
   }
   bool empty() const { return collections_.empty(); }
-  void append_to(std::string& out) const {
-    out.push_back('{');
-    for (const ExportedCollection& each : collections_) each.append_to(out);
-    out.push_back('}');
+  void move_to(SpooledText& out) const {
+    out.append("{");
+    for (const ExportedCollection& each : collections_) {
+      if (&each != &collections_.front()) out.append(",");
+      each.move_to(out);
+    }
+    out.append("}");
   }
 
  private:
-  const Declared& declared_;
-  ExportedFiles& files_;
+  ExportState& state_;
+  bool is_of_others_;
   std::map<vault::CollectionId, std::size_t> places_;
-  std::vector<ExportedCollection> collections_;
+  std::deque<ExportedCollection> collections_;
 };
 
 }  // namespace
 
-Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
-                                   ExportedFiles& files) {
-  ExportedCollections own(declared, files), others(declared, files);
+Result<void> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
+                            const RecordsExport& to) {
+  ExportState state{declared, to, subject.pseudonym()};
+  if (to.table) state.table.emplace(*to.spool);
+  ExportedCollections own(state, false), others(state, true);
   const std::vector<std::string> as_owner{std::string(kOwnerRole)};
   const auto add_row = [&](vault::CollectionId id, const vault::StoredRow& row) {
-    return own[id].add(as_owner, subject, {}, row), true;
+    own[id].add(as_owner, subject, {}, row);
+    return !to.spool || to.spool->health().has_value();
   };
   const auto add_record = [&](vault::CollectionId id, const vault::StoredRecord& stored) {
     return add_row(id, {{}, stored.deposited, stored.record, stored.referenced});
   };
   HF_CHECK(vault.records().read_all(subject, add_record, add_row));
+  if (to.spool && !to.spool->health()) return to.spool->health();
   HF_CHECK(vault.queries().visit_referencing(subject, [&](const vault::FoundRecord& found) {
     ExportedCollection& collection = others[found.collection];
     std::vector<std::string> roles;
@@ -211,10 +276,14 @@ Result<std::string> export_records(const vault::Vault& vault, const Declared& de
     const vault::StoredRow row{found.key, found.stored.deposited, found.stored.record, found.stored.referenced};
     collection.add(roles, found.subject, found.subject.is_hold() ? "" : found.subject_id, row);
   }));
-  std::string out = "\"collections\":";
-  own.append_to(out);
-  if (!others.empty()) others.append_to(out += ",\"referenced-in\":");
-  return out;
+  if (!to.text) return {};
+  if (state.table) return state.table->write(state.table_fields, *to.text);
+  to.text->append("\"collections\":");
+  own.move_to(*to.text);
+  if (others.empty()) return {};
+  to.text->append(",\"referenced-in\":");
+  others.move_to(*to.text);
+  return {};
 }
 
 }  // namespace holdfast::trustee

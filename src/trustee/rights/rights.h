@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "trustee/loops/task.h"
-#include "trustee/read/disclosure.h"
 #include "trustee/rights/erasure.h"
+#include "trustee/rights/export.h"
 #include "trustee/trustee.h"
 #include "trustee/write/request_key.h"
 #include "trustee/write/whom.h"
@@ -19,16 +19,13 @@ struct Objection {
   bool has_records = false;
 };
 
-struct ExportedFiles;
-
 /// What a subject may ask for, directly or through a party that serves them, and the notices that follow an erasure.
 class Rights {
  public:
   Rights(Trustee& trustee, Trustee::Impl& impl) : trustee_(trustee), impl_(&impl) {}
 
-  /// Everything held, with categories, and who received what when: JSON. If the caller is to get the files too,
-  /// they are added to `files`, and the entry counts their bytes. The JSON has the hash of each.
-  Task<Disclosure> export_subject(Caller caller, std::string subject, ExportedFiles* files = nullptr);
+  /// Everything held, with categories, and who received what when: JSON, which has the hash of each file.
+  Task<Export> export_subject(Caller caller, std::string subject, ExportWanted wanted = {});
   Task<std::uint64_t> restrict(Caller caller, std::string subject);
   /// What a restriction does not stop under the agreement in force, besides flows to the subject. Often empty.
   std::string restriction_exceptions() const;

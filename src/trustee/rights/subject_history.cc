@@ -217,14 +217,14 @@ json::object describe_standing(const Plan& plan, const agreement::Channel& chann
 }  // namespace
 
 Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const Declared& declared,
-                                    const Pseudonym& subject) {
+                                    const Pseudonym& subject, const std::function<void(std::string_view)>& on_entry) {
   SubjectHistory out;
   Recipients recipients(declared);
   HF_CHECK(subjects.search(subject, [&](std::uint64_t index, ByteView record) {
     const auto entry = evidence::Entry::decode(record);
     if (!entry || entry->subject() == nullptr || *entry->subject() != subject) return;
     if (entry->salt)
-      out.entries.push_back(json::object{{"index", index}, {"private", evidence::private_part_of(record)}});
+      on_entry(json::serialize(json::object{{"index", index}, {"private", evidence::private_part_of(record)}}));
     if (const auto* objected = std::get_if<evidence::SubjectObjected>(&entry->event)) {
       out.chosen_at[objected->use] = entry->at;
     } else if (const auto* consented = std::get_if<evidence::SubjectConsented>(&entry->event)) {

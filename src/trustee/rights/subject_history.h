@@ -3,6 +3,7 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -16,13 +17,13 @@ struct SubjectHistory {
   using ChosenAt = std::map<std::string, UnixMillis>;
 
   boost::json::array recipients;  ///< who received what, each described by the agreement of its time
-  boost::json::array entries;     ///< the index and private part of each split entry about the person
   ChosenAt chosen_at;             ///< when they last chose, by use
 };
 
-/// Blocks while it reads the bundles that mention the subject.
+/// Blocks while it reads the bundles that mention the subject. `on_entry` gets the index and private part of each split
+/// entry about them, as a JSON object.
 Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const Declared& declared,
-                                    const Pseudonym& subject);
+                                    const Pseudonym& subject, const std::function<void(std::string_view)>& on_entry);
 
 /// The channels of all agreements whose use leaves no entry about a single person.
 boost::json::array standing_channels(const Declared& declared, std::uint32_t version_in_force);

@@ -724,7 +724,7 @@ def test_the_responses_about_files_match_their_description(file_exchanges):
         response = resolved(DOCUMENT["paths"][template][method.lower()]["responses"][str(answer.status)])
         assert set(filter(own_headers.fullmatch, answer.headers)) <= set(response.get("headers", {})), (method, template)
         assert bool(answer.body) == ("content" in response), (method, template)
-        if "application/json" in response.get("content", {}):
+        if answer.headers.get("Content-Type") == "application/json" and "application/json" in response["content"]:
             jsonschema.validate(answer.json(), response["content"]["application/json"]["schema"])
             members.update(answer.json(), answer.headers)
         if template.endswith("/batch"):

@@ -3,10 +3,12 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <unordered_set>
 
+#include "base/file_writer.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/data/file_transfer.h"
@@ -32,15 +34,6 @@ struct SubjectOptions {
 
 std::string path_of(const SubjectOptions& options, std::string_view what) {
   return fmt::format("/v1/subjects/{}{}", percent_encode(options.subject), what);
-}
-
-/// Empty unless `exported` is a JSON object.
-boost::json::object parse_export(const std::string& exported) {
-  boost::system::error_code wrong;
-  boost::json::parse_options options;
-  options.max_depth = 128;  // A field of the type json has up to 64 levels of its own.
-  boost::json::value parsed = boost::json::parse(exported, wrong, {}, options);
-  return parsed.is_object() ? std::move(parsed.get_object()) : boost::json::object();
 }
 
 /// `workloads` is the response header Holdfast-Workloads.
@@ -92,26 +85,75 @@ Result<int> save_archive(const SubjectOptions& options, bool as_json) {
               "The archive lists them in missing-files.txt, and contains everything else. Export again later, or ask the trustee");
 }
 
+std::unexpected<Error> page_not_spooled(int number) {
+  return fail(Code::unavailable, "cli.export.spool", temporary_folder(),
+              "cannot store the records until the page is written: " + std::generic_category().message(number) +
+                  "; set TMPDIR to a folder with enough space for the export");
+}
+
+struct SavedExport {
+  fetch::Response response;
+  boost::json::object outline;  ///< empty if the response is not an export
+};
+
+Result<SavedExport> stream_export(Client& client, const SubjectOptions& options, const fetch::BodySink& output) {
+  constexpr std::size_t kMemoryBytes = 16u << 20;
+  Spool spool({temporary_folder(), kMemoryBytes, page_not_spooled});
+  page::ExportPage page(spool);
+  page::ExportReader reader(options.html ? std::bind_front(&page::ExportPage::add, &page) : page::ExportReader::OnRecord());
+  Result<void> read;
+  bool has_begun = false;
+  const auto sink = [&](ByteView piece) {
+    has_begun = true;
+    if (read) read = reader.read(piece);
+    if (!options.html) return output(piece);
+    return read ? spool.health() : read;
+  };
+  auto response = client.stream("GET", path_of(options, "/export"), {}, {kIdsAsWritten}, sink);
+  if (!response && has_begun && fetch::is_connection_lost(response.error())) {
+    response.error().what =
+        "the export was interrupted, and is incomplete. The connection was lost, somebody in it was erased, or your "
+        "access has ended. Try again";
+  }
+  HF_CHECK(response);
+  const boost::json::object outline = reader.finish().value_or(boost::json::object());
+  HF_CHECK(options.html ? page.write(outline, output) : output("\n"));
+  return SavedExport{*std::move(response), outline};
+}
+
+/// A file appears only once it is complete.
+Result<SavedExport> save_export(Client& client, const SubjectOptions& options) {
+  std::error_code unknown;
+  const auto is = [&](const char* stream) { return std::filesystem::equivalent(options.out, stream, unknown); };
+  if (is("/dev/stdout") || is("/dev/stderr"))
+    return stream_export(client, options, [&](ByteView piece) { return write_output(options.out, piece); });
+  if (options.out.empty()) {
+    return stream_export(client, options, [](ByteView piece) -> Result<void> {
+      print_text(piece);
+      return std::ferror(stdout) == 0 ? Result<void>() : output_lost();
+    });
+  }
+  FileWriter file(options.out);
+  HF_CHECK(file.open(0600));
+  const InterruptNotice notice("the export is incomplete" + (file.temporary_path().empty() ? "" : "; remove " + file.temporary_path()));
+  HF_TRY(SavedExport saved, stream_export(client, options, [&file](ByteView piece) { return file.write(piece); }));
+  HF_CHECK(file.commit());
+  return saved;
+}
+
 Result<int> export_subject(const SubjectOptions& options, bool as_json) {
   if (options.zip) return save_archive(options, as_json);
   // First, since that it was asked for goes on record, and who received it is told by it.
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto answer, client.call("GET", path_of(options, "/export"), {}, {kIdsAsWritten}));
-  const boost::json::object exported = parse_export(answer.body);
-  const boost::json::value* const missing = exported.if_contains("missing-file-count");
-  std::string text = answer.body + "\n";
-  if (options.html) {
-    HF_TRY(text, page::export_page(answer.body));
-  }
-  if (options.out.empty()) {
-    print_text(text);
-  } else {
-    HF_CHECK(write_output(options.out, text, 0600));
+  HF_TRY(const SavedExport saved, save_export(client, options));
+  const fetch::Response& answer = saved.response;
+  const boost::json::value* const missing = saved.outline.if_contains("missing-file-count");
+  if (!options.out.empty()) {
     print_line(as_json ? fmt::format(R"({{"receipt":{},"salt":"{}"}})", answer.header("holdfast-receipt"),
                                      answer.header("holdfast-salt"))
                        : fmt::format("{}: everything held {}on this subject", options.out,
-                                     exported.contains("workloads") || missing ? "in the vault " : ""));
+                                     saved.outline.contains("workloads") || missing ? "in the vault " : ""));
   }
   fmt::print(stderr, "receipt {}, salt {}\n", answer.header("holdfast-receipt"), answer.header("holdfast-salt"));
   if (const std::string_view files = answer.header("holdfast-files"); !files.empty())
