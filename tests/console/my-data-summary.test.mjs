@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
-import { fold, showAll, showsWholeExport } from "./my-data-page.mjs";
+import { fold, openDownloads, showAll, showsWholeExport } from "./my-data-page.mjs";
 import { callAs, given, looksGood, visit } from "./visitor.mjs";
 
 const phone = (subject) => ({ as: `subject:${subject}`, viewport: { width: 390, height: 844 } });
@@ -61,3 +61,17 @@ test("the page, the download and the table name a file that is not copied yet", 
     const [table] = await Promise.all([page.waitForEvent("download"), dialog.getByRole("button", { name: "Your settings" }).click()]);
     assert.match(await readFile(await table.path(), "utf8"), /missing files\r\n.*not copied from the app yet/);
   }, phone("u-2")));
+
+test("a person with more records than a page takes sees their number, and downloads all", () =>
+  visit(async (page) => {
+    await showAll(page);
+    await fold(page, "Views").getByText("300 records").waitFor();
+    await fold(page, "Views").getByText("The download has everything.").waitFor();
+    await openDownloads(page);
+    const saved = async (name) => {
+      const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name }).click()]);
+      return readFile(await download.path(), "utf8");
+    };
+    assert.equal(JSON.parse(await saved("Download all (JSON)")).collections.views.records.length, 300);
+    assert.equal((await saved("Views (CSV)")).split("\r\n").length, 302);
+  }, phone("large")));

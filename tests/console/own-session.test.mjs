@@ -159,9 +159,8 @@ check("the statement on transfers has a time, downloads are fresh, and a hanging
     assert.match(await readFile(await download.path(), "utf8"), /Cleo New/);
   }
   await page.clock.install();
-  await page.clock.fastForward(61_000);
-  await page.route("**/export", () => undefined);
-  await Promise.all([page.waitForRequest("**/export"), button(page, "Profile (CSV)").click()]);
+  await page.route("**/export/link", () => undefined);
+  await Promise.all([page.waitForRequest("**/export/link"), button(page, "Profile (CSV)").click()]);
   await page.clock.fastForward(30_000);
   await heading(page.getByRole("dialog"), "The server is not responding").waitFor();
   await picture(page, "download");

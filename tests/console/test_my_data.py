@@ -55,6 +55,7 @@ def server(tmp_path_factory):
         for name in TABLES:
             bring_in(app, name, [{"subject": "u-1", "note": f"A note in {name}."}])
         assert disclose(holdfast.client("bytedance"), "support", "u-1").status == disclose(app, "account", "u-1").status == 200
+        bring_in(app, "views", [{"subject": "large", "event": str(n), "video": "A long title. " * 1400 + "End"} for n in range(300)])
         holdfast.adopt(2, edit=named)
         yield holdfast
     finally:

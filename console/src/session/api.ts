@@ -25,8 +25,8 @@ export interface Send {
   resumes?: boolean;
 }
 
-/** A request ends after this much silence. A large response may take longer, as long as it keeps arriving. Checking and adopting a version read all records first. */
-const silenceMs = (path: string): number => (["v1/drafts/check", "v1/agreement"].includes(path) ? 3_600_000 : 30_000);
+/** A request ends after this much silence. A large response may take longer, as long as it keeps arriving. Checking and adopting a version read all records first, and an export all of one person. */
+const silenceMs = (path: string): number => (["v1/drafts/check", "v1/agreement"].includes(path) ? 3_600_000 : path.endsWith("/export") ? 300_000 : 30_000);
 const base = new URL("./", document.baseURI);
 
 /** Asks the server that this page came from. The header tells it that no other site's page asks. */

@@ -178,6 +178,8 @@ export const sessionTexts = {
       keep: (days: string) => `Each record is deleted automatically after ${n(days, "day")}.`,
       records: (count: number, written: string) => `${written} ${s(count, "record", "records")}`,
       more: (count: string) => `Show all ${count}`,
+      some: (count: string) => `Show ${count} of them`,
+      partial: "There is too much for this page to show. The download has everything.",
       when: "Stored since",
       yes: "yes", no: "no",
     },

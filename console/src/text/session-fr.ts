@@ -177,6 +177,8 @@ export const sessionTexts: typeof english = {
       keep: (days) => `Chacune est supprimée toute seule après ${n(days, "jour")}.`,
       records: (count, written) => `${written} ${s(count, "entrée", "entrées")}`,
       more: (count) => `Montrer les ${count}`,
+      some: (count) => `En montrer ${count}`,
+      partial: "Il y en a trop pour cette page. Le téléchargement contient tout.",
       when: "Gardé depuis",
       yes: "oui", no: "non",
     },

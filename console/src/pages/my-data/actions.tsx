@@ -6,10 +6,9 @@ import { Dialog } from "../../parts/dialog";
 import { useWords } from "../../state";
 import type { Source } from "./copy";
 import { EraseDialog } from "./erase";
-import { hasFiles, type Held, toCsv, typesOf } from "./held";
+import { countOf, hasFiles, type Held } from "./held";
 import { MissingFiles } from "./missing-files";
 import { SaveArchive } from "./save-archive";
-import { SaveCopy } from "./save-copy";
 import { useNames } from "./use-names";
 
 interface Properties {
@@ -18,37 +17,28 @@ interface Properties {
   source: Source;
 }
 
-const EMPTY = { categories: {}, records: [] };
-
-function DownloadDialog({ held, plan, source, close }: Properties & { close: () => void }): VNode {
+function DownloadDialog({ held, plan, close }: Properties & { close: () => void }): VNode {
   const { myData, dataModel, files } = useWords().t;
   const t = myData.take;
   const names = useNames();
-  const tables = (part: "collections" | "referenced-in", prefix: string, label: (name: string) => string): VNode[] =>
+  const tables = (part: "collections" | "referenced-in", label: (name: string) => string): VNode[] =>
     Object.entries(held[part] ?? {})
-      .filter(([, { records }]) => records.length > 0)
-      .map(([name]) => (
-        <SaveCopy
-          key={prefix + name}
-          source={source}
-          label={label(names.collection(name))}
-          toFile={(copy) => [`${prefix}${name}.csv`, "text/csv;charset=utf-8", toCsv(copy.held[part]?.[name] ?? EMPTY, typesOf(plan, name))]}
-        />
-      ));
+      .filter(([, collection]) => countOf(collection) > 0)
+      .map(([name]) => <SaveArchive key={part + name} subject={held.subject} label={label(names.collection(name))} only={`${part}/${name}`} />);
   const isArchive = hasFiles(held, plan);
   return (
     <Dialog title={t.title} close={close}>
       <p>{t.text}</p>
       <MissingFiles held={held} />
       <div class="buttons save-all">
-        {isArchive && <SaveArchive subject={held.subject} look="main" />}
-        <SaveCopy source={source} look={isArchive ? "" : "main"} label={isArchive ? files.mine.json : t.json} />
+        {isArchive && <SaveArchive subject={held.subject} look="main" label={files.mine.zip} />}
+        <SaveArchive subject={held.subject} only="json" look={isArchive ? "" : "main"} label={isArchive ? files.mine.json : t.json} />
       </div>
       {isArchive && <p class="soft small">{files.mine.zipText}</p>}
       <p>{t.csvText}</p>
       <div class="buttons">
-        {tables("collections", "", t.csv)}
-        {tables("referenced-in", "referenced-in-", dataModel.mine.csv)}
+        {tables("collections", t.csv)}
+        {tables("referenced-in", dataModel.mine.csv)}
       </div>
     </Dialog>
   );
@@ -84,7 +74,7 @@ export function Actions(properties: Properties): VNode {
         </button>
       </p>
       {open === "download" && <DownloadDialog {...properties} close={close} />}
-      {open === "erase" && <EraseDialog held={held} hasFiles={hasFiles(held, plan)} source={source} close={close} />}
+      {open === "erase" && <EraseDialog held={held} hasFiles={hasFiles(held, plan)} close={close} />}
     </>
   );
 }

@@ -60,7 +60,8 @@ export function Records({ person, name, keyName, collection, types }: Properties
   return (
     <>
       <ul>{records.toReversed().slice(0, isWhole ? undefined : SHOWN).map(item)}</ul>
-      {!isWhole && records.length > SHOWN && <p><button type="button" onClick={() => setWhole(true)}>{t.held.more(number(records.length))}</button></p>}
+      {!isWhole && records.length > SHOWN && <p><button type="button" onClick={() => setWhole(true)}>{(collection.omitted ? t.held.some : t.held.more)(number(records.length))}</button></p>}
+      {collection.omitted && <p class="soft small">{t.held.partial}</p>}
       {keep && !records.every(isSingle) && <p class="soft small">{t.held.keep(number(Math.round(keep / 86_400)))}</p>}
       <CollectionNotes name={name} collection={collection} />
     </>

@@ -4,9 +4,8 @@ import type { Refusal } from "../../session/api";
 import { call, refusalOf, type Who } from "../../session/session";
 import { type Choice, type Held, readHeld } from "./held";
 
-/** A person's export. `text` is as the server wrote it: the evidence has the digest of these very bytes. */
+/** A person's export in its brief form, which omits the older items of very long lists. */
 export interface Copy {
-  text: string;
   held: Held;
   at: number;
 }
@@ -17,37 +16,30 @@ export interface Source {
   refusal?: Refusal;
   /** Fetches the export again. `saved` is a change that the server has confirmed, and is shown even if that fails. */
   refresh: (saved?: Partial<Held>) => void;
-  /** The result of the last fetch if that is recent and has not failed, and otherwise of a new one. */
-  current: () => Promise<Copy>;
 }
 
-const RECENT_MS = 60_000;
 /** Each look is an entry in the evidence, so going to another page and back asks no second time. */
-let last: { session?: string; copy?: Copy; fetched?: Promise<Copy> } = {};
+let last: { session?: string; copy?: Copy } = {};
 
 export function useCopy({ subject, until }: Who): Source {
   const session = `${subject} ${until}`;
   const [state, setState] = useState<Pick<Source, "copy" | "refusal">>({ copy: last.session === session ? last.copy : undefined });
-  const load = (): Promise<Copy> => {
-    const fetched = call(`v1/subjects/${encodeURIComponent(subject)}/export`).then(async (response) => {
-      const text = await response.text();
-      return { text, held: readHeld(text), at: Date.now() };
-    });
-    const own: typeof last = (last = { session, fetched });
+  const load = (): void => {
+    const fetched = call(`v1/subjects/${encodeURIComponent(subject)}/export`, { headers: { "Holdfast-Export": "brief" } })
+      .then(async (response) => ({ held: readHeld(await response.text()), at: Date.now() }));
+    const own: typeof last = (last = { session });
     fetched.then(
       (copy) => own === last && setState({ copy: (own.copy = copy) }),
-      (error: unknown) => own === last && delete own.fetched && setState(({ copy }) => ({ copy, refusal: refusalOf(error) })),
+      (error: unknown) => own === last && setState(({ copy }) => ({ copy, refusal: refusalOf(error) })),
     );
-    return fetched;
   };
   useEffect(() => void ((last.session !== session || !last.copy) && load()), [session]);
   return {
     ...state,
     refresh: (saved) => {
       setState(({ copy }) => ({ copy: copy && saved ? { ...copy, held: { ...copy.held, ...saved } } : copy }));
-      void load();
+      load();
     },
-    current: () => (last.copy && Date.now() - last.copy.at > RECENT_MS ? load() : (last.fetched ?? load())),
   };
 }
 

@@ -9,7 +9,6 @@ import { save } from "../../parts/save";
 import { Busy } from "../../parts/states";
 import { callJson, ownErasure, signOut, useCall } from "../../session/session";
 import { refresh, replaceRoute, useLog, useWords } from "../../state";
-import type { Source } from "./copy";
 import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
 import { ErasureProgress } from "./erasure-receipt";
 import type { Held } from "./held";
@@ -17,7 +16,6 @@ import { Holds } from "./holds";
 import { MissingFiles } from "./missing-files";
 import { personOf } from "./names";
 import { SaveArchive } from "./save-archive";
-import { SaveCopy } from "./save-copy";
 import { useNames } from "./use-names";
 
 /** Says that the app follows an erasure; "" if the agreement names no mirror. */
@@ -92,11 +90,10 @@ export function Erased({ index, token, holds, keptReferences }: Done & Pick<Eras
 interface Properties {
   held: Held;
   hasFiles: boolean;
-  source: Source;
   close: () => void;
 }
 
-export function EraseDialog({ held, hasFiles, close, source }: Properties): VNode {
+export function EraseDialog({ held, hasFiles, close }: Properties): VNode {
   const { t: { myData: all, workloads, files, dataModel: { mine } }, list } = useWords(), called = useNames().collection;
   const t = all.erase, mirrorErasure = useMirrorErasure(), isSent = ownErasure.use() !== "";
   const { deleted, removed, blanked, keptReferences, holds } = forecastErasure(held, Date.now());
@@ -104,6 +101,7 @@ export function EraseDialog({ held, hasFiles, close, source }: Properties): VNod
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
   const inForce = log.phase === "open" ? log.adoptions[0]?.plan : undefined, mirror = inForce?.mirror.party;
+  const isLarge = hasFiles || [held.collections, held["referenced-in"] ?? {}].flatMap((part) => Object.values(part)).some(({ omitted }) => omitted);
   const attached = inForce ? attachedByOthers(inForce, deleted) : [];
   const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map((one) => plain(one["legal-name"] ?? one.to)))];
   const receivers = partiesOf(held.recipients.filter((one) => !isTold(one))), told = partiesOf(held.recipients).filter((party) => !receivers.includes(party));
@@ -124,7 +122,7 @@ export function EraseDialog({ held, hasFiles, close, source }: Properties): VNod
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       <MissingFiles held={held} />
-      <div class="save-all">{t.save} {hasFiles ? <>{files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></> : <SaveCopy source={source} look="quiet" label={all.take.json} />}</div>
+      <div class="save-all">{t.save} {isLarge && files.mine.wait} <SaveArchive subject={held.subject} look="quiet" {...(isLarge ? { label: files.mine.zip } : { label: all.take.json, only: "json" })} /></div>
       <label class="check"><input type="checkbox" required /><span>{t.understood}</span></label>
       {isSent && <p class="soft small" role="status">{t.sent}</p>}
     </Confirm>

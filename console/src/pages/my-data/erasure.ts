@@ -1,7 +1,7 @@
 // What an erasure will do to the records in a person's export.
 import type { OnErasure } from "../../agreement/collections";
 import type { Plan } from "../../agreement/plan";
-import { type Collection, type Held, rolesIn } from "./held";
+import { type Collection, countOf, type Held, rolesIn } from "./held";
 
 /** An item of `kept` in the response to an erasure. */
 export interface Hold {
@@ -45,15 +45,15 @@ export function forecastErasure({ collections, "referenced-in": others = {} }: H
     Object.entries(others).flatMap(([name, collection]) =>
       rolesIn(collection).some((roles) => effectOn(roles, collection) === effect) ? [name] : [],
     );
-  const own = Object.keys(collections).filter((name) => collections[name]!.records.length > 0);
+  const own = Object.keys(collections).filter((name) => countOf(collections[name]) > 0);
   const keptReferences = affected("keep");
   const holds = [...new Set([...own, ...keptReferences])].flatMap((name): Hold[] => {
     const hold = (collections[name] ?? others[name])?.["legal-hold"];
     if (!hold) return [];
     const until = new Date(now + hold["for-seconds"] * 1000).toISOString();
-    const referring = others[name]?.records.filter((record) => effectOn(record.as ?? [], others[name]!) === "keep") ?? [];
+    const referring = countOf(others[name], (roles) => effectOn(roles, others[name]!) === "keep");
     return [
-      { collection: name, records: (collections[name]?.records.length ?? 0) + referring.length, until, basis: hold.basis, reason: hold.reason },
+      { collection: name, records: countOf(collections[name]) + referring, until, basis: hold.basis, reason: hold.reason },
     ];
   });
   const deleted = own.filter((name) => !collections[name]!["legal-hold"]);

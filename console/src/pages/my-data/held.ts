@@ -38,6 +38,9 @@ export interface Collection {
   withheld?: { fields: string[]; reason: string }[];
   "legal-hold"?: { basis: string; "for-seconds": number; reason: string };
   records: Kept[];
+  /** The records that a brief export leaves out, by their roles, and the fields that any record has. */
+  omitted?: { as?: string[]; count: number }[];
+  "stored-fields"?: string[];
 }
 
 export interface Received {
@@ -128,6 +131,8 @@ export interface Held {
   parties?: HeldParty[];
   /** The private parts of this person's split entries. */
   entries?: { index: number; private: string }[];
+  "omitted-entries"?: number;
+  "missing-file-count"?: number;
 }
 
 const toNumber = (written: string): number | LosslessNumber => (String(Number(written)) === written ? Number(written) : new LosslessNumber(written));
@@ -154,14 +159,18 @@ export const typesOf = (plan: Plan, collection: string): FieldTypes =>
   Object.fromEntries(collectionNamed(plan, collection)?.fields.map((field) => [field.name, field.type]) ?? []);
 
 export const hasFiles = (held: Held, plan: Plan): boolean =>
-  [...Object.entries(held.collections), ...Object.entries(held["referenced-in"] ?? {})].some(([name, { records }]) => {
+  [...Object.entries(held.collections), ...Object.entries(held["referenced-in"] ?? {})].some(([name, { records, "stored-fields": stored }]) => {
     const types = typesOf(plan, name);
-    return records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
+    return stored?.some((field) => types[field] === "file") || records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
   });
 
 /** The fields in which other people's records name the person. If the records are withheld entirely, it may be any reference. */
-export const rolesIn = ({ records, "on-erasure": onErasure = {} }: Collection): string[][] =>
-  records.length > 0 ? records.map((record) => record.as ?? []) : Object.keys(onErasure).map((role) => [role]);
+export const rolesIn = ({ records, omitted = [], "on-erasure": onErasure = {} }: Collection): string[][] =>
+  records.length + omitted.length > 0 ? [...records, ...omitted].map((record) => record.as ?? []) : Object.keys(onErasure).map((role) => [role]);
+
+/** How many records are stored, or how many of them name the person in certain roles. */
+export const countOf = (collection: Collection | undefined, isCounted = (_roles: string[]) => true): number =>
+  [...(collection?.records ?? []), ...(collection?.omitted ?? [])].reduce((sum, one) => sum + (isCounted(one.as ?? []) ? ("count" in one ? one.count : 1) : 0), 0);
 
 export const fieldsOf = ({ categories, records }: Collection): string[] =>
   [...new Set([...Object.keys(categories), ...records.flatMap(({ fields }) => Object.keys(fields))])].filter((name) => records.some(({ fields }) => name in fields));
@@ -186,30 +195,3 @@ export const byParty = <T extends Addressed>(items: T[]): [T, ...T[]][] => group
 export const givenBy = ({ gives }: Received): { collection: string; field: string; form: string }[] =>
   Object.entries(typeof gives === "string" ? {} : gives).flatMap(([collection, fields]) =>
     Object.entries(typeof fields === "string" ? {} : fields).flatMap(([field, form]) => (markOf(form) ? [{ collection, field, form }] : [])));
-
-const FORMULA_SIGN = /[=+@＝＋－＠-]/;
-const SIGNED_NUMBER = /^[+-][\d ().,/-]*(e[+-]?\d+)?$/i;
-
-/**
- * Puts an apostrophe before whatever a spreadsheet could run as a formula. That is not only the start of a value: a program that splits at
- * semicolons or tabs does not see the quotes around a value, so it also begins a cell after each of those and after each line end.
- */
-const withoutFormulas = (text: string): string => SIGNED_NUMBER.test(text) ? text
-  : text.replace(/[\s\p{Cc}";]+|^/gu, (gap: string, at: number) =>
-    (at === 0 || /[;\t\r\n]/.test(gap)) && FORMULA_SIGN.test(text.charAt(at + gap.length)) ? `${gap}'` : gap);
-
-const cell = (text: string): string => {
-  const safe = withoutFormulas(text);
-  return /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
-};
-
-/** RFC 4180, with the mark by which Excel knows UTF-8. A file is given as its path in the archive. */
-export function toCsv(collection: Collection, types: FieldTypes = {}): string {
-  const names = fieldsOf(collection), hasKeys = collection.records.some(({ key }) => key !== undefined);
-  const isOthers = collection.records.some((record) => record.as);
-  const lacksFiles = collection.records.some((record) => record["missing-files"]);
-  const rows = collection.records.map(({ subject = "", as: roles = [], key, deposited = "", fields, "missing-files": missing = [] }) =>
-    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => fileOf(fields[name], types[name])?.path ?? toText(fields[name], "true", "false")),
-     ...(lacksFiles ? [missing.map(({ name, detail }) => `${name}: ${detail}`).join("\n")] : [])]);
-  return `\ufeff${[[...(isOthers ? ["subject", "as"] : []), ...(hasKeys ? ["key"] : []), "deposited", ...names, ...(lacksFiles ? ["missing files"] : [])], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
-}

@@ -6,7 +6,7 @@ import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { Records } from "./collection";
 import { Fold } from "./fold";
-import { type Held, typesOf } from "./held";
+import { countOf, type Held, typesOf } from "./held";
 import { useNames } from "./use-names";
 
 /** An app's database can have hundreds of tables. The rest are behind one more line. */
@@ -17,11 +17,11 @@ function Kind({ held, plan, name }: { held: Held; plan: Plan; name: string }): V
   const { t, number, term } = useWords();
   const names = useNames();
   const [own, others] = [held.collections, held["referenced-in"] ?? {}].map((all) => (Object.hasOwn(all, name) ? all[name] : undefined));
-  const count = (own?.records.length ?? 0) + (others?.records.length ?? 0);
+  const count = countOf(own) + countOf(others);
   const common = { person: held.subject, name, keyName: collectionNamed(plan, name)?.key || "id", types: typesOf(plan, name) };
   return (
     <Fold title={names.collection(name)} note={count > 0 ? t.myData.held.records(count, number(count)) : t.mySummary.kinds.withheld}>
-      {own && own.records.length > 0 && <Records {...common} collection={own} />}
+      {own && countOf(own) > 0 && <Records {...common} collection={own} />}
       {others && (
         <section class="others">
           <h4>{t.dataModel.mine.title}</h4>
@@ -47,7 +47,7 @@ function Kind({ held, plan, name }: { held: Held; plan: Plan; name: string }): V
 /** A line for each kind of data, in the agreement's order. */
 export function Kinds({ held, plan }: { held: Held; plan: Plan }): VNode {
   const { t, number } = useWords();
-  const own = Object.entries(held.collections).flatMap(([name, { records }]) => (records.length > 0 ? [name] : []));
+  const own = Object.entries(held.collections).flatMap(([name, collection]) => (countOf(collection) > 0 ? [name] : []));
   const stored = [...own, ...Object.keys(held["referenced-in"] ?? {})];
   const declared = plan.collections.map(({ name }) => name).filter((name) => stored.includes(name));
   const lines = [...new Set([...declared, ...stored])].map((name) => <Kind key={name} held={held} plan={plan} name={name} />);

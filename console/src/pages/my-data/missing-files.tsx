@@ -15,10 +15,11 @@ export function MissingFiles({ held }: { held: Held }): VNode | null {
       missing.map((file) => ({ ...file, collection, hasCopy: Object.hasOwn(fields, file.field) })),
     ),
   );
-  if (files.length === 0) return null;
+  const count = held["missing-file-count"] ?? files.length;
+  if (count === 0) return null;
   return (
     <details class="panel off" open={files.length <= 3}>
-      <summary>{t.missing.title(number(files.length))}</summary>
+      <summary>{t.missing.title(number(count))}</summary>
       <ul>
         {files.map(({ name, collection, reason, hasCopy }, i) => (
           <li key={i}>
@@ -26,7 +27,7 @@ export function MissingFiles({ held }: { held: Held }): VNode | null {
           </li>
         ))}
       </ul>
-      <p>{t.missing.advice}</p>
+      <p>{count > files.length && all.myData.held.partial} {t.missing.advice}</p>
     </details>
   );
 }

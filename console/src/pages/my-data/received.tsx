@@ -82,7 +82,8 @@ function Times(properties: Properties): VNode {
   const [count, setCount] = useState(SHOWN);
   const { found, isDone, trouble } = useTimes(properties);
   if (trouble) return <TroublePanel trouble={trouble} />;
-  if (isDone && found.length === 0) return <p class="verdict bad" role="alert">{t.got.none}</p>;
+  const isPartial = isDone && "omitted-entries" in properties.held && found.length < properties.received.times;
+  if (isDone && found.length === 0 && !isPartial) return <p class="verdict bad" role="alert">{t.got.none}</p>;
   return (
     <>
       {found.some(({ ticket }) => ticket) && <Tickets {...properties.received} isMeant={({ ticket }) => found.some((one) => one.ticket === ticket)} />}
@@ -96,7 +97,7 @@ function Times(properties: Properties): VNode {
         ))}
       </ul>
       {found.length > count && <button type="button" onClick={() => setCount(found.length)}>{t.held.more(number(found.length))}</button>}
-      {isDone ? <p class="good small" role="status">✓ {t.got.proved}</p> : <Busy text={t.got.searching} />}
+      {isPartial ? <p class="soft small">{t.held.partial}</p> : isDone ? <p class="good small" role="status">✓ {t.got.proved}</p> : <Busy text={t.got.searching} />}
     </>
   );
 }
@@ -126,7 +127,7 @@ export function Release({ held, received, own, isAbroad, showsPlace }: Propertie
   const [searched] = received.query?.split(".") ?? [], [referring, role = ""] = received["referenced-by"]?.split(".") ?? [];
   const stored = referring ? held["referenced-in"] : held.collections;
   const all = givenBy(received).map(({ collection, field, form }) =>
-    ({ name: nameOf(collection, field), form, isHeld: stored?.[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) }));
+    ({ name: nameOf(collection, field), form, isHeld: stored?.[collection]?.["stored-fields"]?.includes(field) || stored?.[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) }));
   // Several fields can be of one kind: what is said of one is not said again.
   const items = all.filter(({ name, form, isHeld }, i) => isHeld && all.findIndex((other) => other.isHeld && other.name === name && other.form === form) === i);
   // What is not kept now may have been then: entries tell what a flow may give, not what there was to give.

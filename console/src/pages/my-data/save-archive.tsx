@@ -2,17 +2,16 @@ import type { VNode } from "preact";
 
 import { RefusalPanel } from "../../parts/refusal";
 import { saveFrom } from "../../parts/save";
-import { useWords } from "../../state";
 import { useOwnLink } from "./file-links";
 
-/** The browser downloads the archive itself, because it can be larger than a page's memory. */
-export function SaveArchive({ subject, look }: { subject: string; look: "main" | "quiet" }): VNode {
-  const t = useWords().t.files.mine;
+/** The browser downloads the archive, or `only` a part of it, by itself, because each can be larger than a page's memory. */
+export function SaveArchive({ subject, label, look, only }: { subject: string; label: string; look?: string; only?: string }): VNode {
+  const save = (address: string): void => saveFrom(only ? `${address}?${new URLSearchParams({ only })}` : address);
   const { request, isBusy, refusal } = useOwnLink(subject);
   return (
     <>
-      <button type="button" class={look} aria-disabled={isBusy} onClick={() => request(saveFrom)}>
-        {t.zip}
+      <button type="button" class={look} aria-disabled={isBusy} onClick={() => request(save)}>
+        {label}
       </button>
       {refusal && <RefusalPanel refusal={refusal} />}
     </>
