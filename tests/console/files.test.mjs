@@ -22,7 +22,7 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
   visit(
     async (page, _, said) => {
       const links = [];
-      page.on("request", (request) => request.url().endsWith("/link") && links.push(request.url()));
+      page.on("request", (request) => /\/files\/\w+\/link$/.test(request.url()) && links.push(request.url()));
       await page.reload();
       await showAll(page);
       await showsWholeExport(page);
