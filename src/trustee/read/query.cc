@@ -275,12 +275,13 @@ Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const I
   }
   Result<PreparedPage> page;
   std::vector<Error> skipped;
-  const std::function<void()> prepare = [&] {
+  const auto prepare = [&] {
     skipped.clear();
     page = prepare_page(self, caller, read, after, skipped);
   };
   if (read.request.values.size() > kValuesOnLoopMax || !read.request.words.empty()) {
-    co_await run_on(self.jobs, prepare);
+    const std::function<void()> job = std::cref(prepare);
+    co_await run_on(self.jobs, job);
   } else {
     co_await self.readers.run_repeatable(prepare);
   }

@@ -59,7 +59,8 @@ def test_it_is_logged_first_and_later_writes_do_not_change_it(server: Holdfast) 
         body = response.read()
     app.row("DELETE", "comments", "ida", "late")
     digest = hashlib.sha256(bytes.fromhex(response.headers["Holdfast-Salt"]) + body).digest()
-    assert any(form in json.dumps(logged) for form in (digest.hex(), base64.b64encode(digest).decode(), base64.urlsafe_b64encode(digest).decode()[:43]))
+    forms = digest.hex(), base64.b64encode(digest).decode(), base64.urlsafe_b64encode(digest).decode()[:43]
+    assert any(form in json.dumps(logged) for form in forms)
     export = json.loads(body)
     assert [each["fields"]["body"] == BODY for each in export["collections"]["posts"]["records"]] == [True] * POSTS
     assert [each["key"] for each in export["collections"]["comments"]["records"]] == [str(n) for n in range(COMMENTS)]
