@@ -15,6 +15,7 @@
 #include "base/process.h"
 #include "fetch/http_client.h"
 #include "mirror/erasure/erase_sql.h"
+#include "mirror/erasure/file_sweep.h"
 #include "mirror/erasure/live_rows.h"
 #include "mirror/source/placeholders.h"
 #include "mirror/source/watchdog.h"
@@ -169,10 +170,7 @@ std::vector<Result<void>> check_lists(const LiveRows& live, const CollectionMapp
   for (std::size_t i = 0; i < ids.size(); ++i) {
     // The inspection reports an expression that fails.
     if (!files[i] && !is_bad_value(files[i])) out[i] = std::unexpected(files[i].error());
-    const auto is_too_long = [](const KnownFile& file) {
-      return file.location.path == kOverlongList && file.rule != KnownFile::Rule::keep;
-    };
-    if (files[i] && std::ranges::any_of(*files[i], is_too_long)) out[i] = check_location({std::string(kOverlongList)});
+    if (files[i]) out[i] = check_lists_fit(*files[i]);
   }
   return out;
 }
@@ -190,7 +188,13 @@ std::vector<Result<void>> erase_group(const LiveRows& live, const CollectionMapp
     results.push_back(&out[i]);
   }
   std::vector<Result<void>> committed = commit_erasures(erasures);
+  const UnixMillis begun = now();
   for (std::size_t i = 0; i < erasures.size(); ++i) {
+    // An app that has begun to hang leaves the rest to the next hook.
+    if (hook.calls_app() && i > 0 && now() - begun > kHookTimeMs) {
+      out.resize(static_cast<std::size_t>(results[i] - out.data()));
+      break;
+    }
     if (hook.calls_app() && !committed[i]) committed[i].error().what.insert(0, "'before' failed: ");
     *results[i] = hook.calls_app() && committed[i] ? call_app(live, people, erasures[i].id) : committed[i];
   }
@@ -246,7 +250,8 @@ std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMappi
       for (Result<void>& erased : erase_group({database, mapping, catalogue, nullptr}, people, group))
         out.push_back(erased ? erased : std::unexpected(watchdog->explain(erased.error())));
       // If the connection is lost, the next hook has a new one for the rest.
-      if (now() - begun > kHookTimeMs || is_interrupted(out.back())) break;
+      const Result<void>& last = out.back();
+      if (now() - begun > kHookTimeMs || is_interrupted(last) || (!last && has_yielded(last.error()))) break;
       size = std::clamp<std::size_t>(now() - group_begun < kGroupTimeMs ? 2 * size : size / 2, 1, kGroupPeopleMax);
     }
     return {};

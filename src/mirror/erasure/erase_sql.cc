@@ -10,6 +10,8 @@
 namespace holdfast::mirror {
 namespace {
 
+constexpr std::chrono::minutes kStatementTimeMax{5};
+
 /// The connection's advice is for reading.
 Result<void> as_hook_result(Result<void> done) {
   if (!done && importer::sql::is_denied(done.error())) {
@@ -103,7 +105,15 @@ Result<void> run_guarded(ErasureGroup group, Progress& progress) {
     progress.suspect.reset();
     HF_CHECK(companions.check(rest.first(std::min<std::size_t>(2, rest.size())), &each));
   } while (++progress.erased < group.size() && Clock::now() < deadline);
+  // Deferred triggers run while all their locks are held. If that is slow, the group fails and is divided.
+  const auto limit_statements = [&](std::chrono::seconds limit) -> Result<void> {
+    if (first.database.engine() == Engine::mysql) return {};
+    HF_CHECK(first.database.query(fmt::format("SET LOCAL statement_timeout = '{}s'", limit.count())));
+    return {};
+  };
+  HF_CHECK(limit_statements(std::chrono::seconds(1)));
   HF_CHECK(engine.run_deferred(first.database));
+  HF_CHECK(limit_statements(kStatementTimeMax));
   HF_CHECK(companions.check(group));
   return first.check_others(others, ids);
 }
@@ -167,7 +177,7 @@ Result<void> commit_in_steps(const SqlErasure& erasure, const std::vector<bool>&
 
 Result<void> SqlErasure::begin(Snapshot snapshot) const {
   HF_CHECK(require_rollback(database, statements));
-  return engine_of(database).begin_writes(database, snapshot, std::chrono::minutes(5));
+  return engine_of(database).begin_writes(database, snapshot, kStatementTimeMax);
 }
 
 Result<void> SqlErasure::run_statements() const {

@@ -42,6 +42,12 @@ Result<void> list_known(FileStore& store, SweptPerson& person) {
     if (listed.error().code != Code::invalid) return std::unexpected(listed.error());
     if (file->rule == Rule::remove || file->rule == Rule::report) person.result->refusal = listed.error().what;
   }
+  // Any of the person's files may be in a held list whose names are not known.
+  const auto overlong = distinct.find({std::string(kOverlongList), false});
+  if (overlong != distinct.end() && overlong->second->rule == Rule::keep) {
+    person.listing.clear();
+    person.result->refusal = check_location(overlong->second->location).error().what;
+  }
   return {};
 }
 
@@ -164,7 +170,9 @@ std::set<std::string> removable_folders(const SweptPerson& person) {
 
 /// What the decision about the person's files depends on.
 PathsOfPerson question_of(const SweptPerson& person, Sweep mode) {
-  std::set<std::string> paths = mode == Sweep::remove ? removable_folders(person) : std::set<std::string>();
+  // Both passes must see the same claims, or a look would find removable what the removal refuses.
+  std::set<std::string> paths;
+  if (mode == Sweep::remove || !person.listing.empty()) paths = removable_folders(person);
   for (const auto& [path, file] : person.listing) paths.insert(path);
   return with_originals(person, paths);
 }
@@ -204,6 +212,13 @@ Result<void> sweep_person(FileStore& store, SweptPerson& person, Result<Claims> 
 }
 
 }  // namespace
+
+Result<void> check_lists_fit(std::span<const KnownFile> files) {
+  for (const KnownFile& file : files) {
+    if (file.location.path == kOverlongList && file.rule != Rule::keep) return check_location(file.location);
+  }
+  return {};
+}
 
 std::vector<Result<SweptFiles>> sweep_files(FileStore& store, std::span<const FilesOfPerson> people,
                                             const AskClaims& ask, Sweep mode) {

@@ -33,4 +33,7 @@ enum class Sweep : std::uint8_t { look, remove };
 std::vector<Result<SweptFiles>> sweep_files(FileStore& store, std::span<const FilesOfPerson> people,
                                             const AskClaims& ask, Sweep mode);
 
+/// Fails if one of a person's rows has a list past the limit. Nothing else names its files, so the row must stay.
+Result<void> check_lists_fit(std::span<const KnownFile> files);
+
 }  // namespace holdfast::mirror

@@ -59,6 +59,13 @@ TEST_F(FileSweep, TheStrictestRuleOrClaimDecides) {
   EXPECT_THAT(present(), ElementsAre("old", "u/1/ghost", "u/1/invoice", "u/1/manual", "u/1/shared", "u/10/own"));
 }
 
+TEST_F(FileSweep, AHeldListThatIsTooLongProtectsAllOfThePersonsFiles) {
+  write("u/1/held");
+  const SweptFiles swept = sweep({{"", {"u/1", true}}, {"", {std::string(kOverlongList)}, Rule::keep}});
+  EXPECT_THAT(swept.refusal, ::testing::HasSubstr("10,000 names"));
+  EXPECT_THAT(present(), ElementsAre("u/1/held"));
+}
+
 TEST_F(FileSweep, VariantsGoAndStayWithTheirFile) {
   for (const char* const path :
        {"p/a.png", "p/a_1.webp", "p/a_2.png", "p/ab.png", "p/a_dir/x", "p/b.png", "p/b_1.png", "a_1.png"})

@@ -237,6 +237,10 @@ Result<InspectedPeople> select_for_clean_up(const LiveRows& live, const Inspecte
     for (const KnownFile& file : *named[i]) {
       if (!known.contains({file.mapped, file.location.path})) person.new_files.push_back(file);
     }
+    if (const Result<void> fits = check_lists_fit(*named[i]); !fits) {
+      person.failure = fits.error().what;
+      continue;
+    }
     const CollectionMapping* const people = person.people;
     if (!person.new_files.empty() || !person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix))
       continue;
@@ -328,6 +332,9 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
   HF_TRY(const InspectedPeople selected, select_for_clean_up(live, all));
   sweep_stores(live, inspection, selected, Sweep::remove);
   for (const CollectionMapping& people : live.mapping.people()) run_clean_up(live, people, selected);
+  // Until the clean-up, their leftover rows protected the files that they share with each other.
+  if (selected.size() > 1 && std::ranges::any_of(live.mapping.people(), &CollectionMapping::has_clean_up))
+    sweep_stores(live, inspection, selected, Sweep::remove);
   HF_CHECK(read_remaining_rows(live, all));
   sweep_stores(live, inspection, all, Sweep::look);
   for (InspectedPerson& person : inspection.people) {
