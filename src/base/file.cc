@@ -183,13 +183,21 @@ Result<void> write_file(const std::string& path, std::string_view content, unsig
   return file.commit();
 }
 
-bool sync_file_system(int descriptor) {
-  // These may not pass syncfs on to whatever stores their files.
-  constexpr std::array<unsigned, 4> kRelaying{FUSE_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC, V9FS_MAGIC};
+namespace {
+
+/// True unless the file system stores its files itself. Others may not pass on a syncfs, or a write's late error.
+bool may_relay(int descriptor) {
+  constexpr std::array<unsigned, 5> kRelaying{FUSE_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC, V9FS_MAGIC,
+                                              OVERLAYFS_SUPER_MAGIC};
   struct statfs about {};
-  if (::fstatfs(descriptor, &about) != 0 || std::ranges::contains(kRelaying, static_cast<unsigned>(about.f_type)))
-    return false;
-  return ::syncfs(descriptor) == 0;  // A failure may concern another program's file.
+  return ::fstatfs(descriptor, &about) != 0 || std::ranges::contains(kRelaying, static_cast<unsigned>(about.f_type));
+}
+
+}  // namespace
+
+bool sync_file_system(int descriptor) {
+  errno = 0;
+  return !may_relay(descriptor) && ::syncfs(descriptor) == 0;
 }
 
 // Another caller of syncfs may have consumed the error, but the file still reports it.
@@ -206,7 +214,13 @@ Result<void> FileBatch::write(const std::filesystem::path& path, std::string_vie
   HF_CHECK(file.write(content));
   // A link leads out of the folders that sync() knows.
   if (file.temporary_path().empty() || std::filesystem::is_symlink(whole, failed)) return file.commit();
-  if (std::rename(file.temporary_path().c_str(), whole.c_str()) != 0) return io_error(whole, "rename into place");
+  // A checkpoint may name the file that is replaced.
+  const Descriptor parent(::open(whole.parent_path().c_str(), O_PATH | O_CLOEXEC));
+  if (may_relay(parent.get()) || std::filesystem::exists(whole, failed)) {
+    HF_CHECK(file.commit());
+  } else if (std::rename(file.temporary_path().c_str(), whole.c_str()) != 0) {
+    return io_error(whole, "rename into place");
+  }
   return add(path);
 }
 
@@ -222,17 +236,26 @@ Result<void> FileBatch::sync() {
   const std::vector<std::filesystem::path> paths = std::exchange(unsynced_, {});
   std::map<dev_t, bool> is_synced;  // A subfolder may be on another disk.
   std::set<std::filesystem::path> names;  // one in each folder that needs a sync
+  Result<void> outcome;
   for (const std::filesystem::path& path : paths) {
     const std::filesystem::path whole = folder_ / path;
     const Descriptor file(::open(whole.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     struct stat status {};
     if (!file || ::fstat(file.get(), &status) != 0) return io_error(whole, "sync");
     const auto [disk, is_new] = is_synced.try_emplace(status.st_dev, false);
-    if (is_new && paths.size() > kSingleSyncsMax) disk->second = sync_file_system(file.get());
-    if (disk->second ? has_write_error(file.get()) : ::fsync(file.get()) != 0) return io_error(whole, "sync");
+    if (is_new && paths.size() > kSingleSyncsMax) {
+      disk->second = sync_file_system(file.get());
+      // The error may be another program's. But a closed file can lose its own, and then this is the only report.
+      if (!disk->second && errno != 0) outcome = io_error(whole, "sync");
+    }
+    if (disk->second ? has_write_error(file.get()) : ::fsync(file.get()) != 0) {
+      outcome = io_error(whole, "sync");
+      ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);  // The next run must check what the disk has.
+    }
     for (auto name = path; !disk->second && name.has_filename(); name = name.parent_path())
       names.insert(folder_ / name.parent_path() / ".");
   }
+  HF_CHECK(outcome);
   for (const std::filesystem::path& name : names) HF_CHECK(sync_folder_of(name));
   return {};
 }
