@@ -20,6 +20,7 @@
 #include <thread>
 
 #include "base/priority.h"
+#include "storage/bulk_read.h"
 #include "storage/local/disk.h"
 #include "storage/rocksdb/files.h"
 #include "storage/rocksdb/format.h"
@@ -359,7 +360,9 @@ RocksInstance::~RocksInstance() {
 Result<std::optional<Bytes>> RocksInstance::get(std::size_t family, ByteView key) const {
   if (families_[family] == nullptr) return std::optional<Bytes>();
   rocksdb::PinnableSlice value;
-  const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), families_[family], slice(key), &value);
+  rocksdb::ReadOptions options;
+  options.fill_cache = !BulkRead::is_active();
+  const rocksdb::Status status = db_->Get(options, families_[family], slice(key), &value);
   if (status.IsNotFound()) return std::optional<Bytes>();
   if (!status.ok()) return std::unexpected<Error>(error(status));
   return std::optional<Bytes>(Bytes(value.data(), value.size()));

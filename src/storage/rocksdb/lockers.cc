@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "storage/bulk_read.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -141,6 +143,7 @@ Result<void> RocksLockers::scan(const LockerId& id, ByteView prefix, ByteView fr
   const Bytes end = after_prefix(item_key(id, prefix));
   const rocksdb::Slice end_slice(end);
   rocksdb::ReadOptions options;
+  options.fill_cache = !BulkRead::is_active();
   options.prefix_same_as_start = true;  // lets the filters skip files without this locker
   if (!end.empty()) options.iterate_upper_bound = &end_slice;
   const auto scan_from = [&](ByteView first) -> Result<bool> {

@@ -9,6 +9,7 @@
 #include "base/json_access.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/governance/document.h"
+#include "storage/bulk_read.h"
 #include "trustee/files/links.h"
 #include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
@@ -121,6 +122,7 @@ struct ExportWriter {
       if (is_archive) out.add_missing_file(line);
     };
     const auto on_person = [&](const Pseudonym& person) { out.add_person(person); };
+    const storage::BulkRead bulk;
     return export_records(*self.vault, *declared, subject,
                           {on_file, on_missing_file, on_person, &text, lists, lists ? nullptr : &wanted, &out.spool()});
   }

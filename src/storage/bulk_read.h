@@ -1,0 +1,23 @@
+#pragma once
+
+#include <utility>
+
+namespace holdfast::storage {
+
+/// While one exists, this thread reads much data once. An engine then keeps it out of its cache, where it would add to
+/// the server's memory and displace what requests read often.
+class BulkRead {
+ public:
+  BulkRead() : was_active_(std::exchange(is_active_, true)) {}
+  BulkRead(const BulkRead&) = delete;
+  BulkRead& operator=(const BulkRead&) = delete;
+  ~BulkRead() { is_active_ = was_active_; }
+
+  static bool is_active() { return is_active_; }
+
+ private:
+  static inline thread_local bool is_active_ = false;
+  bool was_active_;
+};
+
+}  // namespace holdfast::storage
