@@ -5,13 +5,12 @@ import threading
 import time
 from typing import Any
 
-from holdfast import BINARY
 from machine import cpu_seconds, memory_mb, scaled
 from ours import WRITER, write_views
 
 NEEDS = ()
 ROWS = scaled(300_000, "LARGE_ROWS")
-FORMS = {"json": [], "html": ["--html"], "zip": ["--zip"]}
+FORMS: dict[str, list[str]] = {"json": [], "html": ["--html"], "zip": ["--zip"]}
 
 
 def measure(bench: Any) -> None:
@@ -35,7 +34,7 @@ def measure(bench: Any) -> None:
 
 def command(ours: Any, subject: str, form: str) -> tuple[float, float]:
     """The CPU time and peak memory of an export. The peak is sampled, because wait4 would report that of this process too."""
-    words = [BINARY, "export", subject, *FORMS[form], "-o", ours.folder / "export", "--dir", ours.holdfast.dir, "--as", WRITER]
+    words = [os.environ["HOLDFAST_BINARY"], "export", subject, *FORMS[form], "-o", ours.folder / "export", "--dir", ours.holdfast.dir, "--as", WRITER]
     with open(ours.folder / "export.log", "w") as log:
         process = subprocess.Popen(words, stdout=log, stderr=log)
     peak = 0.0

@@ -106,7 +106,7 @@ def erasure_cpu(app: Any, people: range) -> float:
     app.server.cli("erase", "--from", ids, "--yes", profile="oracle")
     seconds_until(app, lambda: sum(status(app)["outcomes"].values()) == ended + len(people))
     assert "not-checked" not in status(app)["outcomes"], status(app)
-    return cpu_seconds(*pids) - before
+    return float(cpu_seconds(*pids) - before)
 
 
 def measure_erasures(bench: Any, name: str, what: str, app: Any, people: int) -> None:
@@ -163,7 +163,7 @@ def search_cpu(bench: Any, postgres: Any, tables: int) -> float:
         before, own = cpu_seconds(postgres.process.pid), os.times()
         shown = json.loads(app.server.cli("mirror", "preview", 1, app.mapping, "--residue", "--json").stdout)
         assert not shown["unsearched"], shown
-        return cpu_seconds(postgres.process.pid) - before + sum(os.times()[2:4]) - sum(own[2:4])
+        return float(cpu_seconds(postgres.process.pid) - before + sum(os.times()[2:4]) - sum(own[2:4]))
 
 
 def measure(bench: Any) -> None:

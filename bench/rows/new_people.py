@@ -39,7 +39,7 @@ def import_cpu_us(bench: Any, people: int, edit: Callable[[str], str]) -> float:
 
     def spent() -> float:
         commands = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return commands.ru_utime + commands.ru_stime + cpu_seconds(ours.pid)
+        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(ours.pid))
 
     before = spent()
     ours.take("profile", path)

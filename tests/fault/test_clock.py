@@ -10,7 +10,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 from custody.rig import Incumbent  # noqa: E402
-from holdfast import Holdfast, disclose, run  # noqa: E402
+from holdfast import Holdfast, bring_in, disclose, run  # noqa: E402
 from mirroring import ERASE, SETTINGS, Shop, with_shop  # noqa: E402
 from postgres import Postgres  # noqa: E402
 
@@ -94,6 +94,15 @@ def test_backups_become_overdue_without_their_timer_and_a_wrong_clock_prunes_non
     clocked.wait_for(lambda: "backup.overdue" in str(clocked.status()["attention"]))
     assert clocked.doctor()["backup"]["found"].startswith("overdue: the last checked one is 2 days old")
     assert rotate("--if-due")["taken"] and "backup" not in clocked.doctor()
+
+
+def test_a_large_export_works_while_the_clock_is_unknown(clocked):
+    rows = [{"subject": "u1", "event": str(i), "video": "v" * 20_000, "watched": "3s", "at": "2026-01-01T00:00:00Z"} for i in range(150)]
+    bring_in(clocked.client("app-us"), "views", rows)
+    clocked.restart(380 * DAY)
+    app = clocked.client("app-us")
+    assert disclose(app, "account", "u1").code == "clock.unknown"
+    assert len(app.call("GET", "/v1/subjects/u1/export").json()["collections"]["views"]["records"]) == len(rows)
 
 
 def test_a_start_years_ahead_removes_nobody_and_poisons_no_limit(clocked):

@@ -7,7 +7,7 @@ export function saveFrom(address: string, name = ""): void {
 }
 
 /** Lets the browser save a file that the page made. */
-export function save(name: string, type: string, content: string): void {
+export function save(name: string, type: string, content: string | ArrayBuffer): void {
   const url = URL.createObjectURL(new Blob([content], { type }));
   saveFrom(url, name);
   setTimeout(() => URL.revokeObjectURL(url), 60_000);

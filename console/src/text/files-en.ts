@@ -54,6 +54,6 @@ export const files = {
     holders: "Anybody who holds a link",
     holdersCan: "Can download the file that the link is for, from any country, until the link expires",
     erasure: "Links to your deleted files stop working. Copies that people have already downloaded are not deleted.",
-    wait: "Wait until the download has finished, because deleting your data stops it. If the archive contains missing-files.txt, it is incomplete.",
+    wait: "Wait until the download has finished and check that it was saved, because deleting your data stops it. If the archive contains missing-files.txt, it is incomplete.",
   },
 };

@@ -55,6 +55,6 @@ export const files: typeof english.files = {
     holders: "Quiconque détient un lien",
     holdersCan: "Peut télécharger le fichier visé par le lien, depuis tout pays, jusqu’à l’expiration du lien",
     erasure: "Les liens vers vos fichiers supprimés cessent de fonctionner. Les copies déjà téléchargées ne sont pas supprimées.",
-    wait: "Attendez la fin du téléchargement, car la suppression de vos données l’interrompt. Si l’archive contient missing-files.txt, elle est incomplète.",
+    wait: "Attendez la fin du téléchargement et vérifiez qu’il est enregistré, car la suppression de vos données l’interrompt. Si l’archive contient missing-files.txt, elle est incomplète.",
   },
 };

@@ -322,6 +322,7 @@ Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, Ex
 
 Task<FileLink> Downloads::make_archive_link(Caller caller, std::string subject) {
   const auto work = [&]() -> Result<FileLink> {
+    HF_CHECK(impl_->clock.known());  // The link could not be opened.
     HF_TRY(const vault::Subject opened, open_self(*impl_, caller, subject));
     const LinkContent link{own_permit(*impl_, caller, {opened.pseudonym()}), link_time(*impl_, kArchiveLinkLifetime),
                            subject};

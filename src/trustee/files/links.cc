@@ -56,7 +56,7 @@ std::unexpected<Error> link_ended() {
 }
 
 Result<void> Permit::check(const Trustee::Impl& self) const {
-  HF_CHECK(self.clock.known());
+  if (needs_clock) HF_CHECK(self.clock.known());
   const auto doubted = [&self](const Pseudonym& person) { return is_doubted(self, person); };
   if (std::ranges::any_of(people, doubted)) return link_ended();
   const UnixMillis now = self.clock.now();

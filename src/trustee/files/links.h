@@ -26,6 +26,7 @@ struct Permit {
   /// The record's subject, then the others whom it is about. The erasure of any ends it.
   std::vector<Pseudonym> people;
   std::string opened_by{};  ///< of a subject's own link: Caller::opened_by
+  bool needs_clock = true;  ///< An export is a right, which an unknown clock does not suspend.
 
   /// not_found "file.link.ended", whatever the reason; unavailable "clock.unknown".
   Result<void> check(const Trustee::Impl& self) const;

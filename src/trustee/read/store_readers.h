@@ -38,7 +38,7 @@ class StoreReaders {
   template <class Work>
   bool try_on_loop(const Work& work) const {
     if (is_remote_) return false;
-    const vault::ReadBudget budget(time_on_loop_);
+    vault::ReadBudget budget(time_on_loop_);  // The work changes it through its thread.
     work();
     return !vault::ReadBudget::is_spent();
   }

@@ -207,6 +207,7 @@ Task<Export> Rights::export_subject(Caller caller, std::string subject_id, Expor
     }
     HF_TRY(const vault::Subject subject, impl_->open_known(subject_id));
     permit = own_permit(*impl_, caller, {subject.pseudonym()});
+    permit.needs_clock = false;
     rest = std::make_unique<ExportSpool>(*impl_);
     ExportWriter writer{*impl_, *this, wanted, *active->plan, subject, *rest};
     HF_CHECK(wanted.form == ExportWanted::Form::table ? writer.write_records(rest->text(), nullptr) : writer.write_json(subject_id));
@@ -220,6 +221,8 @@ Task<Export> Rights::export_subject(Caller caller, std::string subject_id, Expor
     digest.add(out.salt);
     HF_CHECK(rest->text().visit_blocks([&digest](ByteView block) { return digest.add(block), Result<void>(); }));
     HF_TRY(out.payload, rest->first_piece());
+    if (!rest->check_people())
+      return fail(Code::unavailable, kReferenceChanged, "", "the records changed while they were read; try again", 1);
     const std::uint64_t size_bytes = rest->size_bytes() + (wanted.form == ExportWanted::Form::archive ? file_bytes : 0);
     const evidence::SubjectExported event{subject.pseudonym(), digest.finish(), size_bytes};
     return Prepared{std::move(out), impl_->entry(*active, *party, event)};

@@ -54,10 +54,12 @@ class ExportSpool {
   Task<std::string> next_missing_files();
   std::uint64_t missing_files_bytes() const { return missing_.size_bytes(); }
 
+  /// Fails if one of the other people in the text has been erased.
+  Result<void> check_people();
+
  private:
   static Result<std::string> read_blocks(const SpooledText& text, std::size_t& next);
   Task<std::string> read_off_loop(const SpooledText& text, std::size_t& next);
-  Result<void> check_people();
 
   Trustee::Impl& impl_;
   Spool spool_;

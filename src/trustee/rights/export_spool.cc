@@ -29,7 +29,7 @@ ExportSpool::ExportSpool(Trustee::Impl& impl)
 
 ExportSpool::~ExportSpool() {
   // Closing a large file takes too long for an event loop.
-  if (size_bytes() > kExportMemoryBytes) boost::asio::post(impl_.jobs, [spool = std::move(spool_)] {});
+  if (spool_.size() > 0) boost::asio::post(impl_.jobs, [spool = std::move(spool_)] {});
 }
 
 void ExportSpool::add_file(const ExportedFile& file) {
@@ -63,10 +63,13 @@ Result<void> ExportSpool::check_people() {
   const std::uint64_t erasures = impl_.vault->lifecycle().erasures();
   if (erasures == erasures_) return {};
   HF_CHECK(people_.visit_blocks([this](ByteView block) {
-    ByteReader in(block);
-    Permit permit;
-    while (const auto person = Pseudonym::from(in.take(Pseudonym::kSize))) permit.people.push_back(*person);
-    return permit.check(impl_);
+    return impl_.state->ledger([block](const ledger::Ledger& ledger) -> Result<void> {
+      ByteReader in(block);
+      while (const auto person = Pseudonym::from(in.take(Pseudonym::kSize))) {
+        if (ledger.erasing(*person) || ledger.erased(*person)) return link_ended();
+      }
+      return {};
+    });
   }));
   erasures_ = erasures;
   return {};

@@ -24,15 +24,15 @@ function DownloadDialog({ held, plan, close }: Properties & { close: () => void 
   const tables = (part: "collections" | "referenced-in", label: (name: string) => string): VNode[] =>
     Object.entries(held[part] ?? {})
       .filter(([, collection]) => countOf(collection) > 0)
-      .map(([name]) => <SaveArchive key={part + name} subject={held.subject} label={label(names.collection(name))} only={`${part}/${name}`} />);
+      .map(([name]) => <SaveArchive key={part + name} held={held} label={label(names.collection(name))} only={`${part}/${name}`} />);
   const isArchive = hasFiles(held, plan);
   return (
     <Dialog title={t.title} close={close}>
       <p>{t.text}</p>
       <MissingFiles held={held} />
       <div class="buttons save-all">
-        {isArchive && <SaveArchive subject={held.subject} look="main" label={files.mine.zip} />}
-        <SaveArchive subject={held.subject} only="json" look={isArchive ? "" : "main"} label={isArchive ? files.mine.json : t.json} />
+        {isArchive && <SaveArchive held={held} look="main" label={files.mine.zip} />}
+        <SaveArchive held={held} only="json" look={isArchive ? "" : "main"} label={isArchive ? files.mine.json : t.json} />
       </div>
       {isArchive && <p class="soft small">{files.mine.zipText}</p>}
       <p>{t.csvText}</p>

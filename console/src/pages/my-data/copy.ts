@@ -25,8 +25,10 @@ export function useCopy({ subject, until }: Who): Source {
   const session = `${subject} ${until}`;
   const [state, setState] = useState<Pick<Source, "copy" | "refusal">>({ copy: last.session === session ? last.copy : undefined });
   const load = (): void => {
-    const fetched = call(`v1/subjects/${encodeURIComponent(subject)}/export`, { headers: { "Holdfast-Export": "brief" } })
-      .then(async (response) => ({ held: readHeld(await response.text()), at: Date.now() }));
+    const fetched = call(`v1/subjects/${encodeURIComponent(subject)}/export`, { headers: { "Holdfast-Export": "brief" } }).then(async (response) => ({
+      held: readHeld(await response.text()),
+      at: Date.now(),
+    }));
     const own: typeof last = (last = { session });
     fetched.then(
       (copy) => own === last && setState({ copy: (own.copy = copy) }),

@@ -11,7 +11,7 @@ import { callJson, ownErasure, signOut, useCall } from "../../session/session";
 import { refresh, replaceRoute, useLog, useWords } from "../../state";
 import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
 import { ErasureProgress } from "./erasure-receipt";
-import type { Held } from "./held";
+import { type Held, isAbridged } from "./held";
 import { Holds } from "./holds";
 import { MissingFiles } from "./missing-files";
 import { personOf } from "./names";
@@ -101,7 +101,7 @@ export function EraseDialog({ held, hasFiles, close }: Properties): VNode {
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
   const inForce = log.phase === "open" ? log.adoptions[0]?.plan : undefined, mirror = inForce?.mirror.party;
-  const isLarge = hasFiles || [held.collections, held["referenced-in"] ?? {}].flatMap((part) => Object.values(part)).some(({ omitted }) => omitted);
+  const isLarge = hasFiles || isAbridged(held);
   const attached = inForce ? attachedByOthers(inForce, deleted) : [];
   const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map((one) => plain(one["legal-name"] ?? one.to)))];
   const receivers = partiesOf(held.recipients.filter((one) => !isTold(one))), told = partiesOf(held.recipients).filter((party) => !receivers.includes(party));
@@ -122,7 +122,7 @@ export function EraseDialog({ held, hasFiles, close }: Properties): VNode {
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       <MissingFiles held={held} />
-      <div class="save-all">{t.save} {isLarge && files.mine.wait} <SaveArchive subject={held.subject} look="quiet" {...(isLarge ? { label: files.mine.zip } : { label: all.take.json, only: "json" })} /></div>
+      <div class="save-all">{t.save} {isLarge && files.mine.wait} <SaveArchive held={held} look="quiet" {...(isLarge ? { label: files.mine.zip } : { label: all.take.json, only: "json" })} /></div>
       <label class="check"><input type="checkbox" required /><span>{t.understood}</span></label>
       {isSent && <p class="soft small" role="status">{t.sent}</p>}
     </Confirm>

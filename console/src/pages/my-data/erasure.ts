@@ -52,9 +52,7 @@ export function forecastErasure({ collections, "referenced-in": others = {} }: H
     if (!hold) return [];
     const until = new Date(now + hold["for-seconds"] * 1000).toISOString();
     const referring = countOf(others[name], (roles) => effectOn(roles, others[name]!) === "keep");
-    return [
-      { collection: name, records: countOf(collections[name]) + referring, until, basis: hold.basis, reason: hold.reason },
-    ];
+    return [{ collection: name, records: countOf(collections[name]) + referring, until, basis: hold.basis, reason: hold.reason }];
   });
   const deleted = own.filter((name) => !collections[name]!["legal-hold"]);
   return { deleted, removed: affected("remove"), blanked: affected("blank"), keptReferences, holds };

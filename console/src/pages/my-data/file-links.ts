@@ -5,7 +5,7 @@ import { callJson, refusalOf } from "../../session/session";
 
 export interface OwnLink {
   /** Asks for a new link, and passes its address to `then`. */
-  request: (then: (address: string) => void) => void;
+  request: (then: (address: string) => unknown) => void;
   isBusy: boolean;
   refusal: Refusal | undefined;
 }
@@ -17,16 +17,15 @@ export interface OwnLink {
 export function useOwnLink(subject: string, fileId?: string): OwnLink {
   const [state, setState] = useState<{ isBusy: boolean; refusal?: Refusal }>({ isBusy: false });
   const target = fileId === undefined ? "export" : `files/${encodeURIComponent(fileId)}`;
-  const request = (then: (address: string) => void): void => {
+  const request = (then: (address: string) => unknown): void => {
     if (state.isBusy) return;
     setState({ isBusy: true });
-    callJson<{ path: string }>(`v1/subjects/${encodeURIComponent(subject)}/${target}/link`, { method: "POST" }).then(
-      ({ path }) => {
-        setState({ isBusy: false });
-        then(`.${path}`); // The page's policy allows only its own origin, which `url` need not have.
-      },
-      (error: unknown) => setState({ isBusy: false, refusal: refusalOf(error) }),
-    );
+    callJson<{ path: string }>(`v1/subjects/${encodeURIComponent(subject)}/${target}/link`, { method: "POST" })
+      .then(({ path }) => then(`.${path}`)) // The page's policy allows only its own origin, which `url` need not have.
+      .then(
+        () => setState({ isBusy: false }),
+        (error: unknown) => setState({ isBusy: false, refusal: refusalOf(error) }),
+      );
   };
   return { request, isBusy: state.isBusy, refusal: state.refusal };
 }

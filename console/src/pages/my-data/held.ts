@@ -161,15 +161,19 @@ export const typesOf = (plan: Plan, collection: string): FieldTypes =>
 export const hasFiles = (held: Held, plan: Plan): boolean =>
   [...Object.entries(held.collections), ...Object.entries(held["referenced-in"] ?? {})].some(([name, { records, "stored-fields": stored }]) => {
     const types = typesOf(plan, name);
-    return stored?.some((field) => types[field] === "file") || records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
+    return stored?.some((field) => (types[field] ?? "file") === "file") || records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
   });
+
+/** True if the page has only a part of the person's records. */
+export const isAbridged = (held: Held): boolean =>
+  [held.collections, held["referenced-in"] ?? {}].flatMap((part) => Object.values(part)).some(({ omitted }) => omitted);
 
 /** The fields in which other people's records name the person. If the records are withheld entirely, it may be any reference. */
 export const rolesIn = ({ records, omitted = [], "on-erasure": onErasure = {} }: Collection): string[][] =>
   records.length + omitted.length > 0 ? [...records, ...omitted].map((record) => record.as ?? []) : Object.keys(onErasure).map((role) => [role]);
 
 /** How many records are stored, or how many of them name the person in certain roles. */
-export const countOf = (collection: Collection | undefined, isCounted = (_roles: string[]) => true): number =>
+export const countOf = (collection: Collection | undefined, isCounted: (roles: string[]) => boolean = () => true): number =>
   [...(collection?.records ?? []), ...(collection?.omitted ?? [])].reduce((sum, one) => sum + (isCounted(one.as ?? []) ? ("count" in one ? one.count : 1) : 0), 0);
 
 export const fieldsOf = ({ categories, records }: Collection): string[] =>

@@ -27,7 +27,9 @@ export function MissingFiles({ held }: { held: Held }): VNode | null {
           </li>
         ))}
       </ul>
-      <p>{count > files.length && all.myData.held.partial} {t.missing.advice}</p>
+      <p>
+        {count > files.length && all.myData.held.partial} {t.missing.advice}
+      </p>
     </details>
   );
 }

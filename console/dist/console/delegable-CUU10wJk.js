@@ -1,1 +1,0 @@
-import{It as e,V as t,ct as n,it as r}from"./main-CPurcJ81.js";function i({plan:i}){let{t:a,list:o}=r(),s=i.parties.filter(({delegable:e})=>e.length>0);return s.length===0?null:t(e,{children:[t(`h2`,{children:a.staff.delegable}),s.map(({name:e,delegable:r})=>t(`p`,{children:n(e)+a.colon+o(r.map(e=>a.staff.powers[e]??n(e)))},e))]})}export{i as t};

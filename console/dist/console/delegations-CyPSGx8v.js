@@ -1,0 +1,1 @@
+import{r}from"./staff-4_HjQ07Y.js";import{dt as t}from"./main-Bucc_Bh7.js";async function n(n){let{staff:e=[]}=await t(`v1/orders`),i=async({party:e,key:i,receipt:a})=>{if(n?.staff)return n.staff.key===i?n.staff.name:void 0;if(e===n?.party)return r(await t(`v1/entries/${a}/private`).catch(()=>({})))[0]};return Promise.all(e.map(async r=>({...r,name:await i(r)})))}export{n as t};

@@ -1,1 +1,0 @@
-import{a,c,n,s}from"./bytes-C4NwE-2s.js";import{Dt as i,J as e}from"./main-CPurcJ81.js";import{f as o}from"./index-CYJMpKTY.js";var r=new i(o.get(`order`)??``),t=()=>r.use();function l(a){o.set(`order`,a||void 0),r.set(a)}var u=a=>new URL(e(`border`,{order:s(c.encode(a))}),document.baseURI).href,d=c=>a(n(c)??new Uint8Array)??``;export{t as i,u as n,d as r,l as t};

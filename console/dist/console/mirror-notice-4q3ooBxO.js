@@ -1,0 +1,1 @@
+import{V as e,ct as t,it as n}from"./main-Bucc_Bh7.js";function r({plan:r}){let{t:i}=n();return r.mirror.party?e(`p`,{class:`panel off`,children:i.workloads.mirror(t(r.mirror.party))}):null}export{r as t};

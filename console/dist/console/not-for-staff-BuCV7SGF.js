@@ -1,0 +1,1 @@
+import{V as e,it as t}from"./main-Bucc_Bh7.js";function n(){return e(`p`,{class:`panel`,children:t().t.staff.notDelegable})}export{n as t};

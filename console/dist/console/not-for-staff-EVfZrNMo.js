@@ -1,1 +1,0 @@
-import{V as e,it as t}from"./main-CPurcJ81.js";function n(){return e(`p`,{class:`panel`,children:t().t.staff.notDelegable})}export{n as t};

@@ -1,1 +1,0 @@
-import{V as e,it as t}from"./main-CPurcJ81.js";function n({label:n,isNeeded:r,value:i,change:a}){let{t:o}=t();return e(`label`,{class:`field whole`,children:[n,e(`input`,{type:`text`,maxLength:300,autocomplete:`off`,required:r,value:i,onInput:e=>a(e.currentTarget.value)}),e(`small`,{children:[r&&`${o.orders.needed} `,o.orders.whyText]})]})}export{n as t};

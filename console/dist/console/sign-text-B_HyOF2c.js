@@ -1,0 +1,3 @@
+import{At as e,Ft as l,It as n,V as s,ct as c,it as a,jt as o}from"./main-Bucc_Bh7.js";import{r}from"./confirm-3xGeGNSu.js";import{i,t}from"./key-form-XY5r9Gvw.js";function u({text:u,lines:d,party:f,label:p,instead:m,send:h}){let{orders:g}=a().t,_=e(r),v=o(``);return l(()=>(v.current=u,()=>void(v.current=``)),[u]),s(n,{children:[s(`p`,{children:g.text}),s(`pre`,{tabIndex:0,"aria-label":g.text,children:u.split(`
+`).map(c).join(`
+`)}),s(`div`,{class:`apart`,children:s(t,{label:p,only:f,instead:m,act:async(e,l)=>{let n=await i(u,l,d);v.current===u&&(_(!0),await h(n).finally(()=>_(!1)))}})})]})}export{u as t};

@@ -1,0 +1,1 @@
+import{Ft as e,V as t,jt as n}from"./main-Bucc_Bh7.js";function r({children:r}){let i=n(null);return e(()=>i.current?.focus(),[]),t(`p`,{class:`good`,role:`status`,ref:i,tabIndex:-1,children:r})}export{r as t};

@@ -1,1 +1,0 @@
-import{Ft as e,V as t,jt as n}from"./main-CPurcJ81.js";function r({children:r}){let i=n(null);return e(()=>i.current?.focus(),[]),t(`p`,{class:`good`,role:`status`,ref:i,tabIndex:-1,children:r})}export{r as t};

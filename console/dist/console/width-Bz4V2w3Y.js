@@ -1,0 +1,1 @@
+import{Mt as e,Pt as t,jt as n}from"./main-Bucc_Bh7.js";function r(){let r=n(null),[i,a]=t(0);return e(()=>{let e=new ResizeObserver(([e])=>a(Math.floor(e?.contentRect.width??0)));return r.current&&e.observe(r.current),()=>e.disconnect()},[]),[r,i]}export{r as t};

@@ -1,1 +1,0 @@
-import{Mt as e,Pt as t,jt as n}from"./main-CPurcJ81.js";function r(){let r=n(null),[i,a]=t(0);return e(()=>{let e=new ResizeObserver(([e])=>a(Math.floor(e?.contentRect.width??0)));return r.current&&e.observe(r.current),()=>e.disconnect()},[]),[r,i]}export{r as t};
