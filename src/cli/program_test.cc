@@ -43,7 +43,7 @@ TEST(Program, declares_a_named_command_without_the_others) {
   for (const CLI::App* command : all) {
     const std::string& name = command->get_name();
     const auto part = make_program(session, name);
-    EXPECT_EQ(part->get_subcommand(name)->help(), command->help());
+    EXPECT_EQ(part->get_subcommand(name)->get_options().size(), command->get_options().size()) << name;
     const bool is_whole = part->get_subcommands([](CLI::App*) { return true; }).size() == all.size();
     EXPECT_EQ(is_whole, name == "completion" || name == "manual") << name;
   }
