@@ -420,7 +420,9 @@ def settle_recovery(search, party):
 
 @route("acknowledgeFinding")
 def acknowledge_finding(search, party):
-    yield Request({}, json.dumps({"revision": "00", "note": "seen"}), JSON)
+    status = search.clients[party].call("GET", "/v1/status")
+    revisions = [each["revision"] for each in status.json().get("attention", []) if "revision" in each]
+    yield Request({}, json.dumps({"revision": (revisions or ["00"])[0], "note": "seen"}), JSON)
 
 
 @route("confirmClock")
