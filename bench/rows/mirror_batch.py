@@ -112,6 +112,7 @@ def erasure_cpu(app: Any, people: range) -> float:
 def measure_erasures(bench: Any, name: str, what: str, app: Any, people: int) -> None:
     """The people are spread over the table."""
     bench.say(f"erasures in {what}")
+    erasure_cpu(app, range(people, people + 1))  # The first one also pays for what the first copy has left to do.
     one, many = erasure_cpu(app, range(1, 2)), erasure_cpu(app, range(2, people, people // LEAVING))
     bench.table.row(f"mirror_erase_{name}", f"erasing {LEAVING} of {people:,} people in {what}", "CPU s", [many], "erasing one", [one], reach=3,
                     less=True)
@@ -131,7 +132,7 @@ def measure_lists(bench: Any, postgres: Any) -> None:
         "key: t.id}", "key: t.id, files: {scans: {store: disk, list: t.scans}}}")
     with mirrored(bench.folder / "batch-lists", postgres, shop_sql(postgres, people), mapping) as app:
         measure_erasures(bench, "lists", "PostgreSQL with a file list each", app, people)
-    assert len(list(uploads.iterdir())) == 2 * (people - LEAVING - 1)
+    assert len(list(uploads.iterdir())) == 2 * (people - LEAVING - 2)
 
 
 def with_wordpress(text: str) -> str:
@@ -148,7 +149,7 @@ def measure_wordpress(bench: Any, server: Any) -> None:
     mapping = mapping.replace("/var/lib/wordpress/wp-content/uploads", str(uploads)).replace("  profile:", "  settings:")
     with mirrored(bench.folder / "batch-wordpress", server, SITE, mapping, with_wordpress) as app:
         measure_erasures(bench, "wordpress", "the WordPress example", app, MEMBERS)
-        left = MEMBERS - LEAVING - 1
+        left = MEMBERS - LEAVING - 2
         assert server.sql("SELECT sum(count), (SELECT count(*) FROM wp_postmeta) FROM wp_term_taxonomy", app.database) == f"{left}|{4 * left}"
     assert len(list((uploads / "2026").iterdir())) == 3 * left
 

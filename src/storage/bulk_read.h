@@ -8,15 +8,15 @@ namespace holdfast::storage {
 /// the server's memory and displace what requests read often.
 class BulkRead {
  public:
-  BulkRead() : was_active_(std::exchange(is_active_, true)) {}
+  BulkRead() : was_active_(std::exchange(is_on_this_thread, true)) {}
   BulkRead(const BulkRead&) = delete;
   BulkRead& operator=(const BulkRead&) = delete;
-  ~BulkRead() { is_active_ = was_active_; }
+  ~BulkRead() { is_on_this_thread = was_active_; }
 
-  static bool is_active() { return is_active_; }
+  static bool is_active() { return is_on_this_thread; }
 
  private:
-  static inline thread_local bool is_active_ = false;
+  static inline thread_local bool is_on_this_thread = false;
   bool was_active_;
 };
 

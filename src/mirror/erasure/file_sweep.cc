@@ -186,7 +186,8 @@ Result<void> sweep_person(FileStore& store, SweptPerson& person, Result<Claims> 
   if (mode == Sweep::look) return {};
   std::size_t covered = 0;
   const auto refresh = [&](const std::set<std::string>& batch) -> Result<void> {
-    if ((covered += batch.size()) <= kPathsPerBatch) return {};
+    covered += batch.size();
+    if (covered <= kPathsPerBatch) return {};
     const PathsOfPerson question = with_originals(person, batch);
     HF_TRY(claims, extend_to_variants(std::move(ask({&question, 1}).front()), person));
     return {};

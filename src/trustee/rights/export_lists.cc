@@ -14,7 +14,7 @@ void ExportLists::add(std::size_t list, std::string_view json, std::string_view 
   if (brief_bytes_) {
     to.kept.push_back({std::string(json), std::string(group)});
     to.kept_bytes += json.size();
-    for (kept_bytes_ += json.size(); kept_bytes_ > *brief_bytes_;) shorten_longest();
+    for (kept_bytes_ += json.size(); kept_bytes_ > brief_bytes_.value_or(0);) shorten_longest();
     return;
   }
   if (list != last_list_) lists_[std::exchange(last_list_, list)].text.flush();

@@ -27,6 +27,7 @@ Spool::Options export_spool_options(const TrusteeOptions& options) {
 ExportSpool::ExportSpool(Trustee::Impl& impl)
     : impl_(impl), spool_(export_spool_options(impl.options)), erasures_(impl.vault->lifecycle().erasures()) {}
 
+// NOLINTNEXTLINE(bugprone-exception-escape): posting throws only without memory.
 ExportSpool::~ExportSpool() {
   // Closing a large file takes too long for an event loop.
   if (spool_.size() > 0) boost::asio::post(impl_.jobs, [spool = std::move(spool_)] {});

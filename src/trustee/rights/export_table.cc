@@ -47,7 +47,7 @@ void append_cell(std::string& out, std::string_view text) {
     if (first == ';' || first == '\t' || first == '\r' || first == '\n') begins_cell = true;
     if (first == '"') out += '"';
     const std::size_t size = std::clamp<std::size_t>(skipped, 1, text.size());
-    out.append(text.data(), size);
+    out.append(text.substr(0, size));
     text.remove_prefix(size);
   }
   out += is_quoted ? "\"," : ",";

@@ -12,30 +12,30 @@ namespace holdfast::vault {
 class ReadBudget {
  public:
   explicit ReadBudget(std::chrono::steady_clock::duration allowed) : allowed_(allowed) {
-    HF_ASSERT(current_ == nullptr);
-    current_ = this;
+    HF_ASSERT(current == nullptr);
+    current = this;
   }
   ReadBudget(const ReadBudget&) = delete;
   ReadBudget& operator=(const ReadBudget&) = delete;
-  ~ReadBudget() { current_ = nullptr; }
+  ~ReadBudget() { current = nullptr; }
 
   /// False if this thread has no budget.
-  static bool is_spent() { return current_ != nullptr && current_->is_spent_; }
+  static bool is_spent() { return current != nullptr && current->is_spent_; }
 
   /// The vault calls it before it opens a record, a chunk or an index entry.
   static Result<void> spend() {
-    if (current_ == nullptr || ++current_->steps_ < kFirstTimedStep) return {};
+    if (current == nullptr || ++current->steps_ < kFirstTimedStep) return {};
     const auto now = std::chrono::steady_clock::now();
-    if (current_->steps_ == kFirstTimedStep) current_->end_ = now + current_->allowed_;
-    current_->is_spent_ = now >= current_->end_;
-    if (!current_->is_spent_) return {};
+    if (current->steps_ == kFirstTimedStep) current->end_ = now + current->allowed_;
+    current->is_spent_ = now >= current->end_;
+    if (!current->is_spent_) return {};
     return fail(Code::internal, "server.fault", "", "a long read was not continued on another thread");
   }
 
  private:
   /// A small read ends earlier, and never asks the clock.
   static constexpr unsigned kFirstTimedStep = 4;
-  static inline thread_local ReadBudget* current_ = nullptr;
+  static inline thread_local ReadBudget* current = nullptr;
 
   std::chrono::steady_clock::duration allowed_;
   std::chrono::steady_clock::time_point end_;
