@@ -9,8 +9,8 @@
 
 namespace holdfast {
 
-/// Syncs all files on the file system of `descriptor`. False if each must be synced on its own instead. After true,
-/// a file may still have a write error to report.
+/// Syncs all files on the file system of `descriptor`. False if each must be synced on its own instead; errno is then
+/// 0 unless the sync failed. After true, a file may still have a write error to report.
 bool sync_file_system(int descriptor);
 /// True, with errno set, if a write of the open file has failed. It costs no I/O after sync_file_system.
 bool has_write_error(int descriptor);

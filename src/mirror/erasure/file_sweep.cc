@@ -113,7 +113,7 @@ PathsOfPerson with_originals(const SweptPerson& person, const std::set<std::stri
   return out;
 }
 
-/// Whoever needs a file also needs its variants.
+/// A claim on a file also covers its variants.
 Result<Claims> extend_to_variants(Result<Claims> asked, const SweptPerson& person) {
   HF_TRY(Claims claims, std::move(asked));
   for (const auto& [variant, original] : person.originals) {

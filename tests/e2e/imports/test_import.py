@@ -70,7 +70,7 @@ def test_the_first_in_a_file_has_what_only_one_may_have(holdfast, tmp_path):
 
 
 def test_many_new_people_get_no_value_that_is_held_in_another_spelling(holdfast, tmp_path):
-    """Enough of them for one pass over the index. Every fiftieth of the second file wants a number of the first."""
+    """Enough of them for one scan of the index. Every fiftieth of the second file wants a number of the first."""
     holdfast.adopt(2, edit=lambda text: text.replace("  views:\n    from:", """    find-by:
       email: {as: email, unique: true}
       id-number: {as: phone, country: US, unique: true}
