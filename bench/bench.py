@@ -24,7 +24,7 @@ GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "impor
           "mirror_erasure", "ceph_writes", "workload", "workload_site", "workload_https", "kubernetes", "succession", "snapshots", "screens",
           "watch", "write_keys", "write_syncs", "mirror_catch_up", "snapshot_costs", "mirror_copy", "mirror_mysql", "workload_bridge", "dev_start",
           "backup_timer", "unlinked_tables", "snapshot_day", "releases", "mirror_batch", "large_export", "new_people", "small_files",
-          "command_start")
+          "command_start", "feature_growth")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = machine.scaled(2_000_000), machine.scaled(2_000_000), 10_000
 ROUNDS, SECONDS = int(os.environ.get("ROUNDS", "5")), float(os.environ.get("SECONDS_EACH", "4"))
 
