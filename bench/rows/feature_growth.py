@@ -84,7 +84,8 @@ def of_flows(bench: Any, flows: int) -> Costs:
 
     text = server.agreement(2, edit)
     steps: dict[str, tuple[str, Callable[[], object]]] = {
-        "draft_preview": (f"the preview of a version with {flows:,} flows", lambda: call("POST", "/v1/drafts/check", text, {"Content-Type": "text/plain"})),
+        "draft_preview": (f"the preview of a version with {flows:,} flows",
+                          lambda: call("POST", "/v1/drafts/check", text, {"Content-Type": "text/plain"})),
         "sign_adopt": ("signing and adopting that version", lambda: server.adopt(2, edit=edit)),
         "analysis": ("its analysis for the console", lambda: call("GET", "/console-api/analysis/" + hashlib.sha256(text.encode()).hexdigest())),
     }
