@@ -36,6 +36,7 @@ class Spool {
   Result<void> push(std::string bytes);
   Result<std::string> read(std::size_t number) const;
   std::size_t size() const { return in_memory_.size() + in_file_.size(); }
+  bool has_file() const { return static_cast<bool>(file_); }
   /// The first failure of `push`.
   const Result<void>& health() const { return health_; }
 

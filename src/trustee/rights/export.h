@@ -27,7 +27,7 @@ struct ExportWanted {
   bool is_of_others = false;  ///< of a table: it has the records that reference the person
 };
 
-/// What an export has besides its first piece. One coroutine at a time may use it.
+/// What an export has besides its first piece. One coroutine at a time may use it. It must not outlive the trustee.
 class ExportSpool {
  public:
   explicit ExportSpool(Trustee::Impl& impl);

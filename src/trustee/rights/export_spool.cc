@@ -30,7 +30,7 @@ ExportSpool::ExportSpool(Trustee::Impl& impl)
 // NOLINTNEXTLINE(bugprone-exception-escape): posting throws only without memory.
 ExportSpool::~ExportSpool() {
   // Closing a large file takes too long for an event loop.
-  if (spool_.size() > 0) boost::asio::post(impl_.jobs, [spool = std::move(spool_)] {});
+  if (spool_.has_file()) boost::asio::post(impl_.jobs, [spool = std::move(spool_)] {});
 }
 
 void ExportSpool::add_file(const ExportedFile& file) {
