@@ -102,8 +102,7 @@ Task<void> send_archive(Service& service, Exchange& exchange, const Caller& call
   HF_CO_CHECK(co_await exchange.begin_stream("application/zip"));
   for (std::string piece = std::move(exported.payload); !piece.empty();) {
     HF_CO_CHECK(exported.check());
-    for (std::size_t at = 0; at < piece.size(); at += kExportSendBytes)
-      HF_CO_CHECK(co_await send_in_archive(exchange, zip, std::string_view(piece).substr(at, kExportSendBytes)));
+    HF_CO_CHECK(co_await send_in_archive(exchange, zip, piece));
     HF_CO_TRY(piece, co_await rest.next_piece());
   }
   std::string damaged;

@@ -14,7 +14,8 @@ namespace http = boost::beast::http;
 namespace {
 
 constexpr std::size_t kFirstBodyBytes = 64u << 10;
-constexpr std::size_t kChunkBytesMax = 1u << 20;
+/// Each write is allowed the same time, so a larger one would cut off a slow client.
+constexpr std::size_t kWriteBytesMax = 64u << 10;
 /// The header fields of a release fit, so they need one allocation.
 constexpr std::size_t kUsualFieldBytes = 224;
 
@@ -137,13 +138,12 @@ Task<void> Exchange::begin(unsigned status, std::string_view content_type) {
 }
 
 Task<void> Exchange::send(std::string_view piece) {
-  if (!chunked_ && !piece.empty()) co_return co_await wire_.write(piece);
-  // An empty chunk would end the stream, and copying a very large one would delay other connections.
-  for (std::size_t at = 0; at < piece.size(); at += kChunkBytesMax) {
-    const std::string_view part = piece.substr(at, kChunkBytesMax);
-    std::string chunk = fmt::format("{:x}\r\n", part.size());
-    chunk.append(part).append("\r\n");
-    HF_CO_CHECK(co_await wire_.write(chunk));
+  // An empty piece writes nothing, because an empty chunk would end the stream.
+  for (std::size_t at = 0; at < piece.size(); at += kWriteBytesMax) {
+    std::string_view part = piece.substr(at, kWriteBytesMax);
+    std::string chunk;
+    if (chunked_) part = chunk = fmt::format("{:x}\r\n{}\r\n", part.size(), part);
+    HF_CO_CHECK(co_await wire_.write(part));
   }
   co_return Result<void>{};
 }

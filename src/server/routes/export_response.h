@@ -6,9 +6,6 @@
 
 namespace holdfast::server {
 
-/// Each write has the same time, so a larger one would cut off a slow client.
-inline constexpr std::size_t kExportSendBytes = 64u << 10;
-
 /// The response announces its length, so a client notices if it breaks off.
 inline Task<void> send_export(Exchange& exchange, std::string_view content_type, trustee::Export& exported) {
   set_receipt_fields(exchange, exported);
@@ -20,8 +17,7 @@ inline Task<void> send_export(Exchange& exchange, std::string_view content_type,
   HF_CO_CHECK(co_await exchange.begin_body(200, content_type, exported.rest->size_bytes()));
   for (std::string piece = std::move(exported.payload); !piece.empty();) {
     HF_CO_CHECK(exported.check());
-    for (std::size_t at = 0; at < piece.size(); at += kExportSendBytes)
-      HF_CO_CHECK(co_await exchange.send(std::string_view(piece).substr(at, kExportSendBytes)));
+    HF_CO_CHECK(co_await exchange.send(piece));
     HF_CO_TRY(piece, co_await exported.rest->next_piece());
   }
   co_return Result<void>{};
