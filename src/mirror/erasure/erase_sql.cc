@@ -106,14 +106,7 @@ Result<void> run_guarded(ErasureGroup group, Progress& progress) {
     HF_CHECK(companions.check(rest.first(std::min<std::size_t>(2, rest.size())), &each));
   } while (++progress.erased < group.size() && Clock::now() < deadline);
   // Deferred triggers run while all their locks are held. If that is slow, the group fails and is divided.
-  const auto limit_statements = [&](std::chrono::seconds limit) -> Result<void> {
-    if (first.database.engine() == Engine::mysql) return {};
-    HF_CHECK(first.database.query(fmt::format("SET LOCAL statement_timeout = '{}s'", limit.count())));
-    return {};
-  };
-  HF_CHECK(limit_statements(std::chrono::seconds(1)));
-  HF_CHECK(engine.run_deferred(first.database));
-  HF_CHECK(limit_statements(kStatementTimeMax));
+  HF_CHECK(engine.run_deferred_briefly(first.database, kStatementTimeMax));
   HF_CHECK(companions.check(group));
   return first.check_others(others, ids);
 }

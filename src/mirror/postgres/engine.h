@@ -39,6 +39,7 @@ class PostgresEngine final : public SourceEngine {
   Result<void> run_deferring(Connection& source, std::span<const std::string> statements,
                              const std::string& id) const override;
   Result<void> run_deferred(Connection& source) const override;
+  Result<void> run_deferred_briefly(Connection& source, std::chrono::seconds timeout) const override;
   Result<void> lock_account(const SqlErasure& erasure) const override;
   Result<bool> run_if_only_own_row(const SqlErasure& erasure) const override;
   Result<void> rehearse(const SqlErasure& erasure, Preview& out) const override;

@@ -64,6 +64,13 @@ Result<void> PostgresEngine::run_deferred(Connection& source) const {
   return {};
 }
 
+Result<void> PostgresEngine::run_deferred_briefly(Connection& source, std::chrono::seconds timeout) const {
+  HF_CHECK(source.query("SET LOCAL statement_timeout = '1s'"));
+  HF_CHECK(run_deferred(source));
+  HF_CHECK(source.query(fmt::format("SET LOCAL statement_timeout = '{}s'", timeout.count())));
+  return {};
+}
+
 Result<Writes> count_writes(const SqlErasure& erasure) {
   Writes out;
   HF_CHECK(add_writes(erasure.database, -1, out));

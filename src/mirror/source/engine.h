@@ -117,6 +117,10 @@ class SourceEngine {
                                      const std::string& id) const = 0;
   /// The transaction defers nothing afterwards.
   virtual Result<void> run_deferred(Connection& /*source*/) const { return {}; }
+  /// The same, but it fails after a second. Later statements have `timeout`.
+  virtual Result<void> run_deferred_briefly(Connection& /*source*/, std::chrono::seconds /*timeout*/) const {
+    return {};
+  }
   /// All their triggers have run afterwards.
   Result<void> run_statements(Connection& source, std::span<const std::string> statements,
                               const std::string& id) const {
