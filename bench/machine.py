@@ -3,10 +3,11 @@ import contextlib
 import os
 import pathlib
 import re
+import resource
 import shutil
 import socket
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 SERVER_CORE, LOAD_CORE = 0, 1
 SYNC_BYTES = 512
@@ -112,6 +113,19 @@ def wait_until_idle(pid: int) -> float:
         if cpu_seconds(pid) > cpu + 0.025 or is_waiting_for_disk(pid):
             busy, cpu = time.perf_counter(), cpu_seconds(pid)
     return busy - begun
+
+
+def cost(pid: int, work: Callable[[], object]) -> float:
+    """The CPU time of a server, and of the commands that `work` runs. A server that has been stopped counts as a command."""
+    def used() -> float:
+        commands = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(pid))
+
+    os.sync()
+    wait_until_idle(pid)
+    before = used()
+    work()
+    return used() - before
 
 
 def memory_mb(pid):

@@ -4,11 +4,10 @@ import importlib
 import json
 import os
 import pathlib
-import resource
 from collections.abc import Callable
 from typing import Any
 
-from machine import cpu_seconds, scaled, wait_until_idle
+from machine import cost, scaled
 from ours import TRUSTEE
 from rows.mirror import SETTINGS
 from rows.mirror_batch import SHOP_MAPPING, erasure_cpu, mirrored, shop_sql, write_files
@@ -23,18 +22,6 @@ NEEDS = ("postgresql-15",)
 PEOPLE = scaled(50_000, "GROWTH_PEOPLE", least=1000)
 COMMAND_SECONDS = 1800
 Costs = dict[str, tuple[str, float]]
-
-
-def cost(server: Any, work: Callable[[], object]) -> float:
-    """The CPU time of a server, and of the commands that `work` runs. A server that has been stopped counts as a command."""
-    def used() -> float:
-        commands = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(server.pid))
-
-    wait_until_idle(server.pid)
-    before = used()
-    work()
-    return used() - before
 
 
 def run(*words: object) -> Any:
@@ -64,7 +51,7 @@ def of_people(bench: Any, people: int) -> Costs:
         "place_backup": (f"naming a place, a restart and a backup of {people:,} people", back_up),
         "place_restore": ("a restore from that place", lambda: run("restore", place, *recovery, "--dir", folder / "restored")),
     }
-    costs = {name: (what, cost(ours, work)) for name, (what, work) in steps.items()}
+    costs = {name: (what, cost(ours.pid, work)) for name, (what, work) in steps.items()}
     ours.stop()
     return costs
 
@@ -89,7 +76,7 @@ def of_flows(bench: Any, flows: int) -> Costs:
         "sign_adopt": ("signing and adopting that version", lambda: server.adopt(2, edit=edit)),
         "analysis": ("its analysis for the console", lambda: call("GET", "/console-api/analysis/" + hashlib.sha256(text.encode()).hexdigest())),
     }
-    costs = {name: (what, cost(ours, work)) for name, (what, work) in steps.items()}
+    costs = {name: (what, cost(ours.pid, work)) for name, (what, work) in steps.items()}
     ours.stop()
     return costs
 
@@ -106,8 +93,8 @@ def of_files(bench: Any, files: int) -> Costs:
         shipping.put(parties.project / ".containers/web/root", {name: data[:5000].hex() for name, data in content.items()})
         (parties.project / "rows.sql").write_text(shipping.ROWS.format(json.dumps(list(content) * 100)))
         shipping.Image(more_layers=[shipping.tar_of(content)]).save(parties.project / "web.tar")
-        return {"submit": (f"`workload submit` of an image with {files:,} files of 10 kB", cost(parties.server, parties.submit)),
-                "pack": ("`workload pack` of as many files, and a dump", cost(parties.server, parties.pack))}
+        return {"submit": (f"`workload submit` of an image with {files:,} files of 10 kB", cost(parties.server.pid, parties.submit)),
+                "pack": ("`workload pack` of as many files, and a dump", cost(parties.server.pid, parties.pack))}
     finally:
         parties.stop()
 

@@ -2,13 +2,12 @@
 import importlib
 import os
 import pathlib
-import resource
 import shutil
 import subprocess
 from collections.abc import Callable
 from typing import Any
 
-from machine import cpu_seconds, scaled, wait_until_idle
+from machine import cost, scaled
 from ours import LIMIT, WRITER
 from rows.files import curl, media
 from rows.succession import COMMAND_SECONDS, Measured
@@ -24,28 +23,15 @@ BATCH_PEOPLE = min(PEOPLE, 10_000)
 COPY_AND_HASH = 'cp -r "$0" "$1" && find "$1" -type f -exec sha256sum {} +'
 
 
-def cost(server: Any, work: Callable[[], object]) -> float:
-    """The CPU time of the server, and of the commands that `work` runs."""
-    def used() -> float:
-        commands = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(server.process.pid))
-
-    os.sync()
-    wait_until_idle(server.process.pid)
-    before = used()
-    work()
-    return used() - before
-
-
 def compare(bench: Any, server: Any, name: str, work: str, run: Callable[[pathlib.Path], object], source: pathlib.Path | None = None) -> None:
     """`run` gets a new path. The baseline copies `source`, or else what `run` has written there."""
     ours, plain = [], []
     for number in bench.rounds(work, most=3):
         # Nothing is deleted between rounds, because ext4 then searches longer for a free inode.
         target = server.folder / f"{name}-{number}"
-        ours.append(cost(server, lambda: run(target)))
+        ours.append(cost(server.process.pid, lambda: run(target)))
         words = ["sh", "-c", COPY_AND_HASH, source or target, f"{target}-copy"]
-        plain.append(cost(server, lambda: subprocess.run(words, check=True, stdout=subprocess.DEVNULL)))
+        plain.append(cost(server.process.pid, lambda: subprocess.run(words, check=True, stdout=subprocess.DEVNULL)))
     bench.table.row(name, work, "CPU s", ours, "`cp` and `sha256sum` of the same files", plain, less=True)
 
 
