@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from machine import cost, scaled
-from ours import LIMIT, WRITER
+from ours import LIMIT, WRITER, in_known_terms
 from rows.files import curl, media
 from rows.succession import COMMAND_SECONDS, Measured
 
@@ -51,10 +51,14 @@ def measure_uploads(bench: Any, ours: Measured) -> None:
     compare(bench, server, "small_uploads", f"{UPLOADS:,} uploads of {UPLOAD_BYTES // 1000} kB, one after the other", upload, source)
 
 
+def agreement(text: str) -> Any:
+    return in_known_terms(media.with_media(text.replace(f"    limit: {LIMIT}\n", "")))
+
+
 def measure(bench: Any) -> None:
     folder = bench.folder / "small_files"
     folder.mkdir()
-    with rig.Incumbent(folder, limit=LIMIT, edit=lambda text: media.with_media(text.replace(f"    limit: {LIMIT}\n", ""))) as server:
+    with rig.Incumbent(folder, limit=LIMIT, edit=agreement) as server:
         bench.say(f"importing {PEOPLE:,} people, and filling the log up to {ENTRIES:,} entries")
         ours = Measured(bench, server.start())
         ours.import_people(0, PEOPLE)
