@@ -1,6 +1,5 @@
 """Work that writes many small files, beside copying and hashing the same bytes. Each row is the CPU time of all its processes."""
 import importlib
-import os
 import pathlib
 import shutil
 import subprocess
