@@ -57,6 +57,12 @@ install(SCRIPT install_service.cmake)
 install(FILES debian/copyright ${CMAKE_SOURCE_DIR}/NOTICE ${generated}/changelog.gz ${generated}/NEWS.gz ${CMAKE_SOURCE_DIR}/README.md
   DESTINATION ${documents})
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${documents}/docs)
+# The manual links to these for details.
+file(GLOB_RECURSE readmes CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src/README.md)
+foreach(readme ${readmes} bench/README.md console/README.md sdk/python/README.md sdk/typescript/README.md)
+  cmake_path(GET readme PARENT_PATH folder)
+  install(FILES ${CMAKE_SOURCE_DIR}/${readme} DESTINATION ${documents}/${folder})
+endforeach()
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/rules/ DESTINATION ${CMAKE_INSTALL_DATADIR}/holdfast/rules FILES_MATCHING PATTERN *.yaml)
 install(FILES holdfast.yaml ${CMAKE_SOURCE_DIR}/examples/shortvideo/agreement.yaml.in grafana/holdfast.json
   prometheus/alerts.yaml prometheus/mirror-alerts.yaml prometheus/watch-alerts.yaml prometheus/workload-alerts.yaml

@@ -166,6 +166,8 @@ def test_the_manual_comes_with_it(tree):
     manual = tree / "usr/share/doc/holdfast"
     assert files_below(ROOT / "docs") == files_below(manual / "docs")
     assert (manual / "README.md").exists()
+    linked = {link for page in (manual / "docs").rglob("*.md") for link in re.findall(r"\]\((?:\.\./)+(src/[\w/]*README\.md)", page.read_text())}
+    assert linked and linked <= files_below(manual)
 
 
 def test_files_are_roots_and_nobody_else_may_write_them(package):
