@@ -562,9 +562,12 @@ TEST_F(TrusteeTest, what_is_held_in_a_dropped_collection_keeps_its_names_and_end
   cut("  history:\n", "  support:");
   const auto adopted = run(trustee_->governance().adopt(kTrustee, signed_by(next, 3)));
   ASSERT_TRUE(adopted) << adopted.error().text();
-  const auto rest = [&] { return run(trustee_->rights().export_subject(kApp, "u1"))->payload; };
-  EXPECT_THAT(rest(), HasSubstr(R"("views":{"categories":{"video":"user.behavior.media_consumption"})"));
-  EXPECT_THAT(rest(), HasSubstr(R"("fields":{"video":"v"})"));
+  {  // The export must not outlive the trustee, which is opened again below.
+    const auto held = run(trustee_->rights().export_subject(kApp, "u1"));
+    ASSERT_TRUE(held);
+    EXPECT_THAT(held->payload, HasSubstr(R"("views":{"categories":{"video":"user.behavior.media_consumption"})"));
+    EXPECT_THAT(held->payload, HasSubstr(R"("fields":{"video":"v"})"));
+  }
   EXPECT_THAT(*trustee_->status(kTrustee), HasSubstr(R"("dropped":[{"collection":"views","held-until":")"));
 
   clock_.advance(hours(24 * 401));
@@ -572,6 +575,7 @@ TEST_F(TrusteeTest, what_is_held_in_a_dropped_collection_keeps_its_names_and_end
   options.sweep_every = std::chrono::seconds(1);
   options.is_synchronised = [](UnixMillis) { return true; };
   open(options);
+  const auto rest = [&] { return run(trustee_->rights().export_subject(kApp, "u1"))->payload; };
   for (int i = 0; i < 600 && rest().find(R"("views":)") != std::string::npos; ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   }
