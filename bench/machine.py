@@ -8,6 +8,7 @@ import shutil
 import socket
 import time
 from collections.abc import Callable, Iterator
+from typing import Any
 
 SERVER_CORE, LOAD_CORE = 0, 1
 SYNC_BYTES = 512
@@ -115,14 +116,14 @@ def wait_until_idle(pid: int) -> float:
     return busy - begun
 
 
-def cost(pid: int, work: Callable[[], object]) -> float:
+def cost(server: Any, work: Callable[[], object]) -> float:
     """The CPU time of a server, and of the commands that `work` runs. A server that has been stopped counts as a command."""
     def used() -> float:
         commands = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(pid))
+        return float(commands.ru_utime + commands.ru_stime + cpu_seconds(server.pid))  # `work` can restart it.
 
     os.sync()
-    wait_until_idle(pid)
+    wait_until_idle(server.pid)
     before = used()
     work()
     return used() - before

@@ -51,7 +51,7 @@ def of_people(bench: Any, people: int) -> Costs:
         "place_backup": (f"naming a place, a restart and a backup of {people:,} people", back_up),
         "place_restore": ("a restore from that place", lambda: run("restore", place, *recovery, "--dir", folder / "restored")),
     }
-    costs = {name: (what, cost(ours.pid, work)) for name, (what, work) in steps.items()}
+    costs = {name: (what, cost(ours, work)) for name, (what, work) in steps.items()}
     ours.stop()
     return costs
 
@@ -76,7 +76,7 @@ def of_flows(bench: Any, flows: int) -> Costs:
         "sign_adopt": ("signing and adopting that version", lambda: server.adopt(2, edit=edit)),
         "analysis": ("its analysis for the console", lambda: call("GET", "/console-api/analysis/" + hashlib.sha256(text.encode()).hexdigest())),
     }
-    costs = {name: (what, cost(ours.pid, work)) for name, (what, work) in steps.items()}
+    costs = {name: (what, cost(ours, work)) for name, (what, work) in steps.items()}
     ours.stop()
     return costs
 
@@ -93,8 +93,8 @@ def of_files(bench: Any, files: int) -> Costs:
         shipping.put(parties.project / ".containers/web/root", {name: data[:5000].hex() for name, data in content.items()})
         (parties.project / "rows.sql").write_text(shipping.ROWS.format(json.dumps(list(content) * 100)))
         shipping.Image(more_layers=[shipping.tar_of(content)]).save(parties.project / "web.tar")
-        return {"submit": (f"`workload submit` of an image with {files:,} files of 10 kB", cost(parties.server.pid, parties.submit)),
-                "pack": ("`workload pack` of as many files, and a dump", cost(parties.server.pid, parties.pack))}
+        return {"submit": (f"`workload submit` of an image with {files:,} files of 10 kB", cost(parties.server, parties.submit)),
+                "pack": ("`workload pack` of as many files, and a dump", cost(parties.server, parties.pack))}
     finally:
         parties.stop()
 

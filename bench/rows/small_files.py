@@ -28,9 +28,9 @@ def compare(bench: Any, server: Any, name: str, work: str, run: Callable[[pathli
     for number in bench.rounds(work, most=3):
         # Nothing is deleted between rounds, because ext4 then searches longer for a free inode.
         target = server.folder / f"{name}-{number}"
-        ours.append(cost(server.process.pid, lambda: run(target)))
+        ours.append(cost(server.process, lambda: run(target)))
         words = ["sh", "-c", COPY_AND_HASH, source or target, f"{target}-copy"]
-        plain.append(cost(server.process.pid, lambda: subprocess.run(words, check=True, stdout=subprocess.DEVNULL)))
+        plain.append(cost(server.process, lambda: subprocess.run(words, check=True, stdout=subprocess.DEVNULL)))
     bench.table.row(name, work, "CPU s", ours, "`cp` and `sha256sum` of the same files", plain, less=True)
 
 
