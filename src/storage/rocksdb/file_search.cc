@@ -82,14 +82,13 @@ FileSearch::FileSearch(std::vector<Bytes> needles) : needles_(std::move(needles)
   }
 }
 
-Result<std::optional<std::string>> FileSearch::first_hit(const std::string& directory,
-                                                         const std::set<std::string>& skipped_names) const {
+Result<std::optional<std::string>> FileSearch::first_hit(const std::string& directory, const Skips& skips) const {
   if (needles_.empty()) return std::optional<std::string>();
   std::error_code failed;
   for (auto it = std::filesystem::recursive_directory_iterator(directory, failed);
        !failed && it != std::filesystem::recursive_directory_iterator(); it.increment(failed)) {
     std::error_code vanished;
-    if (!it->is_regular_file(vanished) || skipped_names.contains(it->path().filename())) continue;
+    if (!it->is_regular_file(vanished) || (skips && skips(it->path()))) continue;
     const std::string path = it->path().string();
     HF_TRY(bool hit, in_file(path, false));
     if (!hit && it->path().extension() == ".log") {

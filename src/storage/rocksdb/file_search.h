@@ -1,7 +1,8 @@
 #pragma once
 
+#include <filesystem>
+#include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -18,11 +19,11 @@ class FileSearch {
   static constexpr std::size_t kNeedleBytesMin = 16;
 
   explicit FileSearch(std::vector<Bytes> needles);
+  using Skips = std::function<bool(const std::filesystem::path&)>;
   /// The path of the first file beneath `directory` that contains one; nothing when none does. Files that vanish
   /// meanwhile are passed over. RocksDB's logs (*.log) are read also without their block headers, which may cut a
   /// string in two. unavailable ("storage.search") when a file cannot be read.
-  Result<std::optional<std::string>> first_hit(const std::string& directory,
-                                               const std::set<std::string>& skipped_names = {}) const;
+  Result<std::optional<std::string>> first_hit(const std::string& directory, const Skips& skips = {}) const;
 
  private:
   Result<bool> in_file(const std::string& path, bool without_headers) const;

@@ -57,6 +57,7 @@ class RocksLockers {
   Result<LockerState> state_from(const Result<std::optional<Bytes>>& read) const;
   static Bytes item_key(const LockerId& id, ByteView key);
   void fetch_family(std::size_t family, std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
+  Result<void> require_no_copies(std::span<const LockerId> ids) const;
   Result<void> compact(std::span<const LockerId> ids);
   /// An empty bound is open.
   Result<void> compact(ByteView first, ByteView last);

@@ -21,10 +21,32 @@ std::unexpected<Error> values_left(const std::string& file) {
               "removed values are still in this file; a reader or a backup may hold it, so try again", 5);
 }
 
+/// RocksDB deletes such a file once it is obsolete, at the latest when it is next opened.
+bool is_table_or_log(const std::filesystem::path& file, const std::string& folder) {
+  return file.lexically_relative(folder) == file.filename() &&
+         (file.extension() == ".sst" || file.extension() == ".log") &&
+         file.stem().string().find_first_not_of("0123456789") == std::string::npos;
+}
+
 }  // namespace
+
+// After a restart, only stored values can be searched for. So they stay stored while another file has a copy.
+Result<void> RocksLockers::require_no_copies(std::span<const LockerId> ids) const {
+  std::vector<Bytes> values;
+  for (const LockerId& id : ids) {
+    HF_CHECK(scan(id, {}, {}, [&](ByteView, ByteView value) {
+      values.emplace_back(value);
+      return true;
+    }));
+  }
+  const auto skips = [this](const std::filesystem::path& file) { return is_table_or_log(file, instance_.path()); };
+  HF_TRY(const auto copy, FileSearch(std::move(values)).first_hit(instance_.path(), skips));
+  return copy ? values_left(*copy) : Result<void>();
+}
 
 Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
   if (ids.empty() && unproven_.ids.empty()) return {};
+  HF_CHECK(require_no_copies(ids));
   // Also for lockers that are gone already: a shred that a crash cut short is finished by the next one.
   unproven_.ids.insert(unproven_.ids.end(), ids.begin(), ids.end());
   HF_CHECK(remove(ids, &unproven_.values));
@@ -37,8 +59,9 @@ Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
     HF_CHECK(compact(unproven_.ids));
     HF_CHECK(instance_.purge());
     // The other families never held these values, and their tables grow with the store.
-    HF_TRY(left, search.first_hit(instance_.path(),
-                                  has_hot_items_ ? std::set<std::string>() : instance_.tables_outside(items_)));
+    const auto others = has_hot_items_ ? std::set<std::string>() : instance_.tables_outside(items_);
+    const auto skips = [&others](const std::filesystem::path& file) { return others.contains(file.filename()); };
+    HF_TRY(left, search.first_hit(instance_.path(), skips));
     if (!left) {
       unproven_ = {};
       return {};

@@ -93,15 +93,20 @@ TEST(Shred, holds_while_others_write_and_read) {
 
 TEST(Shred, says_so_when_a_file_still_holds_a_value) {
   const Scratch scratch;
-  const auto store = must_open(scratch / "store");
+  auto store = must_open(scratch / "store");
   ASSERT_TRUE(put(*store, Shelf::keys, 1, "key", wrapped_key(1)));
   std::ofstream(scratch / "store/keys/left.sst.bak", std::ios::binary) << "padding" << wrapped_key(1);
   const LockerId id = locker(1);
   const auto shredded = store->shred(Shelf::keys, {&id, 1});
   ASSERT_TRUE(fails(shredded, Code::unavailable, "storage.shred.left"));
-  // Asked for again, when the locker is gone, nothing is proven either.
-  EXPECT_TRUE(fails(store->shred(Shelf::keys, {&id, 1}), Code::unavailable, "storage.shred.left"));
   EXPECT_EQ(shredded.error().where, scratch / "store/keys/left.sst.bak");
+  EXPECT_TRUE(fails(store->shred(Shelf::keys, {&id, 1}), Code::unavailable, "storage.shred.left"));
+  store.reset();
+  store = must_open(scratch / "store");
+  EXPECT_TRUE(fails(store->shred(Shelf::keys, {&id, 1}), Code::unavailable, "storage.shred.left"));
+  std::filesystem::remove(scratch / "store/keys/left.sst.bak");
+  ASSERT_TRUE(store->shred(Shelf::keys, {&id, 1}));
+  EXPECT_EQ(*FileSearch({wrapped_key(1)}).first_hit(scratch / "store"), std::nullopt);
 }
 
 TEST(FileSearch, finds_values_across_read_windows_and_log_blocks) {
