@@ -458,6 +458,43 @@ TEST_F(TrusteeTest, what_is_held_is_converted_as_the_agreement_says) {
   is_read();
 }
 
+TEST_F(TrusteeTest, a_value_that_a_new_type_cannot_read_is_refused_during_its_adoption) {
+  const std::string pack =
+      "holdfast-rules: 1\nrules-of: none\nversion: 1\ntitle: T\ncovered: {cite: C, countries: {Cuba: CU}}\n"
+      "rules:\n  r: {cite: C, says: S, basis: memory, never: user}\n";
+  const auto write = [this](const std::string& subject, const std::string& video) {
+    const std::string record = R"({"video":")" + video + "\"}";
+    return run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", subject, "1", record));
+  };
+  // An adoption reads its packs for the last time after it has counted the stored values.
+  std::string_view refusal;
+  TrusteeOptions options;
+  options.packs = [&](const agreement::PackReference& wanted) -> Result<std::string> {
+    if (wanted.version != 1) return fail(Code::not_found, "rules.missing", wanted.name, "");
+    EXPECT_TRUE(write("fits", "7"));
+    const auto written = write("unfit", "seven");
+    refusal = written ? "" : written.error().slug;
+    if (written) {
+      EXPECT_TRUE(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", "unfit", "1")));
+    }
+    return pack;
+  };
+  open(std::move(options));
+  adopt();
+  std::string next = agreement(2, "under: [{rules: none@1, sha256: " + to_hex(sha256(pack).view()) + "}]\n");
+  replace(next, "video: {type: text", "video: {type: integer");
+  ASSERT_TRUE(write("early", "none"));
+  EXPECT_EQ(run(trustee_->governance().adopt(kTrustee, signed_by(next, 3))).error().slug, "agreement.type.held");
+  EXPECT_TRUE(write("after a refusal", "none"));
+  for (const char* subject : {"early", "after a refusal"})
+    ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", subject, "1")));
+
+  const auto adopted = run(trustee_->governance().adopt(kTrustee, signed_by(next, 3)));
+  ASSERT_TRUE(adopted) << adopted.error().text();
+  EXPECT_EQ(refusal, "agreement.adopting");
+  EXPECT_THAT(run(trustee_->reads().disclose(kApp, "history", "fits"))->payload, HasSubstr(R"("video":7)"));
+}
+
 TEST_F(TrusteeTest, who_keeps_an_agreement_from_being_adopted_is_listed_and_no_value) {
   adopt();
   std::set<std::string> wrong;

@@ -90,6 +90,8 @@ struct CollectionSchema {
   std::vector<RecordIndex> indexes;
   std::shared_ptr<ParentRule> parent{};
   std::chrono::milliseconds hold{0};  ///< how long a legal hold keeps a child after its parent
+  /// Its error refuses a record that a draft would store.
+  std::function<Result<void>(const Record&)> check{};
 };
 
 /// Immutable. A draft that was begun under another schema is stale.
@@ -98,7 +100,7 @@ struct Schema {
   /// Called by a commit that leaves work for Queries::maintain_records. It must not call the vault.
   std::function<void()> on_orphans{};
   bool has_children(CollectionId collection) const;
-  /// Null if the collection has no references, indexes, files, parent or children.
+  /// Null if the collection has no references, indexes, files, parent, children or check.
   const CollectionSchema* find(CollectionId collection) const;
 };
 

@@ -51,6 +51,31 @@ bool outdates_copies(const agreement::PlanPtr& before, const agreement::PlanPtr&
                              [](const analysis::Change& each) { return each.kind >= analysis::Change::Kind::alters; });
 }
 
+/// Keeps out values that an adoption's new types cannot read, because its count may have passed their subject already.
+class RetypingGuard {
+ public:
+  explicit RetypingGuard(Trustee::Impl& self) : self_(self) {}
+  RetypingGuard(const RetypingGuard&) = delete;
+  RetypingGuard& operator=(const RetypingGuard&) = delete;
+  ~RetypingGuard() {
+    if (is_active_) static_cast<void>(self_.refresh_schema(*self_.state->active()->plan));  // The next sweep retries.
+  }
+
+  Result<void> begin(const agreement::Plan& in_force, const agreement::Plan& next) {
+    Retyping retyping;
+    for (const agreement::Collection& collection : in_force.collections) {
+      auto fields = find_retyped(*self_.declared(), next, collection.tag);
+      if (!fields.empty()) retyping.emplace(collection.tag, std::move(fields));
+    }
+    is_active_ = !retyping.empty();
+    return is_active_ ? declare_schema(self_, in_force, retyping) : Result<void>();
+  }
+
+ private:
+  Trustee::Impl& self_;
+  bool is_active_ = false;
+};
+
 std::size_t count_unfinished_erasures(const Trustee::Impl& impl) {
   const std::size_t logged = impl.state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished().size(); });
   return logged + impl.unlogged_erasures().size();
@@ -113,7 +138,9 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     }
     HF_CHECK(impl_->check_decided(now ? now->plan.get() : nullptr, *proposed, note.text));
     Consequences consequences;
+    RetypingGuard guard(*impl_);
     if (now) {
+      HF_CHECK(guard.begin(*now->plan, *proposed));
       HF_TRY(consequences, count_consequences(*impl_, workloads_->snapshots(), *now->plan, *proposed));
       const auto fits = check_fit(*proposed, consequences.converted);
       HF_CHECK(keep_refused(impl_->store, fits ? std::string() : text));

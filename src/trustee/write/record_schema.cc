@@ -11,6 +11,7 @@
 #include "disclosure/search.h"
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"
+#include "trustee/governance/retyped.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
 #include "vault/index/queries.h"
@@ -150,7 +151,7 @@ bool is_parent_or_child(const agreement::Plan& plan, const agreement::Collection
          });
 }
 
-vault::Schema schema_of(const agreement::Plan& plan) {
+vault::Schema schema_of(const agreement::Plan& plan, const Retyping& retyping) {
   vault::Schema out;
   for (const agreement::Collection& collection : plan.collections) {
     vault::CollectionSchema schema{retention_of(collection), {}, {}};
@@ -167,7 +168,14 @@ vault::Schema schema_of(const agreement::Plan& plan) {
     if (const auto& parent = collection.parent)
       schema.parent = std::make_shared<vault::ParentRule>(rule_for_parent(plan, collection, *parent));
     if (const auto& hold = collection.legal_hold) schema.hold = hold->duration;
-    if (!schema.references.empty() || !schema.indexes.empty() || collection.has_files() ||
+    if (const auto found = retyping.find(collection.tag); found != retyping.end()) {
+      schema.check = [fields = found->second, name = collection.name](const vault::Record& record) -> Result<void> {
+        if (!has_unfit(fields, record)) return {};
+        return fail(Code::unavailable, "agreement.adopting", name,
+                    "a new agreement is changing a field's type, which this record does not fit; try again", 1);
+      };
+    }
+    if (!schema.references.empty() || !schema.indexes.empty() || collection.has_files() || schema.check ||
         is_parent_or_child(plan, collection))
       out.collections.push_back(std::move(schema));
   }
@@ -185,10 +193,14 @@ boost::json::array indexes_json(const vault::RecordIndexStatus& status) {
   return out;
 }
 
+Result<void> declare_schema(Trustee::Impl& self, const agreement::Plan& plan, const Retyping& retyping) {
+  vault::Schema schema = schema_of(plan, retyping);
+  schema.on_orphans = [&self] { self.maintain_records(); };
+  return self.vault->queries().set_schema(std::move(schema));
+}
+
 Result<void> Trustee::Impl::refresh_schema(const agreement::Plan& plan) {
-  vault::Schema schema = schema_of(plan);
-  schema.on_orphans = [this] { maintain_records(); };
-  HF_CHECK(vault->queries().set_schema(std::move(schema)));
+  HF_CHECK(declare_schema(*this, plan, {}));
   schema_version = plan.version;
   maintain_records();
   return {};

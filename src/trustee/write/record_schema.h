@@ -2,15 +2,21 @@
 #pragma once
 
 #include <boost/json/array.hpp>
+#include <map>
 #include <vector>
 
 #include "agreement/plan.h"
+#include "trustee/trustee.h"
 #include "vault/index/queries.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {
 
-vault::Schema schema_of(const agreement::Plan& plan);
+/// By collection, the fields whose type an adoption is about to change, as its agreement declares them.
+using Retyping = std::map<vault::CollectionId, std::vector<agreement::Field>>;
+vault::Schema schema_of(const agreement::Plan& plan, const Retyping& retyping = {});
+/// From its return until the next call, a write gets "agreement.adopting" if a value does not fit `retyping`.
+Result<void> declare_schema(Trustee::Impl& self, const agreement::Plan& plan, const Retyping& retyping);
 bool is_parent_or_child(const agreement::Plan& plan, const agreement::Collection& collection);
 /// The values under which a stored value of `field` is indexed: one, or one for each item of a list.
 std::vector<Bytes> index_values(const agreement::Field& field, ByteView stored);

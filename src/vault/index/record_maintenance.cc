@@ -21,7 +21,8 @@ bool is_same_schema(const Schema& a, const Schema& b) {
   return std::ranges::equal(a.collections, b.collections, [&](const CollectionSchema& x, const CollectionSchema& y) {
     return x.retention.collection == y.retention.collection && x.retention.keep == y.retention.keep &&
            x.hold == y.hold && (x.parent ? x.parent->id : Bytes()) == (y.parent ? y.parent->id : Bytes()) &&
-           x.references == y.references && std::ranges::equal(x.indexes, y.indexes, is_same_index);
+           x.references == y.references && std::ranges::equal(x.indexes, y.indexes, is_same_index) && !x.check &&
+           !y.check;
   });
 }
 

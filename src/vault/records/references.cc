@@ -111,14 +111,15 @@ Result<OpenedRecord> Vault::Impl::link_references(Draft& draft, CollectionId col
 
 Result<Bytes> Vault::Impl::prepare_record(Draft& draft, const RecordName& name, Record record,
                                           const OpenedRecord* before, UnixMillis before_deposited) const {
+  const CollectionSchema* const declared = draft.schema_ ? draft.schema_->find(name.collection) : nullptr;
+  if (declared && declared->check) HF_CHECK(declared->check(record));
   HF_TRY(OpenedRecord after, link_references(draft, name.collection, std::move(record), before));
   HF_TRY(after.parent, link_parent(draft, name, after.record, before));
   HF_TRY(Bytes stored, seal_references(after));
   const bool is_same_record = before && before_deposited == name.deposited;
   const bool had_links = before && (!before->links.empty() || !before->lost.empty() || before->parent);
   const bool had_files = before && record_entries::holds_files(before->record);
-  if (after.links.empty() && !had_links && !had_files && !(draft.schema_ && draft.schema_->find(name.collection)))
-    return stored;
+  if (after.links.empty() && !had_links && !had_files && !declared) return stored;
   HF_CHECK(note_entries(draft, name, after, before, !is_same_record));
   if (before && !is_same_record) note_removal(draft, {name.collection, name.key, before_deposited});
   return stored;
