@@ -1650,7 +1650,7 @@ paths:
       operationId: linkOwnFile
       summary: Create a link to a file in one's own export
       description: |
-        Only the subject may call it (403 `caller.self`). The link lasts 30 minutes, and a restriction does not end it.
+        Only the subject may call it (403 `caller.self`). The link lasts 30 minutes. A restart or the subject's sign-out ends it, but a restriction does not.
       responses:
         '200': {$ref: '#/components/responses/FileLink'}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -1685,7 +1685,7 @@ paths:
       operationId: linkArchive
       summary: Create a link to one's own archive
       description: |
-        Only the subject may call it (403 `caller.self`). The link lasts 2 minutes. Each download is logged as an export.
+        Only the subject may call it (403 `caller.self`). The link lasts 2 minutes, or until a restart or the subject's sign-out. Each download is logged as an export.
       responses:
         '200':
           description: The link.

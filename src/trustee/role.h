@@ -9,6 +9,7 @@
 #include "evidence/subjects/index.h"
 #include "trustee/cluster.h"
 #include "trustee/files/file_work.h"
+#include "trustee/files/own_links.h"
 #include "trustee/governance/expiry_watcher.h"
 #include "trustee/governance/migrations.h"
 #include "trustee/jobs/job_runner.h"
@@ -34,6 +35,7 @@ struct LeaderRole {
   Followers followers;
   SubjectTurns writers;
   MirrorReports mirror;
+  mutable OwnLinks own_links;
   std::unique_ptr<evidence::Log> log;
   std::unique_ptr<evidence::subjects::Index> subject_index;
   std::unique_ptr<evidence::Witnesses> witnesses;  ///< null if none is configured

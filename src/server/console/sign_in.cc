@@ -391,7 +391,8 @@ Task<void> come_from_issuer(Service& service, Exchange& exchange) {
 Task<void> sign_out(Service& service, Exchange& exchange) {
   HF_CO_TRY(ConsoleAccess* const access, access_of(service));
   HF_CO_CHECK(require_own_page(exchange));
-  access->sessions.take(cookie_of(*access, exchange), Grant::Clock::now());
+  if (const auto session = access->sessions.take(cookie_of(*access, exchange), Grant::Clock::now()))
+    service.trustee.console_sessions().sign_out(session->sign_in);
   set_cookie(*access, exchange, "", "; Max-Age=0");
   exchange.answer(204, "", "");
   co_return Result<void>{};

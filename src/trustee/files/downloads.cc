@@ -16,7 +16,7 @@ namespace holdfast::trustee {
 namespace {
 
 constexpr std::chrono::milliseconds kRecordCheckedEvery{250};
-constexpr std::chrono::minutes kOwnLinkLifetime{30}, kArchiveLinkLifetime{2};
+constexpr std::chrono::minutes kArchiveLinkLifetime{2};
 /// An export also has what is past its keep and not swept yet, and what no agreement declares any more.
 constexpr std::chrono::seconds kAnyAge = std::chrono::seconds::max();
 

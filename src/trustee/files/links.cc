@@ -17,6 +17,9 @@ Bytes link_context(const Trustee::Impl& self, LinkKind kind) {
   return out;
 }
 
+/// The last person of such a permit is the subject who asked for it.
+bool is_own(LinkKind kind, const Permit& permit) { return kind != LinkKind::upload && !permit.by_flow; }
+
 bool flow_allows(const ledger::Ledger& ledger, const Permit& permit, const Permit::ByFlow& by, UnixMillis now) {
   const agreement::Plan& plan = *ledger.plan();
   if (plan.version != by.agreement) return false;
@@ -77,6 +80,7 @@ UnixMillis link_time(const Trustee::Impl& self, std::chrono::milliseconds later)
 
 std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkContent& content) {
   const Permit& permit = content.permit;
+  if (is_own(kind, permit)) self.role.leader().own_links.add(permit.people.back(), permit.since, link_time(self));
   const Permit::ByFlow by = permit.by_flow.value_or(Permit::ByFlow());
   Bytes out;
   out.reserve(content.target.size() + 64);
@@ -117,6 +121,8 @@ Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::str
   if (caller.kind == Caller::Kind::party && caller.name == out.permit.party) out.permit.party.clear();
   HF_CHECK(out.permit.check(self));
   if (link_time(self) >= out.expires) return link_ended();
+  if (is_own(kind, out.permit) && !self.role.leader().own_links.has(out.permit.people.back(), out.permit.since))
+    return link_ended();
   return out;
 }
 

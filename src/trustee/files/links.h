@@ -56,7 +56,7 @@ struct LinkContent {
 UnixMillis link_time(const Trustee::Impl& self, std::chrono::milliseconds later = {});
 
 /// The token is encrypted, so it tells nothing. The server keeps no list of links, and they outlast a restart or a
-/// failover. A restore ends them all, since their entries may be lost.
+/// failover, except for OwnLinks. A restore ends them all, since their entries may be lost.
 std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkContent& content);
 /// The token, a slash and the file's name. The permit's first person is the address's owner.
 std::string link_to_file(const Trustee::Impl& self, Permit permit, UnixMillis expires, const FileAddress& address,

@@ -23,6 +23,8 @@ class ConsoleSessions {
   /// Puts on record that `who` signs in, and until when: before it can do anything. Answers the entry's index. Refused
   /// "session.stale" when the agreement in force has no more what it went by; not_found vault.subject.unknown.
   Task<std::uint64_t> open_session(Caller who, SignIn sign_in, UnixMillis until);
+  /// Ends the links that a subject has made to their own files and archive.
+  void sign_out(const SignIn& sign_in);
   /// Ties a subject's sign-in to the data held now, so that it does not open what is deposited after an erasure.
   Task<SignIn> bind_sign_in(Caller who, SignIn sign_in);
   /// Nothing before the first adoption, and of a party that the agreement in force does not have.

@@ -103,6 +103,10 @@ Task<SignIn> ConsoleSessions::invite(Caller caller, Caller guest) {
   });
 }
 
+void ConsoleSessions::sign_out(const SignIn& sign_in) {
+  if (sign_in.subject) impl_->role.leader().own_links.end(*sign_in.subject);
+}
+
 Task<SignIn> ConsoleSessions::bind_sign_in(Caller who, SignIn sign_in) {
   if (who.kind != Caller::Kind::subject || sign_in.subject) co_return sign_in;
   co_return co_await await_job(impl_->jobs, [&]() -> Result<SignIn> {

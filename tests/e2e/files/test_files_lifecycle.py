@@ -169,9 +169,9 @@ def test_the_party_itself_can_finish_an_upload_that_has_ended_for_the_browser(si
     assert site.app.download("members.avatar", who).body == SMALL
 
 
-@pytest.mark.parametrize("event", ["party-suspension", "revocation", "certificate-revocation"])
-def test_own_links_end_with_the_party_that_opened_the_session(site: Site, event: str) -> None:
-    who, console = f"session-{event}", Client(site.ready["console_url"], None)
+def sign_in_for_links(site: Site, who: str) -> tuple[dict[str, str], list[str]]:
+    """Returns the session's headers, and its links to the archive and to a file."""
+    console = Client(site.ready["console_url"], None)
     site.app.upload("members.avatar", who, SMALL)
     headers = {"Holdfast-Console": "1"}
     link = json.dumps({"link": site.app.call("POST", f"/v1/subjects/{who}/links").json()["url"].split("#/enter/")[1]})
@@ -181,6 +181,23 @@ def test_own_links_end_with_the_party_that_opened_the_session(site: Site, event:
     links = [console.call("POST", f"/v1/subjects/{who}/{what}/link", None, headers).json()["path"] for what in ("export", f"files/{file}")]
     console.close()
     assert [site.client().call("GET", each).status for each in links] == [200, 200]
+    return headers, links
+
+
+def test_own_links_end_for_good_when_their_subject_signs_out(site: Site) -> None:
+    (headers, links), (_, others) = sign_in_for_links(site, "signs-out"), sign_in_for_links(site, "stays-signed-in")
+    console = Client(site.ready["console_url"], None)
+    assert console.call("POST", "/console-api/sign-out", None, headers).status == 204
+    console.close()
+    assert [site.client().call("GET", each).status for each in links + others] == [404, 404, 200, 200]
+    sign_in_for_links(site, "signs-out")
+    assert [site.client().call("GET", each).status for each in links] == [404, 404]
+
+
+@pytest.mark.parametrize("event", ["party-suspension", "revocation", "certificate-revocation"])
+def test_own_links_end_with_the_party_that_opened_the_session(site: Site, event: str) -> None:
+    who = f"session-{event}"
+    _, links = sign_in_for_links(site, who)
     for step in EVENTS[event]:
         step(site, who)
         assert [site.client().call("GET", each).status for each in links] == [404, 404]
