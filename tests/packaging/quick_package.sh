@@ -7,7 +7,7 @@ source=$(realpath "$1") programs=$(realpath "$2") out=$(realpath -m "$3")
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 cd "$work"
-ln -s "$source"/{packaging,examples} .
+ln -s "$source"/{packaging,examples,src,bench,console,sdk,tests} .
 cp -r "$source"/{docs,rules,NOTICE,README.md,CHANGELOG.md} .
 echo 'int main() {}' >empty.c
 grep -E '^(cmake_minimum_required|project)\(' "$source/CMakeLists.txt" >CMakeLists.txt
