@@ -59,7 +59,8 @@ install(FILES debian/copyright ${CMAKE_SOURCE_DIR}/NOTICE ${generated}/changelog
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${documents}/docs)
 # The manual links to these for details.
 file(GLOB_RECURSE readmes CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/src/README.md)
-foreach(readme ${readmes} bench/README.md console/README.md sdk/python/README.md sdk/typescript/README.md)
+foreach(readme ${readmes} bench/README.md console/README.md sdk/python/README.md sdk/typescript/README.md
+    tests/README.md tests/fault/README.md tests/negative/README.md)
   cmake_path(GET readme PARENT_PATH folder)
   install(FILES ${CMAKE_SOURCE_DIR}/${readme} DESTINATION ${documents}/${folder})
 endforeach()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Plays random lives of a confined, mirrored app, and checks the rules of model.py. It needs root. See docs/internals/reliability.md."""
+"""Plays random lives of a confined, mirrored app, and checks the rules of model.py. It needs root. See tests/fault/README.md."""
 import argparse
 import collections
 import concurrent.futures

@@ -1,7 +1,7 @@
 """What people were told, and what must follow from it. It knows nothing of Holdfast's code or state, and does no I/O.
 
 Every value that a person stores is an item such as person3item17, so any response shows whose data it has. A request without a response may have
-taken effect, also later. Times are seconds on one clock. docs/internals/reliability.md numbers the rules.
+taken effect, also later. Times are seconds on one clock. tests/fault/README.md numbers the rules.
 """
 import dataclasses
 import itertools
