@@ -136,6 +136,7 @@ def test_btrfs():
             stop_process(site.process)
             site.edit("workload.yaml", f"database: {before}", f"database: {method}")
             site.release()
+            service.trustee.cli("workload", "release", "gitea", "--unrehearsed", profile="oracle")
             restore_each(site, author, snapshots)
             assert search(site, mira) == [{}] and site.port.fetch(f"/{priya.name}")[0] == 200
 

@@ -125,8 +125,8 @@ Result<void> check_forms(const SnapshotSetup& setup, const sealed::WorkloadSpec&
   if (const std::string name = unrestorable_volume(contents, spec); !name.empty()) {
     return fail(Code::conflict, "workload.restore.release", name,
                 fmt::format("{} needs '{}' for this volume. Release the 'volumes' of version {} again, or of the one "
-                            "before it if that still served, or choose "
-                            "another snapshot with --restore",
+                            "before it if that still served, or choose another snapshot with --restore. A release that "
+                            "waits for its rehearsal needs 'holdfast workload release NAME --unrehearsed'",
                             describe(snapshot), json_text(json_member(contents, "volumes"), name), snapshot.version));
   }
   for (const std::string& name : saved) {
