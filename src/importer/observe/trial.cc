@@ -50,7 +50,8 @@ Result<std::vector<std::string>> named_files(sql::Connection& connection, const 
 }
 
 /// Copies the tables that a rollback would not restore, such as MyISAM's. Returns the copies' names by theirs.
-Result<std::map<std::string, std::string>> copy_untransacted(sql::Connection& connection, const State& state) {
+/// Call it outside the transaction, whose rollback would empty the copies.
+Result<std::map<std::string, std::string>> copy_untransacted(sql::Connection& connection, const Source& source) {
   std::map<std::string, std::string> out;
   if (connection.engine() != sql::Engine::mysql) return out;
   HF_TRY(const std::vector<Row> rows,
@@ -59,7 +60,8 @@ Result<std::map<std::string, std::string>> copy_untransacted(sql::Connection& co
                          "table_schema = database() AND engine <> 'InnoDB'"));
   for (const Row& row : rows) {
     const std::string name = draft::sql_identifier(sql::Engine::mysql, draft::text_at(row, 0));
-    if (!state.tables.contains(name)) continue;
+    const auto is_this = [&](const SourceTable& table) { return is_recorded(table) && draft::sql_name(table) == name; };
+    if (std::ranges::none_of(source.tables, is_this)) continue;
     const std::string copy = fmt::format("holdfast_trial_{}", out.size());
     HF_CHECK(query_leniently(connection, fmt::format("CREATE TEMPORARY TABLE {} AS SELECT * FROM {}", copy, name)));
     out[name] = copy;
@@ -82,6 +84,7 @@ Result<void> run_erasure(sql::Connection& connection, const Source& source, cons
 Result<TrialResult> try_erasure(sql::Connection& connection, const Source& source, const draft::Proposal& proposal,
                                 const Recording& recording, const People& people, const Volumes& volumes) {
   TrialStates states;
+  HF_TRY(const auto copies, copy_untransacted(connection, source));
   // The app goes on writing, and its changes must not count as the erasure's.
   HF_CHECK(connection.query(source.is_mysql() ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ"));
   HF_TRY(states.before, read_state(connection, source, volumes));
@@ -89,7 +92,6 @@ Result<TrialResult> try_erasure(sql::Connection& connection, const Source& sourc
   if (!rows_in(states.before, accounts).contains(identity_of(accounts, people.rows[1])))
     return TrialResult{.failure = "the account no longer exists"};
   HF_TRY(states.named_before, named_files(connection, source, proposal, states.before.files));
-  HF_TRY(const auto copies, copy_untransacted(connection, states.before));
   const Result<void> erased = [&]() -> Result<void> {
     HF_CHECK(run_erasure(connection, source, proposal, people));
     HF_TRY(states.after, read_state(connection, source, {}));

@@ -157,6 +157,7 @@ def test_two_accounts_give_a_mapping_whose_erasure_is_checked(engine, has_uuids,
         assert code == 1 and re.search("REMAINS IN: .*kirjoitus.tekija", printed), printed
         assert re.search("kirjoitus.*: say what an erasure does", printed) and "vastaus.kohde: other people's rows" in printed
         before = app.state()
+        assert len(before["liite"]) == 6, "a trial puts back the rows that a rollback does not"
         code, printed = observe(app, tmp_path, "--erase", "answers", "--owner", "oikeus.kenelle", "--json")
     observed = json.loads(printed)["observed"]
     assert code == 0 and app.state() == before, observed
