@@ -76,8 +76,9 @@ SourceColumn read_column(const Row& row, const std::string& definition) {
   // The labels of an enum or a set are values, which the agreement must not show.
   out.type_reason = is_listed(out.sql_type, "enum set json") ? out.sql_type : declared;
   if (out.sql_type == "enum") out.all_values = enum_labels(declared);
-  // The server sends the labels of a binary enum as bytes.
-  if (is_listed(out.sql_type, "enum set") && out.collation == "binary") out.bytes = SourceColumn::Bytes::as_utf8;
+  // The server sends the labels of a binary enum as bytes. MySQL 8 lists no collation for it.
+  if (is_listed(out.sql_type, "enum set") && (out.collation == "binary" || out.collation.empty()))
+    out.bytes = SourceColumn::Bytes::as_utf8;
   if (out.sql_type.ends_with("blob"))
     out.type_doubt = "the mirror rejects a row whose value has over 64 KiB. Larger ones need a field of type file";
   const auto* const family =
