@@ -86,7 +86,7 @@ Result<void> find_key(Connection& source, const std::string& name, Table& table)
 }
 
 /// InnoDB's name for a table is that of its file (MySQL Reference Manual, "Mapping of Identifiers to File Names").
-/// MariaDB encodes letters outside ASCII by a table of its own, and MySQL 8 shows them decoded.
+/// Letters outside ASCII are encoded by a table that only MariaDB offers in SQL. For MySQL they are left as they are.
 Result<std::string> file_name_of(Connection& source, const std::string& name) {
   if (std::ranges::all_of(name, is_in_plain_name)) return name;
   if (source.mysql().is_mariadb()) {
@@ -103,12 +103,28 @@ Result<std::string> file_name_of(Connection& source, const std::string& name) {
 }
 
 /// InnoDB gives a table a new id when it is truncated, rebuilt or loaded again. Reading those needs PROCESS.
-Result<std::vector<Row>> read_innodb_ids(Connection& source) {
+Result<std::vector<Row>> read_innodb_ids(Connection& source, const Mapping& mapping) {
   HF_TRY(const std::string folder, file_name_of(source, source.database()));
-  auto rows = source.query(fmt::format("SELECT name, table_id FROM information_schema.{} "
-                                       "WHERE LOCATE($1, name) = 1 OR LOCATE($2, name) = 1 ORDER BY 2",
-                                       source.mysql().is_mariadb() ? "innodb_sys_tables" : "innodb_tables"),
-                           {source.database() + "/", folder + "/"});
+  std::string tables =
+      source.mysql().is_mariadb() ? "information_schema.innodb_sys_tables" : "information_schema.innodb_tables";
+  // A table's own tablespace has its decoded name. Listing those examines every file, so it is done only if needed.
+  const auto is_ascii = [](const std::string& name) {
+    return std::ranges::all_of(name, [](char c) { return static_cast<unsigned char>(c) < 128; });
+  };
+  const auto has_ascii_names = [&](const CollectionMapping& each) {
+    return std::ranges::all_of(each.tables(), is_ascii);
+  };
+  if (!source.mysql().is_mariadb() &&
+      !(is_ascii(folder) && std::ranges::all_of(mapping.collections, has_ascii_names))) {
+    tables = fmt::format(
+        "(SELECT IF(s.space_type = 'Single', s.name, t.name) AS name, table_id FROM {} t "
+        "LEFT JOIN information_schema.innodb_tablespaces s USING (space)) decoded",
+        tables);
+  }
+  auto rows = source.query(
+      fmt::format("SELECT name, table_id FROM {} WHERE LOCATE($1, name) = 1 OR LOCATE($2, name) = 1 ORDER BY 2",
+                  tables),
+      {source.database() + "/", folder + "/"});
   if (!rows && importer::sql::is_denied(rows.error())) return std::vector<Row>();
   return rows;
 }
@@ -184,7 +200,7 @@ bool is_integer_type(const Column& column) {
 Result<Table> read_table(Connection& source, const std::string& name) { return read_table_with(source, name, {}); }
 
 Result<Catalogue> MysqlEngine::read_catalogue(Connection& source, const Mapping& mapping) const {
-  HF_TRY(const auto innodb_ids, read_innodb_ids(source));
+  HF_TRY(const auto innodb_ids, read_innodb_ids(source, mapping));
   Catalogue out;
   for (const CollectionMapping& collection : mapping.collections) {
     for (const std::string& name : collection.tables()) {

@@ -226,7 +226,7 @@ def test_a_truncated_table_erases_nobody_whatever_its_name(shop, table):
     map_staff(shop)
     shop.sql(f"RENAME TABLE staff TO `{table}`; INSERT INTO `{table}` VALUES ('a'), ('b')")
     shop.mapping.write_text(shop.mapping.read_text().replace('"staff"', f'"`{table}`"').replace("FROM staff", f"FROM `{table}`"))
-    shop.start().wait()
+    assert "cannot tell a TRUNCATE" not in str(shop.start().wait())
     shop.sql(f"TRUNCATE `{table}`")
     assert shop.pauses() == {"missing-people": 2}
 
