@@ -31,6 +31,7 @@ spec:
           envFrom: [{configMapRef: {name: holdfast}}]
           env:
             - {name: PGHOSTADDR, value: $(DATABASE_SERVICE_HOST)}   # overrides the address in the mapping
+            - {name: PGSSLMODE, value: disable}   # The database is inside the cluster, and has no certificate.
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: site, key: mirror-password}}}
           volumeMounts:
             - {name: state, mountPath: /var/lib/holdfast-mirror}
