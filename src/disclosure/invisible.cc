@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/plain.h"
 #include "disclosure/unicode.h"
 
@@ -59,10 +60,6 @@ bool affects_shape(utf8proc_int32_t base, utf8proc_int32_t point, utf8proc_int32
   return point == 0x115F || point == 0x1160;  // they complete a Hangul syllable
 }
 
-bool is_seven_bit(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
-
 std::string without_hidden(std::string_view text) {
   std::string out;
   utf8proc_int32_t base = 0;
@@ -84,11 +81,11 @@ std::string without_hidden(std::string_view text) {
 }  // namespace
 
 std::string visible_id(std::string_view written) {
-  return is_seven_bit(written) ? std::string(trimmed(written)) : to_nfc(trimmed(without_hidden(written)));
+  return is_ascii(written) ? std::string(trimmed(written)) : to_nfc(trimmed(without_hidden(written)));
 }
 
 bool has_hidden_characters(std::string_view written) {
-  return !is_seven_bit(written) && without_hidden(written) != written;
+  return !is_ascii(written) && without_hidden(written) != written;
 }
 
 bool is_blank(std::string_view text) {

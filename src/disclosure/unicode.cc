@@ -10,10 +10,6 @@
 namespace holdfast::disclosure {
 namespace {
 
-bool is_ascii(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
-
 /// Calls `each(bytes of one code point, code point)` until it answers false.
 template <class Each>
 void for_each_point(std::string_view text, Each each) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "disclosure/unicode.h"
@@ -352,7 +353,7 @@ bool is_formula_error(std::string_view cell) {
 }
 
 bool is_misread_text(std::string_view cell) {
-  if (std::ranges::all_of(cell, [](char c) { return static_cast<unsigned char>(c) < 0x80; })) return false;
+  if (is_ascii(cell)) return false;
   if (has_letters_of_another_page(cell) || cell.find("\uFFFD") != std::string_view::npos) return true;
   if (cell.find('\xC3') == std::string_view::npos) return false;
   // What the first of two bytes, which say a letter such as ü or Ö, became, with what may stand for the second; then

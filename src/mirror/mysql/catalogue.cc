@@ -108,10 +108,7 @@ Result<std::vector<Row>> read_innodb_ids(Connection& source, const Mapping& mapp
   std::string tables =
       source.mysql().is_mariadb() ? "information_schema.innodb_sys_tables" : "information_schema.innodb_tables";
   // A table's own tablespace has its decoded name. Listing those examines every file, so it is done only if needed.
-  const auto is_ascii = [](const std::string& name) {
-    return std::ranges::all_of(name, [](char c) { return static_cast<unsigned char>(c) < 128; });
-  };
-  const auto has_ascii_names = [&](const CollectionMapping& each) {
+  const auto has_ascii_names = [](const CollectionMapping& each) {
     return std::ranges::all_of(each.tables(), is_ascii);
   };
   if (!source.mysql().is_mariadb() &&
