@@ -69,7 +69,8 @@ TEST_F(Folder, RefusesBadLocationsAndFollowsNoLink) {
     EXPECT_EQ(list({path, true}), "refused") << path;
   for (const char* path : {"ann", "ann/b/out/e", "ann/b/in/d", "../outside/e"}) {
     EXPECT_EQ(list({path}), "refused") << path;
-    EXPECT_FALSE(store->stat(path) || remove({{path, ""}})) << path;
+    EXPECT_FALSE(store->stat(path)) << path;
+    EXPECT_FALSE(remove({{path, ""}})) << path;
   }
   EXPECT_EQ(list({"ann/b", true}), "ann/b/c:;ann/b/in:;ann/b/out:;");
   ASSERT_TRUE(remove({{"ann/b/in", ""}, {"ann/b/out", ""}}));
