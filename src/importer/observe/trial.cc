@@ -69,20 +69,30 @@ Result<std::map<std::string, std::string>> copy_untransacted(sql::Connection& co
   return out;
 }
 
-Result<void> run_erasure(sql::Connection& connection, const Source& source, const draft::Proposal& proposal,
+Result<void> run_erasure(sql::Connection& connection, const Source& source, const std::vector<std::string>& statements,
                          const People& people) {
   const std::string id(cell_text(people.rows[1], source.tables[people.table].primary_key.front()));
-  for (const draft::ErasureStep& step : draft::erasure_steps(source, proposal, people.table)) {
-    if (!step.sql.empty() && !step.needs_confirmation) HF_CHECK(connection.query(step.sql, {id}));
-  }
+  for (const std::string& statement : statements) HF_CHECK(connection.query(statement, {id}));
   if (!source.is_mysql()) HF_CHECK(connection.query("SET CONSTRAINTS ALL IMMEDIATE"));
   return {};
+}
+
+/// The states omit a large table, so only the statements show whether the erasure can have changed it.
+bool may_have_changed(const std::string& table, const TrialStates& states, const std::vector<std::string>& statements) {
+  const auto before = states.before.tables.find(table), after = states.after.tables.find(table);
+  if (before != states.before.tables.end() && after != states.after.tables.end())
+    return before->second.rows != after->second.rows;
+  return std::ranges::any_of(statements, [&table](const std::string& each) { return each.contains(table); });
 }
 
 }  // namespace
 
 Result<TrialResult> try_erasure(sql::Connection& connection, const Source& source, const draft::Proposal& proposal,
                                 const Recording& recording, const People& people, const Volumes& volumes) {
+  std::vector<std::string> statements;
+  for (const draft::ErasureStep& step : draft::erasure_steps(source, proposal, people.table)) {
+    if (!step.sql.empty() && !step.needs_confirmation) statements.push_back(step.sql);
+  }
   TrialStates states;
   HF_TRY(const auto copies, copy_untransacted(connection, source));
   // The app goes on writing, and its changes must not count as the erasure's.
@@ -93,14 +103,14 @@ Result<TrialResult> try_erasure(sql::Connection& connection, const Source& sourc
     return TrialResult{.failure = "the account no longer exists"};
   HF_TRY(states.named_before, named_files(connection, source, proposal, states.before.files));
   const Result<void> erased = [&]() -> Result<void> {
-    HF_CHECK(run_erasure(connection, source, proposal, people));
+    HF_CHECK(run_erasure(connection, source, statements, people));
     HF_TRY(states.after, read_state(connection, source, {}));
     HF_TRY(states.named_after, named_files(connection, source, proposal, states.before.files));
     return {};
   }();
   HF_CHECK(query_leniently(connection, "ROLLBACK"));
   for (const auto& [name, copy] : copies) {
-    if (erased && states.before.tables[name].rows == states.after.tables[name].rows) continue;
+    if (erased && !may_have_changed(name, states, statements)) continue;
     HF_CHECK(query_leniently(connection, "DELETE FROM " + name));
     HF_CHECK(query_leniently(connection, fmt::format("INSERT INTO {} SELECT * FROM {}", name, copy)));
   }

@@ -206,6 +206,19 @@ def test_a_trial_that_changes_the_other_account_fails(engine, tmp_path):
     assert app.sql("SELECT koodi FROM kieli") == "fi"
 
 
+def test_a_trial_puts_back_the_rows_of_a_table_that_is_too_large_to_read(engine, tmp_path):
+    app = App(engine, tmp_path, has_uuids=False)
+    (tmp_path / "answers").write_text(ANSWERS)
+    with announced(app, tmp_path):
+        observe(app, tmp_path)
+        others = ", ".join(["('X', 0, 'x')"] * 20001)
+        app.sql(f"INSERT INTO liite (laji, isanta, nimi) VALUES {others}")
+        before = app.state()
+        _, printed = observe(app, tmp_path, "--erase", "answers")
+    assert re.search("removed files: .*/liitteet/", printed), "the erasure reached the large table"
+    assert app.state() == before
+
+
 def test_a_terminal_asks_what_only_a_person_knows(engine, tmp_path):
     app = App(engine, tmp_path, has_uuids=False)
     with announced(app, tmp_path):
