@@ -211,6 +211,7 @@ flows:
     to: bytedance
     use: functional.service.improve
     gives: {places: {spot: place to 2 decimals}}
+    erase-within: 30d
     witnessed: true
 
 ' \
