@@ -286,8 +286,10 @@ class Circle:
         assert not wrong, "\n".join(wrong)
 
 
-def caller(client: Any) -> Call:
+def headers_for(path: str) -> dict[str, str]:
     """A person who joins may have an erased person's id."""
-    def headers(path: str) -> dict[str, str]:
-        return {"Content-Type": "application/json", **({"Holdfast-Recreate": "true"} if "/collections/members/" in path else {})}
-    return lambda method, path, body: client.call(method, path, body, headers(path))
+    return {"Content-Type": "application/json", **({"Holdfast-Recreate": "true"} if "/collections/members/" in path else {})}
+
+
+def caller(client: Any) -> Call:
+    return lambda method, path, body: client.call(method, path, body, headers_for(path))

@@ -25,10 +25,10 @@ sys.path.insert(0, str(HERE.parent / "e2e"))
 from circles import Circles  # noqa: E402
 from counters import AllCounters  # noqa: E402
 from events import AllEvents  # noqa: E402
-from holdfast import Client, Holdfast, disclose  # noqa: E402
+from holdfast import RECREATE, Client, Holdfast, disclose  # noqa: E402
 from media import stored_files  # noqa: E402
 from social import with_social  # noqa: E402
-from social_model import caller  # noqa: E402
+from social_model import caller, headers_for  # noqa: E402
 from uploads import Clips, Violation  # noqa: E402
 
 LIMITS = {"support": ("subjects", 40), "oversight": ("records", 500)}  # per day (UTC), of agreement.yaml.in
@@ -188,7 +188,7 @@ class Load(threading.Thread):
             one.erased = {True, False}
         answer = self.call(self.app, "PUT", f"/v1/collections/profile/subjects/{name}",
                            json.dumps({"name": "Zoë 東", "email": f"{name}@example.org", "zip": code}),
-                           headers={"Content-Type": "application/json"})
+                           headers={"Content-Type": "application/json", **RECREATE})
         if answer.status in (200, 201):
             one.profiles, one.erased = {code}, {False}
             self.changed(answer, ("deposited",))
@@ -273,7 +273,7 @@ class Load(threading.Thread):
         self.circle = self.circle or self.memory.circles.take(self.choose)
         if self.circle.pending:
             return
-        if finding := self.circle.step(lambda *request: self.call(self.app, *request, headers={"Content-Type": "application/json"})):
+        if finding := self.circle.step(lambda method, path, body: self.call(self.app, method, path, body, headers=headers_for(path))):
             self.memory.wrong(finding)
 
     def count_in_batch(self, *_):

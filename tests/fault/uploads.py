@@ -10,7 +10,7 @@ import random
 import threading
 from typing import Any, Callable, Iterator
 
-from holdfast import Answer
+from holdfast import RECREATE, Answer
 from media import TUS, content, download_path, upload_path
 
 #: The method, the path, the body and the keyword `headers`.
@@ -69,12 +69,13 @@ class Clip:
 
     def put(self, call: Call) -> None:
         data = self.new_content()
-        if answer := self.change(call, {data}, "PUT", upload_path(PLACE, self.name), data, headers={"Content-Type": "video/mp4"}):
+        if answer := self.change(call, {data}, "PUT", upload_path(PLACE, self.name), data, headers={"Content-Type": "video/mp4", **RECREATE}):
             self.memory.receipts[int(answer.headers["Holdfast-Receipt"])] = ("deposited",)
 
     def create(self, call: Call) -> None:
         data = self.new_content()
-        if answer := self.change(call, self.possible, "POST", upload_path(PLACE, self.name), None, headers={**TUS, "Upload-Length": str(len(data))}):
+        headers = {**TUS, **RECREATE, "Upload-Length": str(len(data))}
+        if answer := self.change(call, self.possible, "POST", upload_path(PLACE, self.name), None, headers=headers):
             self.upload = Resumable(answer.json()["path"], data)
 
     def send(self, call: Call, to_end: bool = False) -> None:
