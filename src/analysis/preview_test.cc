@@ -57,6 +57,12 @@ TEST(Decisions, AReferenceSaysWhatItsPersonSees) {
   EXPECT_THAT(undecided_in(with_reference(", sees: all}")), Not(is_open));
   EXPECT_THAT(undecided_in(with_reference("}\n    withhold: [{fields: [subject], from: [about], reason: Safety.}]")),
               Not(is_open));
+
+  const std::string open =
+      with_reference("}") + "waivers: [{of: erase-within, reason: A.}, {of: auditors, reason: B.}]\n";
+  const auto plan = reach_of(open).plan;
+  EXPECT_FALSE(check_decided(plan.get(), *plan, open, {}));
+  EXPECT_TRUE(check_decided(plan.get(), *plan, open, {}, /*is_offline=*/true)) << "it could not change the collection";
 }
 
 TEST(Decisions, ABlankCountryGivesNoAssurance) {

@@ -30,10 +30,14 @@ def is_of_ceph(archive):
     return "-ceph-" in archive.name
 
 
-def decided(text):
-    """An earlier release's agreement, with what its next version must state."""
-    text = re.sub(r"(type: subject, [^}]*on-erasure: (remove|blank))}", r"\1, sees: all}", text)
+def waived(text):
+    """An earlier release's agreement, with what a next version must state that cannot change collections."""
     return text + "waivers: [{of: auditors, reason: As before.}, {of: erase-within, reason: As before.}]\n"
+
+
+def decided(text):
+    """The same for any other next version."""
+    return waived(re.sub(r"(type: subject, [^}]*on-erasure: (remove|blank))}", r"\1, sees: all}", text))
 
 
 def set_clock(monkeypatch, folder, seconds):

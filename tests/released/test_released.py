@@ -210,7 +210,7 @@ def test_a_successor_gives_the_same_answers(archive, tmp_path, request):
     old.start().cli("clock", "confirm", "--yes", profile="oracle")
     new = old.successor()
     request.addfinalizer(new.stop)
-    new.sign(SIGNERS)
+    new.sign(SIGNERS, edit=stored.waived)
     new.take_over()
     now, then = stored.answers(new.start(), old.told), old.told["answers"]
     # Every new version ends the open tickets.

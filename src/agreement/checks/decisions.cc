@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 
 #include "agreement/rules/rule_pack.h"
+#include "agreement/signing/succession.h"
 #include "agreement/signing/waived_signer.h"
 
 namespace holdfast::agreement {
@@ -55,6 +57,34 @@ void add_undecided_references(const Collection& collection, std::vector<Finding>
                                "reason: …}}', or add 'sees: all' to the field",
                                collection.name, field.name)});
   }
+}
+
+std::vector<Finding> find_undecided(const Plan& plan, const PackReader& packs,
+                                    std::span<const Collection> collections) {
+  using enum Waiver::Of;
+  std::vector<Finding> out = plan.blanks;
+  for (const Waiver::Of of : kWaivable) {
+    if (of == rehearsal) continue;
+    for (const Waiver& each : list_unprotected(plan, of)) {
+      if (find_waiver(plan, of, each.target) || (of == newest_rules && !is_superseded(plan, each.target, packs)))
+        continue;
+      out.push_back({kUndecided, each.line, 1,
+                     fmt::format("{}. {}, or accept this under 'waivers': {{of: {}, {}reason: …}}",
+                                 consequence_of(each), remedy_for(each), to_string(of),
+                                 each.target.empty() ? "" : fmt::format("for: {}, ", each.target))});
+    }
+  }
+  for (const Workload& workload : plan.workloads) {
+    if (workload.snapshots || workload.declines_snapshots) continue;
+    out.push_back(
+        {kUndecided, workload.line, 1,
+         fmt::format("a lost machine would take the data of workload '{}' with it. Give it 'snapshots: {{every: "
+                     "1h, keep: 7d, keep-last: true}}', or write 'snapshots: none'",
+                     workload.name)});
+  }
+  for (const Collection& collection : collections) add_undecided_references(collection, out);
+  std::ranges::stable_sort(out, {}, &Finding::line);
+  return out;
 }
 
 }  // namespace
@@ -145,36 +175,16 @@ std::string describe(const Waiver& waiver) {
 }
 
 std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs) {
-  using enum Waiver::Of;
-  std::vector<Finding> out = plan.blanks;
-  for (const Waiver::Of of : kWaivable) {
-    if (of == rehearsal) continue;
-    for (const Waiver& each : list_unprotected(plan, of)) {
-      if (find_waiver(plan, of, each.target) || (of == newest_rules && !is_superseded(plan, each.target, packs)))
-        continue;
-      out.push_back({kUndecided, each.line, 1,
-                     fmt::format("{}. {}, or accept this under 'waivers': {{of: {}, {}reason: …}}",
-                                 consequence_of(each), remedy_for(each), to_string(of),
-                                 each.target.empty() ? "" : fmt::format("for: {}, ", each.target))});
-    }
-  }
-  for (const Workload& workload : plan.workloads) {
-    if (workload.snapshots || workload.declines_snapshots) continue;
-    out.push_back(
-        {kUndecided, workload.line, 1,
-         fmt::format("a lost machine would take the data of workload '{}' with it. Give it 'snapshots: {{every: "
-                     "1h, keep: 7d, keep-last: true}}', or write 'snapshots: none'",
-                     workload.name)});
-  }
-  for (const Collection& collection : plan.collections) add_undecided_references(collection, out);
-  std::ranges::stable_sort(out, {}, &Finding::line);
-  return out;
+  return find_undecided(plan, packs, plan.collections);
 }
 
-Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_view text, const PackReader& packs) {
+Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_view text, const PackReader& packs,
+                           bool is_offline) {
   constexpr std::size_t kShown = 5;
   const bool is_exempt = in_force != nullptr && waived_signer(*in_force, next, text);
-  const std::vector<Finding> open = is_exempt ? next.blanks : list_undecided(next, packs);
+  std::span<const Collection> changeable = next.collections;
+  if (is_offline || (in_force != nullptr && changes_log_key(*in_force, next))) changeable = {};
+  const std::vector<Finding> open = is_exempt ? next.blanks : find_undecided(next, packs, changeable);
   if (open.empty()) return {};
   std::string what = open.front().message;
   for (std::size_t i = 1; i < open.size() && i < kShown; ++i)

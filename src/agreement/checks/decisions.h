@@ -35,8 +35,10 @@ std::string describe(const Waiver& waiver);
 std::vector<Finding> list_undecided(const Plan& plan, const PackReader& packs = {});
 
 /// Refuses a version that leaves something undecided. `in_force` is null for the first version. A version that only
-/// replaces a lost key or the trustee cannot add terms, so only its blanks count.
+/// replaces a lost key or the trustee cannot add terms, so only its blanks count. One that is adopted offline, as each
+/// with a new log key is, cannot change the collections, so their references do not count.
 /// Errors: invalid "agreement.undecided".
-Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_view text, const PackReader& packs);
+Result<void> check_decided(const Plan* in_force, const Plan& next, std::string_view text, const PackReader& packs,
+                           bool is_offline = false);
 
 }  // namespace holdfast::agreement

@@ -108,7 +108,7 @@ Result<agreement::PlanPtr> OfflineLog::check_version(const Note& version, const 
     return fail(Code::conflict, "agreement.version.stale", next->agreement, "this agreement is already in force");
   HF_CHECK(agreement::check_quorum(before, *next, version));
   HF_CHECK(agreement::check_offline_adoption(before, *next));
-  HF_CHECK(agreement::check_decided(&before, *next, version.text, installed));
+  HF_CHECK(agreement::check_decided(&before, *next, version.text, installed, /*is_offline=*/true));
   if (next->log.value_or(before.log.value_or(log_key)) != log_key || (next->log && !before.log)) {
     return fail(Code::invalid, "agreement.log.other", "log",
                 "the version in force must name the previous log key, and this version the key in this working "
