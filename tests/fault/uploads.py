@@ -43,9 +43,12 @@ class Clip:
         self.upload: Resumable | None = None
         #: A change without a certain response can take effect as late as the next start, so a judgement does not settle it.
         self.is_in_doubt = False
+        self.is_erased = False
 
     def step(self, call: Call) -> None:
-        if self.upload:
+        if self.is_erased:
+            actions = {self.sign_up: 1, self.download: 1}
+        elif self.upload:
             actions = {self.send: 8, self.terminate: 1, self.download: 2}
         else:
             actions = {self.put: 3, self.create: 3, **({} if None in self.possible else {self.download: 2, self.remove: 1, self.erase: 0.5})}
@@ -69,13 +72,12 @@ class Clip:
 
     def put(self, call: Call) -> None:
         data = self.new_content()
-        if answer := self.change(call, {data}, "PUT", upload_path(PLACE, self.name), data, headers={"Content-Type": "video/mp4", **RECREATE}):
+        if answer := self.change(call, {data}, "PUT", upload_path(PLACE, self.name), data, headers={"Content-Type": "video/mp4"}):
             self.memory.receipts[int(answer.headers["Holdfast-Receipt"])] = ("deposited",)
 
     def create(self, call: Call) -> None:
         data = self.new_content()
-        headers = {**TUS, **RECREATE, "Upload-Length": str(len(data))}
-        if answer := self.change(call, self.possible, "POST", upload_path(PLACE, self.name), None, headers=headers):
+        if answer := self.change(call, self.possible, "POST", upload_path(PLACE, self.name), None, headers={**TUS, "Upload-Length": str(len(data))}):
             self.upload = Resumable(answer.json()["path"], data)
 
     def send(self, call: Call, to_end: bool = False) -> None:
@@ -100,7 +102,13 @@ class Clip:
                     headers={"Content-Type": "application/json"})
 
     def erase(self, call: Call) -> None:
+        self.is_erased = True
         self.change(call, {None}, "DELETE", f"/v1/subjects/{self.name}", None, headers={})
+
+    def sign_up(self, call: Call) -> None:
+        """An upload cannot use an erased person's id."""
+        self.is_erased = False
+        self.change(call, {None}, "PUT", f"/v1/collections/reels/subjects/{self.name}", "{}", headers={"Content-Type": "application/json", **RECREATE})
 
     def download(self, call: Call, has_evidence: bool = True) -> Answer:
         """An error of the server is left to the caller."""

@@ -27,7 +27,7 @@ UnixMillis end_of_mark(UnixMillis erased, std::chrono::seconds remember) {
 std::unexpected<Error> marked_as_erased() {
   return fail(Code::conflict, "subject.erased", "subject",
               "this subject was erased, and a write does not bring them back. Remove them from the source. If the id "
-              "now belongs to a new sign-up, send 'Holdfast-Recreate: true', or import with --recreate");
+              "now belongs to a new sign-up, deposit it with 'Holdfast-Recreate: true', or import with --recreate");
 }
 
 std::vector<storage::Item> Vault::Impl::marks_of(std::span<const Erasure> erasures,
