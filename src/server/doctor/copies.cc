@@ -76,9 +76,10 @@ Check check_backups(const backups::Health& health) {
   }
   if (health.age_ms && *health.age_ms <= backups::kDefaultKeepMs && !health.shares_disk)
     return {"backup", Grade::good, found, ""};
-  return {"backup", health.is_expected ? Grade::bad : Grade::warning, found,
-          "name a place off this machine with 'holdfast backup --place PLACE'. If you back up by other means, write "
-          "'timer: off' under 'backups' in holdfast.yaml"};
+  const std::string remedy = "name a place off this machine with 'holdfast backup --place PLACE'";
+  if (!health.is_expected) return {"backup", Grade::warning, found, remedy};
+  return {"backup", Grade::bad, found,
+          remedy + ". If you back up by other means, write 'timer: off' under 'backups' in holdfast.yaml"};
 }
 
 std::string backup_note(const backups::Health& health, UnixMillis snapshot_age_ms) {

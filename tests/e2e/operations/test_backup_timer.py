@@ -166,7 +166,7 @@ def test_configured_folders_must_be_mounted_and_former_ones_are_not_forgotten(se
     local = rotate(server)
     age(local, 3)
     configure(server, "{records: ../b/, keys: ../k, keep: 2d}")
-    assert "backup.folder" in failure(server) and doctor(server).startswith("warn the timer's last run failed")
+    assert "backup.folder" in failure(server) and doctor(server).startswith("BAD the timer's last run failed")
     for name in "bk":
         (server.folder / name).mkdir()
     remote = rotate(server, "--if-due")
@@ -180,7 +180,7 @@ def test_configured_folders_must_be_mounted_and_former_ones_are_not_forgotten(se
     assert rotate(server)["pruned"] == [] and pathlib.Path(status(server)["backup"]["unpruned"]) in halves(remote)
     assert doctor(server).startswith("BAD an expired backup")
     configure(server, "{timer: off}")
-    assert "backup.off" in failure(server) and doctor(server).startswith("ok")
+    assert "backup.off" in failure(server) and doctor(server).startswith("warn") and "timer: off" not in doctor(server)
 
 
 def test_a_second_run_leaves_the_first_alone(server):
@@ -199,8 +199,8 @@ def test_uploads_and_erasures_during_a_backup_do_not_fail_its_check(server):
     def live():
         app = Media(server)
         for number in itertools.count():
-            app.upload("clips.video", f"u{number % 4}", b"film", "1")
-            app.erase(f"u{number % 4}")
+            app.upload("clips.video", f"u{number}", b"film", "1")
+            app.erase(f"u{number}")
             if done.is_set():
                 return number
 
