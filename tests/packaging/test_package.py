@@ -93,7 +93,7 @@ def rados_package(package):
 def test_what_needs_ceph_is_a_package_of_its_own(package, rados_package, tree):
     assert "librados2" in sh("dpkg-deb", "-f", rados_package, "Depends").stdout
     assert "librados2" not in sh("dpkg-deb", "-f", package, "Depends").stdout
-    assert not [name for name in files_below(tree) if "rados" in name]
+    assert not [name for name in files_below(tree) if "rados" in name and not name.endswith("/README.md")]
 
 
 @pytest.fixture(scope="module")

@@ -67,9 +67,10 @@ def check_backups(machine):
     for place in ("/tmp", "/var/tmp", "/dev/shm", "/run/holdfast", "/backup/link"):
         refused = machine.holdfast("backup", f"{place}/b", "--keys", f"{place}/k", "--as", "oracle", check=False)
         assert refused.returncode == 2 and "storage.backup.temporary" in refused.stderr, (place, refused.stderr)
-    for place, links in (("/backup", 1), (WORK, 2)):
+    for place, is_linked in (("/backup", False), (WORK, True)):
         machine.holdfast("backup", f"{place}/b", "--keys", f"{place}/k", "--as", "oracle")
-        assert max(table.stat().st_nlink for table in machine.path(f"{place}/b/records").glob("*.sst")) == links
+        links = max(table.stat().st_nlink for table in machine.path(f"{place}/b/records").glob("*.sst"))
+        assert (links > 1) == is_linked, "the timer's copy may have a link too"
 
 
 def check_witness(machine):

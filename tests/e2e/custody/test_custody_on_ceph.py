@@ -97,5 +97,5 @@ def test_a_workloads_snapshot_outlasts_a_failover_and_ends_with_its_term(on_ceph
         assert gateway.read_snapshot(gateway.save(b"rows", b" and more")).body == b"rows and more"
         read_after_kill(leader, follower, "/v1/flows/account/subjects/ana")
         assert gateway.read_snapshot(snapshot).body == b"rows"
-        follower.cli("agreement", "adopt", signed, profile="oracle")
+        follower.cli("agreement", "adopt", signed, "--yes", profile="oracle")
         follower.wait_for(lambda: gateway.read_snapshot(snapshot).status == 404)

@@ -616,6 +616,9 @@ def running_mirror(folder):
 def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tmp_path, name):
     with of_schema(postgres, tmp_path, name) as draft:
         confirm_all(tmp_path)
+        if column := {"federated": "portraits.filename", "prisma": "User.image", "traders": "employees.photo_path"}.get(name):
+            with open(tmp_path / "mirror.yaml", "a") as mapping:  # A mirror waits for a decision about uploads.
+                mapping.write(f"ignore-tables: [{column}]\n")
         with running_mirror(tmp_path) as wait_for:
             status = wait_for(bool)
             assert not (status["problems"] or status["pauses"] or status["rejected"]), status

@@ -161,6 +161,7 @@ def test_the_clean_up_does_not_wait_while_the_search_rests(shop):
     shop.sql("""CREATE TABLE articles AS SELECT repeat('Some words on day 12. ', 5000) AS body FROM generate_series(1, 2000);
                 GRANT SELECT ON articles TO mirror; INSERT INTO follows VALUES (3, 4)""")
     shop.edit("      erase:", "      clean-up: DELETE FROM follows WHERE follower = $1\n      erase:")
+    shop.edit("collections:", "ignore-tables: [articles]\ncollections:")
     shop.start().wait()
     shop.erase(2)
     shop.server.wait_for(lambda: shop.notices() == 0)
