@@ -108,7 +108,8 @@ class Clip:
     def sign_up(self, call: Call) -> None:
         """An upload cannot use an erased person's id."""
         self.is_erased = False
-        self.change(call, {None}, "PUT", f"/v1/collections/reels/subjects/{self.name}", "{}", headers={"Content-Type": "application/json", **RECREATE})
+        self.change(call, {None}, "PUT", f"/v1/collections/reels/subjects/{self.name}", "{}",
+                    headers={"Content-Type": "application/json", **RECREATE})
 
     def download(self, call: Call, has_evidence: bool = True) -> Answer:
         """An error of the server is left to the caller."""

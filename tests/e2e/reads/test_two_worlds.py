@@ -47,7 +47,8 @@ def test_the_seeds_covered_every_channel_and_every_kind_of_secret(finished):
     print(f"{sum(pair.requests for pair in finished)} requests in each world; secrets: {dict(secrets)}")
     assert secrets.keys() == KINDS_OF_SECRET
     if IS_FULL:  # The rarer requests need more seeds.
-        assert operations - set().union(*(pair.succeeded for pair in finished)) <= {"listUnfit"}  # It needs a refused agreement.
+        unused = operations - set().union(*(pair.succeeded for pair in finished)) - {"listUnfit"}  # It needs a refused agreement.
+        assert not unused, sorted(unused)
 
 
 def test_random_values_are_compared_by_length_and_equality():

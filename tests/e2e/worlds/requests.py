@@ -1,6 +1,8 @@
 """What the party sends. Both worlds get the same seed, and later requests use the ETags, cursors and ids of earlier responses."""
 import json
 
+from workload_api import PROTOCOL, rights_report
+
 from .agreement import CHILDREN, FIELDS, KEY, KEYED, OWN, OWN_FIELDS, PARTY, REFERENCES, USE, WORKLOAD, kind_of
 from .secrets import BYSTANDERS, LARGEST, PEOPLE, PLAIN, VICTIMS, ordinary_value
 
@@ -237,7 +239,7 @@ class Requests:
             self.call("askTicket", {}, json.dumps({"flow": WORKLOAD, "purpose": "spam", "engineer": "employee 1", "account": person}), JSON)
         report = {}
         for holders in (PEOPLE, (), ()):  # The last report confirms the revocations, which are then logged.
-            report = self.call("reportRights", {}, json.dumps({"holders": holders, "round": report.get("round", "")}), JSON).json()
+            report = self.call("reportRights", {}, rights_report(holders, report.get("round", "")), JSON | PROTOCOL).json()
 
     # ---- people's rights
     def act_for(self, person):
