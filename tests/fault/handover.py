@@ -78,7 +78,7 @@ class App:
         subject = f"new{number}" if share < 0.4 else f"p{self.choose.randrange(PEOPLE)}"
         name = None if share > 0.8 else f"name {number}"
         self.possible.setdefault(subject, {None}).add(name)
-        response = trustee.deposit(client, subject, name=name) if name else client.call("DELETE", f"/v1/subjects/{subject}")
+        response = trustee.deposit(client, subject, e2e.RECREATE, name=name) if name else client.call("DELETE", f"/v1/subjects/{subject}")
         if response.status < 300:
             self.possible[subject] = {name}
             self.servers.append(trustee.name)
@@ -257,6 +257,7 @@ class Run:
             with mock.patch.dict(os.environ, self.new_disk.environment):
                 assert starts(new), new.events()
             self.await_writes(new)
+            e2e.run("backup", "--rotate", "--dir", new.dir)
             self.interrupt("--confirm")
             serving = self.who_serves()
             assert serving == new.name, new.events()

@@ -93,7 +93,7 @@ def test_backups_become_overdue_without_their_timer_and_a_wrong_clock_prunes_non
     clocked.restart(2 * DAY)
     clocked.wait_for(lambda: "backup.overdue" in str(clocked.status()["attention"]))
     assert clocked.doctor()["backup"]["found"].startswith("overdue: the last checked one is 2 days old")
-    assert rotate("--if-due")["taken"] and "backup" not in clocked.doctor()
+    assert rotate("--if-due")["taken"] and "overdue" not in clocked.doctor()["backup"]["found"]
 
 
 def test_a_large_export_works_while_the_clock_is_unknown(clocked):

@@ -195,7 +195,7 @@ def test_an_image_can_arrive_after_its_release_and_stays_while_a_snapshot_needs_
     assert set(os.listdir(unused.parent)) == {first.id[7:], second.id[7:]} and page(instance) == b"second\n"
     for version, fault in ((3, "    command: [no-such-program]\n"), (4, "    healthcheck: {command: ['false'], interval: 1s, retries: 1}\n")):
         (unused / "layout").mkdir(parents=True, exist_ok=True)
-        site.release(Image({"www/index.html": b"third\n"}), version, fault)
+        site.release(Image({"www/index.html": b"%d\n" % version}), version, fault)
         wait_until(lambda: site.listed()["rollout"] == "failed", instance.printed)
     wait_until(lambda: not unused.exists(), instance.printed)
     assert (unused.parent / first.id[7:]).exists()
