@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -49,7 +50,7 @@ class ErasurePlanner {
 
   std::vector<ErasureStep> plan() {
     add_statement({people_, {}, true}, "");
-    for (const SourceTable& table : source_.tables) replace_embedded_ids(table);
+    for (std::size_t at = 0; at < source_.tables.size(); ++at) replace_embedded_ids(at);
     // A cascade would delete what the user has decided to keep.
     for (ErasureStep& step : steps_) step.needs_confirmation = step.needs_confirmation || blocks_;
     return std::move(steps_);
@@ -62,19 +63,21 @@ class ErasurePlanner {
   };
 
   /// Zeros keep the id's length and form, on which serialised values depend.
-  void replace_embedded_ids(const SourceTable& table) {
+  void replace_embedded_ids(std::size_t index) {
+    const SourceTable& table = source_.tables[index];
     for (std::size_t at = 0; at < table.columns.size(); ++at) {
       const SourceColumn& column = table.columns[at];
       if (column.fate != Fate::detach || !has_embedded_ids(source_, table, at) ||
           source_.tables[people_].use != Use::owned)
         continue;
       const std::string text = sql_column_text(table, at);
-      steps_.push_back(
-          {"", fmt::format("UPDATE {} t SET {} = replace({}, $1, regexp_replace($1, '[^-]', '0'{})){} WHERE "
-                           "position($1 IN {}) > 0 AND length($1) >= {}",
-                           sql_name(table), sql_identifier(table.engine, column.name), text,
-                           table.is_mysql() ? "" : ", 'g'", table.is_mysql() ? "" : "::" + column.sql_type, text,
-                           kEmbeddedIdBytesMin)});
+      add_step(
+          "",
+          fmt::format("UPDATE {} t SET {} = replace({}, $1, regexp_replace($1, '[^-]', '0'{})){} WHERE "
+                      "position($1 IN {}) > 0 AND length($1) >= {}",
+                      sql_name(table), sql_identifier(table.engine, column.name), text, table.is_mysql() ? "" : ", 'g'",
+                      table.is_mysql() ? "" : "::" + column.sql_type, text, kEmbeddedIdBytesMin),
+          {index});
     }
   }
 
@@ -89,17 +92,15 @@ class ErasurePlanner {
       sql += fmt::format("{}d{} AS ({}){}{}", i == 1 ? "WITH " : "", i, statement(batch.deletions[i - 1]),
                          i + 1 < batch.deletions.size() ? "," : "", gap);
     }
-    steps_.push_back({batch.question, sql + statement(batch.deletions.back()), !batch.question.empty()});
+    add_step(batch.question, sql + statement(batch.deletions.back()),
+             batch.deletions | std::views::transform(&Deletion::table) | std::ranges::to<std::vector>());
   }
 
   void add_separately(Batch batch) {
-    const auto add = [&](std::string sql) {
-      steps_.push_back({batch.question, std::move(sql), !batch.question.empty()});
-    };
-    std::vector<std::string> statements;
+    std::vector<std::pair<std::string, std::size_t>> statements;
     for (const Deletion& each : in_deletion_order(source_, std::move(batch.deletions))) {
       if (!each.follows_holder) {
-        statements.push_back(statement(each));
+        statements.emplace_back(statement(each), each.table);
         continue;
       }
       // Variables keep the row's key, because the row that leads to it is deleted first.
@@ -107,16 +108,19 @@ class ErasurePlanner {
       const auto [from, where] = person_rows(source_, proposal_, each.table, each.path);
       std::string sql = fmt::format("DELETE t FROM {} t WHERE ", sql_name(table));
       for (const std::size_t at : each.path.front().columns) {
-        add(fmt::format("SELECT (SELECT {} FROM {} WHERE {}) INTO @key{}", sql_column(table, at), from, where,
-                        ++variables_));
+        add_step(batch.question,
+                 fmt::format("SELECT (SELECT {} FROM {} WHERE {}) INTO @key{}", sql_column(table, at), from, where,
+                             ++variables_),
+                 {});
         sql += fmt::format("{} = @key{} AND ", sql_column(table, at), variables_);
       }
       const PersonRows holder =
           person_rows(source_, proposal_, each.path.front().target, {each.path.begin() + 1, each.path.end()});
-      statements.push_back(
-          fmt::format("{}NOT EXISTS (SELECT 1 FROM {} WHERE {}){}", sql, holder.from, holder.where, each.also));
+      statements.emplace_back(
+          fmt::format("{}NOT EXISTS (SELECT 1 FROM {} WHERE {}){}", sql, holder.from, holder.where, each.also),
+          each.table);
     }
-    for (std::string& sql : statements) add(std::move(sql));
+    for (auto& [sql, table] : statements) add_step(batch.question, std::move(sql), {table});
   }
 
   void remove(const Rows& rows, Batch& batch) {
@@ -144,8 +148,8 @@ class ErasurePlanner {
     const std::optional<Path> path = path_of_revisions(source_, rows.table, rows.path);
     if (!path || !table.revisions || path->front().cascades()) return;
     const std::string question = path->front().is_guessed() ? guess_question({rows.table, *path}) : batch.question;
-    steps_.push_back({question, statement({rows.table, *path, " AND " + is_revision_sql(table, *table.revisions)}),
-                      !question.empty()});
+    add_step(question, statement({rows.table, *path, " AND " + is_revision_sql(table, *table.revisions)}),
+             {rows.table});
   }
 
   bool is_held_in_place(const Rows& rows) const {
@@ -239,7 +243,7 @@ class ErasurePlanner {
     // The person's own rows are deleted later, and may collide in a unique key meanwhile.
     const std::string own = is_owner_key || (table.is_mysql() && key.declared) ? "" : own_condition(rows.table);
     if (!own.empty()) sql += fmt::format(" AND ({}) IS NOT TRUE", own);
-    steps_.push_back({batch.question, std::move(sql), !batch.question.empty()});
+    add_step(batch.question, std::move(sql), {rows.table});
   }
 
   /// The mirror removes no file that a remaining row names, so the reviewer can have such rows deleted.
@@ -273,7 +277,7 @@ class ErasurePlanner {
             "person's.",
             link_name(rows));
       }
-      steps_.push_back({question, std::move(sql), !question.empty()});
+      add_step(question, std::move(sql), {rows.table});
     } else if (repeats || cascades_to_people(rows)) {
       add_note(fmt::format("{} cannot be cleared. Reassign these rows before an erasure.", link_name(rows)));
     } else {
@@ -395,6 +399,9 @@ class ErasurePlanner {
   std::string guess_question(const Rows& rows) const {
     return fmt::format("The link from {} to {} is guessed. Uncomment to confirm it.", link_name(rows),
                        source_.tables[rows.path.front().target].label);
+  }
+  void add_step(const std::string& question, std::string sql, std::vector<std::size_t> changed_tables) {
+    steps_.push_back({question, std::move(sql), !question.empty(), std::move(changed_tables)});
   }
   void add_note(std::string note) {
     if (std::ranges::count(steps_, note, &ErasureStep::note) == 0) steps_.push_back({std::move(note), ""});

@@ -12,6 +12,7 @@ struct ErasureStep {
   std::string note;  ///< for the reviewer; may be empty
   std::string sql;   ///< $1 is the person's id. Empty if there is only a note
   bool needs_confirmation = false;
+  std::vector<std::size_t> changed_tables{};  ///< without those that only a cascade or a trigger changes
 };
 
 /// True if nobody has decided about a table that the law often requires to be kept.

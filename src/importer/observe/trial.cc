@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "importer/draft/catalogues.h"
 #include "importer/draft/erasure_sql.h"
@@ -77,12 +78,13 @@ Result<void> run_erasure(sql::Connection& connection, const Source& source, cons
   return {};
 }
 
-/// The states omit a large table, so only the statements show whether the erasure can have changed it.
-bool may_have_changed(const std::string& table, const TrialStates& states, const std::vector<std::string>& statements) {
+/// The states omit a large table, so only `targets`, the tables that the statements change, show whether the erasure
+/// can have changed it.
+bool may_have_changed(const std::string& table, const TrialStates& states, const std::set<std::string>& targets) {
   const auto before = states.before.tables.find(table), after = states.after.tables.find(table);
   if (before != states.before.tables.end() && after != states.after.tables.end())
     return before->second.rows != after->second.rows;
-  return std::ranges::any_of(statements, [&table](const std::string& each) { return each.contains(table); });
+  return targets.contains(table);
 }
 
 }  // namespace
@@ -90,8 +92,11 @@ bool may_have_changed(const std::string& table, const TrialStates& states, const
 Result<TrialResult> try_erasure(sql::Connection& connection, const Source& source, const draft::Proposal& proposal,
                                 const Recording& recording, const People& people, const Volumes& volumes) {
   std::vector<std::string> statements;
+  std::set<std::string> targets;
   for (const draft::ErasureStep& step : draft::erasure_steps(source, proposal, people.table)) {
-    if (!step.sql.empty() && !step.needs_confirmation) statements.push_back(step.sql);
+    if (step.sql.empty() || step.needs_confirmation) continue;
+    statements.push_back(step.sql);
+    for (const std::size_t at : step.changed_tables) targets.insert(draft::sql_name(source.tables[at]));
   }
   TrialStates states;
   HF_TRY(const auto copies, copy_untransacted(connection, source));
@@ -110,7 +115,7 @@ Result<TrialResult> try_erasure(sql::Connection& connection, const Source& sourc
   }();
   HF_CHECK(query_leniently(connection, "ROLLBACK"));
   for (const auto& [name, copy] : copies) {
-    if (erased && !may_have_changed(name, states, statements)) continue;
+    if (erased && !may_have_changed(name, states, targets)) continue;
     HF_CHECK(query_leniently(connection, "DELETE FROM " + name));
     HF_CHECK(query_leniently(connection, fmt::format("INSERT INTO {} SELECT * FROM {}", name, copy)));
   }
