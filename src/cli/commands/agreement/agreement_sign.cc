@@ -111,23 +111,33 @@ void print_quorum_hints(const Plan& in_force, const Plan& next) {
                          fmt::join(changed, "', '")));
 }
 
+/// A server that cannot start gets a gap or other witnesses from a version that is adopted offline.
+bool may_answer_rollback(const Plan& before, const Plan& next) {
+  return (agreement::new_gap(before, next) || before.witnesses != next.witnesses) &&
+         agreement::check_offline_adoption(before, next).has_value();
+}
+
 /// Without the version in force, nothing shows whether a later version only replaces a lost key or the trustee. The
 /// server then refuses it if it does more.
 Result<void> review(const AgreementFile& file, const Plan& governing, const AgreementSignOptions& options) {
   const agreement::PlanPtr& plan = file.checked.plan;
   const agreement::PackReader packs = server::packs_in(options.rules);
   const bool knows_in_force = !options.in_force.empty();
-  const auto decided = agreement::check_decided(knows_in_force ? &governing : nullptr, *plan, file.note.text, packs);
-  if (!decided && (knows_in_force || plan->version == 1 || !plan->blanks.empty())) return of_file(decided, file.path);
   agreement::PlanPtr before;
   if (knows_in_force) {
     HF_TRY(const std::string document, read_document(options.in_force));
     before = agreement::check_adopted(document, packs).plan;
   }
+  const Plan* const in_force = knows_in_force ? &governing : nullptr;
+  const bool may_be_offline = before && may_answer_rollback(*before, *plan);
+  const auto decided = agreement::check_decided(in_force, *plan, file.note.text, packs, may_be_offline);
+  if (!decided && (knows_in_force || plan->version == 1 || !plan->blanks.empty())) return of_file(decided, file.path);
   print_signing_preview(before, plan);
   if (!decided) {
     print_warning("the server will refuse this version, unless it only replaces a lost key or the trustee: line " +
                   decided.error().text());
+  } else if (const auto online = agreement::check_decided(in_force, *plan, file.note.text, packs); !online) {
+    print_warning("only 'holdfast agreement adopt --offline' accepts this version: line " + online.error().text());
   }
   return {};
 }
