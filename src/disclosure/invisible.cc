@@ -2,8 +2,6 @@
 
 #include <utf8proc.h>
 
-#include <algorithm>
-
 #include "base/ascii.h"
 #include "base/plain.h"
 #include "disclosure/unicode.h"

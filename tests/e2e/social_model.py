@@ -9,7 +9,7 @@ import random
 from dataclasses import dataclass, field
 from typing import Any, Callable, NamedTuple
 
-from holdfast import Answer
+from holdfast import RECREATE, Answer
 
 #: Sends a method, a path and a body as app-us.
 Call = Callable[[str, str, str | None], Answer]
@@ -288,7 +288,7 @@ class Circle:
 
 def headers_for(path: str) -> dict[str, str]:
     """A person who joins may have an erased person's id."""
-    return {"Content-Type": "application/json", **({"Holdfast-Recreate": "true"} if "/collections/members/" in path else {})}
+    return {"Content-Type": "application/json", **(RECREATE if "/collections/members/" in path else {})}
 
 
 def caller(client: Any) -> Call:
