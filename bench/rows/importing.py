@@ -25,7 +25,7 @@ def measure(bench):
 
 def measure_new_people(bench: Any) -> None:
     """Each row makes a key, after a look for the mark of an erased id. Some ids have one."""
-    ours, rates, path = bench.another("new-people", PEOPLE), [], bench.folder / "people.ndjson"
+    ours, rates, path = bench.another("import-people", PEOPLE), [], bench.folder / "people.ndjson"
     ours.erase([f"p{i}" for i in range(PEOPLE // 5)])
     for each in bench.rounds(f"import of {PEOPLE:,} new people"):
         path.write_text("".join(json.dumps(person((each + 1) * PEOPLE + i)) + "\n" for i in range(PEOPLE)))
