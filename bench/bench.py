@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import time
+import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "bench"), str(ROOT / "examples/workload")]
@@ -146,7 +147,7 @@ def measure(bench, name, errors=(SystemExit, AssertionError, OSError, subprocess
             group.measure(bench)
             return []
         except errors as failed:
-            failure = f"'{name}' could NOT be measured: {failed}"
+            failure = f"'{name}' could NOT be measured: {str(failed) or traceback.format_exc()}"
     Bench.say(failure)
     return [failure]
 

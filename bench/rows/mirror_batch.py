@@ -113,7 +113,7 @@ def measure_erasures(bench: Any, name: str, what: str, app: Any, people: int) ->
     """The people are spread over the table."""
     bench.say(f"erasures in {what}")
     erasure_cpu(app, range(people, people + 1))  # The first one also pays for what the first copy has left to do.
-    one, many = erasure_cpu(app, range(1, 2)), erasure_cpu(app, range(2, people, people // LEAVING))
+    one, many = erasure_cpu(app, range(1, 2)), erasure_cpu(app, range(2, people, people // LEAVING)[:LEAVING])
     bench.table.row(f"mirror_erase_{name}", f"erasing {LEAVING} of {people:,} people in {what}", "CPU s", [many], "erasing one", [one], reach=3,
                     less=True)
 
