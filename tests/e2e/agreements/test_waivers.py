@@ -71,3 +71,23 @@ def test_dropping_snapshots_needs_the_confirmation_of_a_data_loss(holdfast):
     refused = holdfast.cli("agreement", "adopt", signed, profile="oracle", check=False, input="")
     assert refused.returncode != 0 and "destroys all snapshots of workload 'site'" in refused.stdout + refused.stderr
     holdfast.cli("agreement", "adopt", signed, "--yes", profile="oracle")
+
+
+def test_a_version_that_answers_a_rollback_is_signed_with_an_open_reference(holdfast):
+    follows = ("  follows:\n    from: [app-us]\n    key: id\n    keep: {}\n    fields:\n"
+               "      followed: {{type: subject, category: user.social, on-erasure: remove}}\nflows:\n")
+    in_force = holdfast.folder / "earlier.signed"
+    in_force.write_text(holdfast.agreement(1).replace("flows:\n", follows.format("1y")) + "\n")
+    for signer in SIGNERS:
+        note_keys.add_signature(in_force, holdfast.folder / f"{signer}.key")
+
+    def sign(added, keep="1y"):
+        draft = holdfast.folder / "draft.yaml"
+        draft.write_text(holdfast.agreement(2).replace("flows:\n", follows.format(keep)) + added)
+        return run("agreement", "sign", draft, "--key", holdfast.folder / "oracle.key", "--in-force", in_force, check=False)
+
+    gap = f'gap: {{from: 5, to: 9, root: "{"A" * 43}="}}\n'
+    assert "agreement.undecided" in sign("").stderr
+    assert "agreement.undecided" in sign(gap, keep="2y").stderr, "a version that changes a collection needs a running server"
+    signed = sign(gap)
+    assert signed.returncode == 0 and "only 'holdfast agreement adopt --offline' accepts" in signed.stderr
