@@ -15,6 +15,8 @@ fi
 
 if [[ ! -e $root/installed ]]; then
   debootstrap --variant=minbase "$suite" "$root/system"
+  # Debian's installer and images have this source too. On Debian 12, only it has clang-22.
+  echo "deb http://deb.debian.org/debian-security $suite-security main" >> "$root/system/etc/apt/sources.list"
   # No service that a package brings starts beside those of this machine.
   printf '#!/bin/sh\nexit 101\n' > "$root/system/usr/sbin/policy-rc.d"
   chmod +x "$root/system/usr/sbin/policy-rc.d"
