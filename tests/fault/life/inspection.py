@@ -13,6 +13,7 @@ from workload_api import Gateway
 
 TESTED_KEPT = 2  # the last tested snapshot, and the last proven one
 POLL_GAP = "the app gave another owner new rows at that time, which may have their content"
+SCAN_GAPS = {f"an expression for files in the store {name} leads to no file" for name in ("disk", "inbox")}
 WAIVERS = {f"mirror confirm {pause}" for pause in ("strangers", "unchecked", "other-people", "returned")}
 
 
@@ -32,15 +33,18 @@ class Inspection:
         for person in self.people.all:
             self.until(f"the erasure of {person.name}", lambda: self.people.read_receipt(person))
             if person.outcome not in (None, "checked") and not WAIVERS & self.operations.administrator.remedies.keys():
-                self.require_poll_doubt(person)
+                self.require_doubt(person)
             self.until(f"the vault and the app to agree on {person.name}", lambda: self.is_in_step(person), 3)
         self.until("the end of rights without an open ticket", self.staff.is_settled, 8)
         self.until("the snapshots to be read", self.read_snapshots, 4)
         self.verify()
 
-    def require_poll_doubt(self, person):
-        """A poll cannot rule out that others' new rows are copies of the deleted ones. This app copies none, so rule 2 applies."""
-        if not mariadb_cluster.IS_CHOSEN or person.outcome != "partly-checked" or self.site.mirror_status()["gaps"].keys() - {POLL_GAP}:
+    def require_doubt(self, person):
+        """A poll cannot rule out that others' new rows are copies of the deleted ones. While one store has all scans, nothing
+        proves their expression for the other. This app copies no rows and its mapping is right, so rule 2 applies."""
+        gaps = self.site.mirror_status()["gaps"].keys()
+        has_reason = gaps & SCAN_GAPS or (mariadb_cluster.IS_CHOSEN and gaps <= {POLL_GAP})
+        if person.outcome != "partly-checked" or not has_reason:
             raise Violation(5, f"the erasure of {person.name} ended as {person.outcome}, although nobody waived its check")
         self.model.checked[person.name] = time.time(), time.time()
         self.model.partly_checked.add(person.name)

@@ -46,6 +46,7 @@ class Operations:
         self.decided = {}  # for each gateway, how many of its lines the trustee has acted on
         administrator.duties += [self.decide_on_migration, self.decide_on_held_release]
         self.surviving = 0  # entries in the last backup or copy of the log, at least
+        self.first_unsaved_version = 0  # The last backup has the files of each earlier release.
 
     def last(self, shortest, longest):
         seconds = self.chance.uniform(shortest, longest)
@@ -234,6 +235,9 @@ class Operations:
             # The gateway would repeat a failed one only after 15 minutes.
             if time.time() > began + 3 and any(each["last"] == "failed" for each in self.site.get("/v1/workloads/site/snapshots")["machines"]):
                 self.administrator.apply("workload snapshot", "site")
+            # One that was under way has lasted all these minutes, which stretches the interval.
+            elif any(each.get("saved") and self.site.clock.to_real(each["saved"]) > began for each in self.site.get("/v1/status")["snapshots"]):
+                self.administrator.apply("workload snapshot", "site")
 
         began = time.time()
         self.advance_clock(int(minutes))
@@ -372,6 +376,7 @@ class Operations:
             return time.time(), self.site.get("/v1/status")["log"]["entries"]
 
         people, saved = frozenset(self.model.in_vault), dict(self.model.snapshots)
+        self.first_unsaved_version = len(self.codes) + (not self.releasing.locked())
         (began, self.surviving), backup = self.until("a backup", lambda: (moment(), back_up()))
         self.last(2, 6)
         copied = 0
@@ -390,6 +395,9 @@ class Operations:
         """The restored log may lack the end of a suspension, or the correction of a release."""
         self.until("the recovered server", self.resume)
         self.site.start_watcher()
+        # The manual says to submit a release again that only the log has.
+        if (self.until("the workload", self.listed).get("release") or {}).get("version", 0) >= self.first_unsaved_version:
+            self.force_release()
         self.put_in_force(self.good_codes[-1])
 
     def lose_store(self, survivor):
