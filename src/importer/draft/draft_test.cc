@@ -6,6 +6,7 @@
 #include "agreement/trial.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/document.h"
+#include "importer/draft/erasure_sql.h"
 #include "importer/draft/file_types.h"
 #include "importer/draft/import_commands.h"
 #include "importer/draft/keys.h"
@@ -58,6 +59,19 @@ std::string category_in(const std::string& table, const std::string& column, Fie
 }
 
 SourceColumn typed(const std::string& column) { return file_of("any", column).columns.front(); }
+
+TEST(DraftErasure, names_the_tables_that_a_step_changes_and_not_those_that_it_joins) {
+  Drafting drafting({file_of("users", "id;email\n1;a@example.org\n2;b@example.org"),
+                     file_of("blogs", "id;user_id;title\n7;1;A\n8;2;B\n9;2;C"),
+                     file_of("logs", "id;blog_id;body\n4;7;A\n5;8;B\n6;8;C")});
+  for (SourceTable& table : drafting.source.tables) table.engine = Engine::mysql;
+  drafting.source.tables[1].foreign_keys = {{{1}, 0, {0}}};
+  drafting.source.tables[2].foreign_keys = {{{1}, 1, {0}}};
+  std::vector<std::size_t> changed;
+  for (const ErasureStep& step : erasure_steps(drafting.source, propose(drafting.source).value(), 0))
+    changed.append_range(step.changed_tables);
+  EXPECT_EQ(changed, (std::vector<std::size_t>{2, 1, 0}));
+}
 
 TEST(DraftWords, splits_any_spelling) {
   EXPECT_EQ(split_words("billingAddress2"), (Words{"billing", "address", "2"}));
