@@ -69,8 +69,8 @@ def check_backups(machine):
         assert refused.returncode == 2 and "storage.backup.temporary" in refused.stderr, (place, refused.stderr)
     for place, is_linked in (("/backup", False), (WORK, True)):
         machine.holdfast("backup", f"{place}/b", "--keys", f"{place}/k", "--as", "oracle")
-        links = max(table.stat().st_nlink for table in machine.path(f"{place}/b/records").glob("*.sst"))
-        assert (links > 1) == is_linked, "the timer's copy may have a link too"
+        copies, own = (list(machine.path(f"{folder}/records").glob("*.sst")) for folder in (f"{place}/b", f"{WORK}/data"))
+        assert copies and any(copy.samefile(table) for copy in copies for table in own) == is_linked
 
 
 def check_witness(machine):
