@@ -91,3 +91,6 @@ def test_a_version_that_answers_a_rollback_is_signed_with_an_open_reference(hold
     assert "agreement.undecided" in sign(gap, keep="2y").stderr, "a version that changes a collection needs a running server"
     signed = sign(gap)
     assert signed.returncode == 0 and "only 'holdfast agreement adopt --offline' accepts" in signed.stderr
+    for signer in SIGNERS:
+        signed = run("agreement", "sign", holdfast.folder / "draft.yaml.signed", "--key", holdfast.folder / f"{signer}.key", "--in-force", in_force)
+    assert signed.stdout.splitlines()[-1].startswith("Next: stop all servers") and signed.stdout.endswith(" --offline\n")

@@ -118,8 +118,8 @@ bool may_answer_rollback(const Plan& before, const Plan& next) {
 }
 
 /// Without the version in force, nothing shows whether a later version only replaces a lost key or the trustee. The
-/// server then refuses it if it does more.
-Result<void> review(const AgreementFile& file, const Plan& governing, const AgreementSignOptions& options) {
+/// server then refuses it if it does more. Returns true if only an offline adoption accepts the version.
+Result<bool> review(const AgreementFile& file, const Plan& governing, const AgreementSignOptions& options) {
   const agreement::PlanPtr& plan = file.checked.plan;
   const agreement::PackReader packs = server::packs_in(options.rules);
   const bool knows_in_force = !options.in_force.empty();
@@ -129,17 +129,21 @@ Result<void> review(const AgreementFile& file, const Plan& governing, const Agre
     before = agreement::check_adopted(document, packs).plan;
   }
   const Plan* const in_force = knows_in_force ? &governing : nullptr;
-  const bool may_be_offline = before && may_answer_rollback(*before, *plan);
-  const auto decided = agreement::check_decided(in_force, *plan, file.note.text, packs, may_be_offline);
-  if (!decided && (knows_in_force || plan->version == 1 || !plan->blanks.empty())) return of_file(decided, file.path);
+  const auto decided = agreement::check_decided(in_force, *plan, file.note.text, packs);
+  const bool is_offline = !decided && before && may_answer_rollback(*before, *plan);
+  if (is_offline) {
+    HF_CHECK(of_file(agreement::check_decided(in_force, *plan, file.note.text, packs, /*is_offline=*/true), file.path));
+  } else if (knows_in_force || plan->version == 1 || !plan->blanks.empty()) {
+    HF_CHECK(of_file(decided, file.path));
+  }
   print_signing_preview(before, plan);
-  if (!decided) {
+  if (is_offline) {
+    print_warning("only 'holdfast agreement adopt --offline' accepts this version: line " + decided.error().text());
+  } else if (!decided) {
     print_warning("the server will refuse this version, unless it only replaces a lost key or the trustee: line " +
                   decided.error().text());
-  } else if (const auto online = agreement::check_decided(in_force, *plan, file.note.text, packs); !online) {
-    print_warning("only 'holdfast agreement adopt --offline' accepts this version: line " + online.error().text());
   }
-  return {};
+  return is_offline;
 }
 
 /// Signs a document that checks, and no other; adds to the signatures that a note already has.
@@ -155,7 +159,7 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
   HF_CHECK(require_output(out));
   HF_TRY(const SigningKey key, load_key(options.key));
   HF_TRY(const std::string party, name_signer(*in_force, *plan, key, options));
-  HF_CHECK(review(file, *in_force, options));
+  HF_TRY(const bool is_offline, review(file, *in_force, options));
   Note& note = file.note;
   std::error_code unknown;
   if (!std::filesystem::equivalent(out, path, unknown)) HF_CHECK(take_signatures(out, note));
@@ -178,6 +182,8 @@ Result<int> sign_agreement(const AgreementSignOptions& options, bool as_json) {
     print_quorum_hints(*in_force, *plan);
   } else if (agreement::changes_log_key(*in_force, *plan)) {
     print_line("Next: " + offline_step(agreement::is_succession(*in_force, *plan), out));
+  } else if (is_offline) {
+    print_line(fmt::format("Next: stop all servers, and run: holdfast agreement adopt {} --offline", shell_word(out)));
   } else {
     print_line(fmt::format("Next: holdfast agreement adopt {} --as {}", shell_word(out),
                            in_force->parties[in_force->trustee()].name));
