@@ -56,11 +56,11 @@ UnixMillis SnapshotSchedule::interval_ms(std::uint64_t instance, const agreement
   return std::clamp(kIntervalPerDuration * state_of(instance).took_ms, every, longest);
 }
 
-void SnapshotSchedule::note_begun(std::uint64_t instance, Moment moment, UnixMillis now) {
+void SnapshotSchedule::note_begun(std::uint64_t instance, Moment moment) {
   State& state = states_[instance];
   state = {.is_saving = true,
            .began_frozen = moment < frozen_until_,
-           .began_at = now,
+           .began_at = moment,
            .took_ms = state.took_ms,
            .has_ended_before = state.has_ended_before};
 }
@@ -69,11 +69,11 @@ bool SnapshotSchedule::may_be_final(std::uint64_t instance, Moment moment) const
   return moment < frozen_until_ && state_of(instance).began_frozen;
 }
 
-void SnapshotSchedule::note_ended(std::uint64_t instance, std::string_view result, UnixMillis now) {
+void SnapshotSchedule::note_ended(std::uint64_t instance, std::string_view result, UnixMillis now, Moment moment) {
   State& state = states_[instance];
   // An attempt that fails may have waited for its database, which costs nothing.
   if (state.is_saving && result != evidence::WorkloadSaved::kFailed && std::exchange(state.has_ended_before, true))
-    state.took_ms = now - state.began_at;
+    state.took_ms = std::chrono::duration_cast<std::chrono::milliseconds>(moment - state.began_at).count();
   state.is_saving = false;
   state.has_final = state.began_frozen && result == evidence::WorkloadSaved::kFinal;
   state.failed_at = result == evidence::WorkloadSaved::kFailed ? now : 0;

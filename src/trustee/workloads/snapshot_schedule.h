@@ -33,10 +33,10 @@ class SnapshotSchedule {
                                   UnixMillis now, Moment moment) const;
   /// Makes a snapshot due that begins after this call.
   void ask(std::uint64_t instance) { states_[instance].is_asked = true; }
-  void note_begun(std::uint64_t instance, Moment moment, UnixMillis now);
+  void note_begun(std::uint64_t instance, Moment moment);
   /// True if the snapshot in progress began in the present freeze.
   bool may_be_final(std::uint64_t instance, Moment moment) const;
-  void note_ended(std::uint64_t instance, std::string_view result, UnixMillis now);
+  void note_ended(std::uint64_t instance, std::string_view result, UnixMillis now, Moment moment);
   /// The time between the starts of two snapshots, so that saving takes at most a tenth of a core.
   UnixMillis interval_ms(std::uint64_t instance, const agreement::SnapshotTerms& terms) const;
   /// How old the newest snapshot gets before the next one ends.
@@ -70,7 +70,9 @@ class SnapshotSchedule {
  private:
   struct State {
     bool is_asked = false, is_saving = false, began_frozen = false, has_final = false;
-    UnixMillis failed_at = 0, began_at = 0;
+    UnixMillis failed_at = 0;
+    /// A step of the system's clock must not count as work.
+    Moment began_at{};
     UnixMillis took_ms = 0;  ///< the last attempt that was not its instance's first, which reads everything
     bool has_ended_before = false;
   };

@@ -23,8 +23,8 @@ struct SnapshotScheduleTest : testing::Test {
     return boost::describe::enum_to_string(schedule.demand(1, instance, terms, &newest, kStart + after, moment), "");
   }
   void save(std::string_view result) {
-    schedule.note_begun(1, moment, kStart);
-    schedule.note_ended(1, result, kStart + kDay);
+    schedule.note_begun(1, moment);
+    schedule.note_ended(1, result, kStart + kDay, moment);
   }
   std::size_t kept(UnixMillis after, UnixMillis restored_at = 0) const {
     vault::SnapshotHeader of_earlier_release = newest;
@@ -75,7 +75,7 @@ TEST_F(SnapshotScheduleTest, ATestIsDueByAgeOrReleaseAndAfterAFailure) {
 }
 
 TEST_F(SnapshotScheduleTest, AFinalSnapshotCountsOnlyInItsOwnFreeze) {
-  schedule.note_begun(1, moment, kStart);
+  schedule.note_begun(1, moment);
   schedule.freeze(moment);
   EXPECT_FALSE(schedule.may_be_final(1, moment));
   EXPECT_EQ(demand(0), "final");
@@ -136,12 +136,20 @@ TEST_F(SnapshotScheduleTest, KeepsEachHourOfADayAndThenOneADay) {
 TEST_F(SnapshotScheduleTest, ASlowSnapshotStretchesItsIntervalUnlessItIsTheFirst) {
   terms.every = 5min;
   for (const UnixMillis interval : {300'000, 1'200'000}) {
-    schedule.note_begun(1, moment, kStart);
-    schedule.note_ended(1, "saved", kStart + 60'000);
+    schedule.note_begun(1, moment);
+    schedule.note_ended(1, "saved", kStart + 60'000, moment + 1min);
     EXPECT_EQ(demand(interval - 1), "none");
     EXPECT_EQ(demand(interval), "due");
   }
   EXPECT_EQ(schedule.age_max_ms(1, terms), 1'260'000);
+}
+
+TEST_F(SnapshotScheduleTest, AStepOfTheClockDuringASnapshotKeepsItsInterval) {
+  terms.every = 5min;
+  save("saved");
+  schedule.note_begun(1, moment);
+  schedule.note_ended(1, "saved", kStart + kDay, moment + 1s);
+  EXPECT_EQ(demand(300'000), "due");
 }
 
 TEST_F(SnapshotScheduleTest, ALateRecoveryKeepsTheNewestUntilItIsRestored) {

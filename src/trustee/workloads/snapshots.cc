@@ -312,7 +312,7 @@ void Snapshots::begin_draft(std::uint64_t index, const Running& running, bool is
   if (!previous && other != headers_.end()) previous = &*other;
   using enum vault::SnapshotDraft::Check;
   std::unique_lock lock(mutex_);
-  schedule_.note_begun(index, std::chrono::steady_clock::now(), impl_->clock.now());
+  schedule_.note_begun(index, std::chrono::steady_clock::now());
   stored_bytes_[running.key()] = 0;
   // A release or a closed app waits for an urgent snapshot. A successor checks every piece itself.
   const auto check = is_urgent ? none : suspect_workloads_.contains(running.instance.workload) ? all : in_turn;
@@ -409,7 +409,7 @@ Result<std::uint64_t> Snapshots::commit(const Caller& caller, const Running& run
   }
   const std::lock_guard lock(mutex_);
   stored_bytes_.erase(running.key());
-  schedule_.note_ended(saved.instance, saved.result, impl_->clock.now());
+  schedule_.note_ended(saved.instance, saved.result, impl_->clock.now(), std::chrono::steady_clock::now());
   const bool is_stretched =
       schedule_.interval_ms(saved.instance, running.terms) > std::chrono::milliseconds(running.terms.every).count();
   stretched_ages_ms_[saved.workload] = is_stretched ? schedule_.age_max_ms(saved.instance, running.terms) : 0;
