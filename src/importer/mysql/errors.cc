@@ -61,7 +61,7 @@ std::unexpected<Error> connect_error(unsigned number, std::string_view message, 
 }
 
 bool is_harmless_warning(unsigned number) {
-  return is_among(number, {1003, 1287, 1592, 1681, 1739, 3135, 3170, 3719, 3778, 4095, 4166});
+  return is_among(number, {1003, 1287, 1592, 1681, 1739, 3135, 3170, 3719, 3778, 4079, 4095, 4096, 4119, 4166, 6414});
 }
 
 }  // namespace holdfast::importer::mysql
