@@ -89,8 +89,9 @@ class MysqlShop(Shop):
         return self.engine.client(self.database)
 
     def dump(self):
-        command = [f"{mariadb.MYSQL}/mysqldump" if mariadb.MYSQL else "mariadb-dump", "--no-defaults", f"--socket={self.engine.socket}", "-uroot"]
-        return subprocess.check_output([*command, self.database], text=True, timeout=HANG_SECONDS)
+        # MySQL 9.6 has GTIDs by default, and refuses a dump that names its own.
+        command = [f"{mariadb.MYSQL}/mysqldump", "--no-defaults", "--set-gtid-purged=OFF"] if mariadb.MYSQL else ["mariadb-dump", "--no-defaults"]
+        return subprocess.check_output([*command, f"--socket={self.engine.socket}", "-uroot", self.database], text=True, timeout=HANG_SECONDS)
 
     def reload(self, dump):
         self.kill()
