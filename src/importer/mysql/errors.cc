@@ -36,7 +36,8 @@ std::unexpected<Error> statement_error(unsigned number, std::string_view state, 
   if (is_among(number, {1044, 1142, 1143, 1227, 1345, 1370}))
     return fail(Code::refused, "cli.mysql.denied", where, text + "; grant SELECT to this user, or use another");
   if (number == 1146) return fail(Code::not_found, "cli.mysql.table", where, "the database reports: " + text);
-  if (state.starts_with("42") || is_among(number, {1052, 1093, 1210, 1236, 1241, 1288, 1290, 1356, 1381, 1449, 1792}))
+  if (state.starts_with("42") ||
+      is_among(number, {1052, 1093, 1210, 1236, 1241, 1288, 1290, 1356, 1381, 1449, 1785, 1792}))
     return fail(Code::invalid, "cli.mysql.query", where, "the database reports: " + text);
   if (is_among(number, {1048, 1217, 1451}))
     return fail(Code::invalid, "cli.mysql.value", where, text + "; delete or change that table's rows first");

@@ -100,6 +100,12 @@ Result<TrialResult> try_erasure(sql::Connection& connection, const Source& sourc
   }
   TrialStates states;
   HF_TRY(const auto copies, copy_untransacted(connection, source));
+  if (!copies.empty()) {
+    // With GTIDs, MySQL refuses to log a transaction that writes both kinds of table. An app's own account lacks the
+    // privilege, and succeeds on other servers.
+    const auto unlogged = query_leniently(connection, "SET sql_log_bin = 0");
+    if (!unlogged && unlogged.error().code != Code::refused) return std::unexpected(unlogged.error());
+  }
   // The app goes on writing, and its changes must not count as the erasure's.
   HF_CHECK(connection.query(source.is_mysql() ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ"));
   HF_TRY(states.before, read_state(connection, source, volumes));
