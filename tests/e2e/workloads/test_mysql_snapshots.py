@@ -20,7 +20,7 @@ CREATE TABLE products (text text) ENGINE=MyISAM; INSERT INTO products SELECT rep
 CREATE VIEW totals AS SELECT (SELECT count(*) FROM orders) AS orders, count(*) AS `lines` FROM `order lines`;"""
 OBJECTS = r"""CREATE TABLE notes (text text, photo longblob, twice int AS (2 * length(text)));
 INSERT INTO notes (text, photo) VALUES ('Zoë 🙂 ''),(;\n\\', repeat(x'00', 10000000));
-CREATE DATABASE `Zoë db`; CREATE TABLE `Zoë db`.`-a``b` ENGINE=MyISAM SELECT 1 AS n; CREATE DATABASE unused;
+CREATE DATABASE `Zoë db`; CREATE TABLE `Zoë db`.`-a``b` (n int) ENGINE=MyISAM; INSERT INTO `Zoë db`.`-a``b` VALUES (1); CREATE DATABASE unused;
 CREATE TABLE log (n int);
 CREATE TRIGGER logged AFTER INSERT ON notes FOR EACH ROW
 INSERT INTO `log` VALUES (1);
