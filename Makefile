@@ -14,6 +14,8 @@ PACKAGES := $(shell cat packaging/debian-packages.txt packaging/$(DEBIAN)-packag
 WORKLOAD_PACKAGES := $(filter-out $(if $(shell command -v runc),runc),$(shell grep -v '^\#' packaging/workload-packages.txt))
 TEST_PACKAGES := $(shell grep -v '^\#' packaging/test-packages.txt) $(WORKLOAD_PACKAGES)
 MORE_TEST_PACKAGES := $(shell grep -v '^\#' packaging/more-test-packages.txt)
+# Debian 12's Compose is too old. Debian 13's is not needed beside Docker's own plugin.
+MORE_TEST_PACKAGES += $(if $(filter debian-13,$(DEBIAN)),$(shell docker compose version >/dev/null 2>&1 || echo docker-compose))
 LINT_PACKAGES := $(shell grep -v '^\#' packaging/lint-packages.txt)
 BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD_PACKAGES)
 # Debian's own interpreter, for which the packages above are; another python3 may stand before it in PATH.
