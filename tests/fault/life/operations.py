@@ -235,9 +235,6 @@ class Operations:
             # The gateway would repeat a failed one only after 15 minutes.
             if time.time() > began + 3 and any(each["last"] == "failed" for each in self.site.get("/v1/workloads/site/snapshots")["machines"]):
                 self.administrator.apply("workload snapshot", "site")
-            # One that was under way has lasted all these minutes, which stretches the interval.
-            elif any(each.get("saved") and self.site.clock.to_real(each["saved"]) > began for each in self.site.get("/v1/status")["snapshots"]):
-                self.administrator.apply("workload snapshot", "site")
 
         began = time.time()
         self.advance_clock(int(minutes))
@@ -296,13 +293,9 @@ class Operations:
             self.model.app_losses.append(Loss(self.site.clock.to_real(snapshot["at"]), time.time()))
         self.model.rights.note_restore(time.time())
         self.site.start_gateway(*options)
-        gateway, released = self.site.services["gateway"], []
+        gateway = self.site.services["gateway"]
 
         def is_restored():
-            # A log that is newer than the backup can name a release whose settings are lost.
-            if not released and any("[module.missing]" in line for line in gateway.lines[-3:]):
-                log("  the operator submits another release")
-                released.append(self.force_release())
             if any("--unrehearsed" in line for line in gateway.lines[-2:]) and self.code_in_force() in self.good_codes:
                 self.go_ahead()
             assert self.site.visit("files").status == 200, "".join(gateway.lines[-1:])
