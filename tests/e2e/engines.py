@@ -34,8 +34,8 @@ def on_each_engine(test):
     return pytest.mark.parametrize("engine, seed", cases, indirect=["engine"], scope="module")(test)
 
 
-def start(engine, postgres_settings=""):
-    return mariadb.MariaDB() if engine == "mysql" else postgres.Postgres(postgres_settings)
+def start(engine, postgres_settings="", mysql_options=()):
+    return mariadb.MariaDB(*mysql_options) if engine == "mysql" else postgres.Postgres(postgres_settings)
 
 
 def is_mysql(server):

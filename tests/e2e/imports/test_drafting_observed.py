@@ -12,7 +12,7 @@ import yaml
 
 import engines
 from holdfast import BINARY, HANG_SECONDS, run
-from mariadb import BINARY_LOG, MariaDB
+from mariadb import BINARY_LOG
 from mirroring import SETTINGS
 from postgres import PASSWORD
 
@@ -106,7 +106,7 @@ class App:
 @pytest.fixture(scope="module", params=[pytest.param(name, marks=engines.needs(name)) for name in ("postgres", "mysql")])
 def engine(request):
     # MySQL's images write a binary log. With its GTIDs, 9.6 refuses a transaction that writes both InnoDB and MyISAM.
-    with MariaDB(*BINARY_LOG) if request.param == "mysql" else engines.start(request.param, SETTINGS) as one:
+    with engines.start(request.param, SETTINGS, BINARY_LOG) as one:
         yield one
 
 
