@@ -52,7 +52,14 @@ serve() {
   echo "\$ holdfast serve --dir $1 &"
   start "$1" "$1/ready.json" holdfast serve --dir "$1"
 }
-free_address() { "$python" -c 'import socket; print("%s:%d" % socket.create_server(("127.0.0.1", 0)).getsockname())'; }
+# The closed connection stays in TIME_WAIT for a minute, during which Linux gives its port to no other program.
+free_address() {
+  "$python" -c 'import socket
+server = socket.create_server(("127.0.0.1", 0))
+with socket.create_connection(server.getsockname()):
+    server.accept()[0].close()
+print("%s:%d" % server.getsockname())'
+}
 
 init_trustee() { # directory, party, options
   url[$1]=https://$(free_address)

@@ -41,8 +41,11 @@ class Registry:
     def __init__(self, folder: pathlib.Path, login: bool = False, port: int = 0) -> None:
         if not shutil.which("docker-registry") or not shutil.which("skopeo"):
             raise SystemExit("run 'apt install docker-registry skopeo'")
-        with socket.create_server(("127.0.0.1", port)) as free:
-            self.port = free.getsockname()[1]
+        # A socket that does not listen keeps the port from others, and the registry can still bind it: see socket(7).
+        self.reservation = socket.socket()
+        self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        self.reservation.bind(("127.0.0.1", port))
+        self.port = self.reservation.getsockname()[1]
         self.address, self.folder = f"127.0.0.1:{self.port}", folder.resolve() / f"registry-{self.port}"
         self.folder.mkdir(parents=True, exist_ok=True)
         config = {"version": "0.1", "http": {"addr": self.address}, "storage": {"filesystem": {"rootdirectory": str(self.folder)}}}
@@ -68,6 +71,7 @@ class Registry:
     def __exit__(self, *_: object) -> None:
         self.process.terminate()
         self.process.wait()
+        self.reservation.close()
 
     def push(self, image: pathlib.Path, name: str) -> str:
         """Uploads an OCI layout, or what `docker save` writes, and returns its reference. A layout stays uncompressed, which is faster."""

@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -85,7 +86,7 @@ class Client:
 
 
 def free_port():
-    """Reserves a port until this process ends. Without that, Linux could give it to an outgoing connection before the server starts.
+    """Reserves a port until this process ends. Otherwise Linux could give it to another test while the server is not running.
 
     A server can still bind it with SO_REUSEADDR, because the reserving socket does not listen: see socket(7)."""
     reservation = socket.socket()
@@ -197,6 +198,12 @@ class Holdfast:
         return other
 
     # ---- the server
+    def keep_port(self):
+        """Call it before the start. Callers then find the server at the same address after a restart."""
+        config = self.dir / "holdfast.yaml"
+        config.write_text(re.sub(r'(?m)^(listen: "?127\.0\.0\.1):0\b', rf"\1:{free_port()}", config.read_text()))
+        return self
+
     def start(self, adopt=True):
         ready = self.dir / "ready.json"
         ready.unlink(missing_ok=True)

@@ -161,12 +161,9 @@ class Mirror:
 
 class Shop(Mirror):
     def __init__(self, postgres, server, options=""):
-        super().__init__(server.start(adopt=False), server.folder / "mirror.yaml")
+        super().__init__(server.keep_port().start(adopt=False), server.folder / "mirror.yaml")
         self.server.adopt(edit=with_shop)
         self.server.adopted = True
-        # The mirror must find the server again after a restart.
-        config = self.server.dir / "holdfast.yaml"
-        config.write_text(config.read_text().replace("127.0.0.1:0", self.server.url.removeprefix("https://"), 1))
         self.create(postgres, options)
 
     def create(self, postgres, options):

@@ -4,7 +4,7 @@ import http.client
 import json
 
 from custody.rig import Incumbent
-from holdfast import BINARY, HANG_SECONDS, free_port, run
+from holdfast import BINARY, HANG_SECONDS, run
 from workload_api import JSON, SECTION, with_workload
 from workload_rig import Instance, Site, wait_until
 
@@ -71,8 +71,7 @@ class Machine(Instance):
 class SnapshotTrustee(Incumbent):
     def __init__(self, folder, terms="", snapshots="every: 1d, keep: 7d"):
         super().__init__(folder, edit=lambda text: with_workload(text, f"{SECTION}{terms}    snapshots: {{{snapshots}}}\n"))
-        config = self.dir / "holdfast.yaml"
-        config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{free_port()}", 1))
+        self.keep_port()
         self.releases = 0
         self.start()
 

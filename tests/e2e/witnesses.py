@@ -7,7 +7,7 @@ import subprocess
 import threading
 import time
 
-from holdfast import BINARY, HANG_SECONDS, Client
+from holdfast import BINARY, HANG_SECONDS, Client, free_port
 
 
 class Witness:
@@ -15,7 +15,7 @@ class Witness:
 
     def __init__(self, folder, name, log_key):
         self.folder, self.name, self.log_key = pathlib.Path(folder) / name, name, log_key
-        self.listen, self.process = "127.0.0.1:0", None
+        self.listen, self.process = f"127.0.0.1:{free_port()}", None
         self.start()
 
     def start(self):
@@ -25,7 +25,6 @@ class Witness:
              "--listen", self.listen, "--json"], stdout=subprocess.PIPE, stderr=self.errors, text=True)
         told = json.loads(self.process.stdout.readline())
         self.url, self.key = told["url"], told["witness_key"]
-        self.listen = self.url.removeprefix("http://")
         return self
 
     def stop(self):

@@ -243,11 +243,7 @@ class Site(Holdfast):
     def __init__(self, folder, destinations, port="{port: 8000, to: subjects, limit: 10MiB per address and hour}", terms=""):
         super().__init__(folder)
         self.destinations, self.port, self.terms, self.instances = dict(destinations), port, terms, []
-        # A gateway has to find the server again after a restart.
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            address = f"127.0.0.1:{free.getsockname()[1]}"
-        config = self.dir / "holdfast.yaml"
-        config.write_text(config.read_text().replace("127.0.0.1:0", address, 1))
+        self.keep_port()
         run("key", "certificate", "--gateway", "app-us", "--dir", self.dir)
         self.start()
 

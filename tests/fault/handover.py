@@ -316,8 +316,7 @@ def main():
         folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-handover-"))
         try:
             with Incumbent(folder, witnesses=["notary"], edit=with_snapshots) as old:
-                config = old.dir / "holdfast.yaml"  # The gateway must find the server again after a restart.
-                config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{e2e.free_port()}", 1))
+                old.keep_port()
                 run = Run(old, step, fault, random.Random(f"{given.seed}/{number}"))
                 print(f"{number}: {step}, {fault}, {run.moment}: ", end="", flush=True)
                 print(f"{run.play()} served; {len(run.app.servers)} writes acknowledged", flush=True)

@@ -38,8 +38,7 @@ class GiteaTrustee(Incumbent):
         text = text.replace("rights: mirror}", "rights: none}")  # Only test_staff.py is about tickets.
         self.template.write_text(re.sub(r"^  (bytedance|oracle|treasury): +\{", r'  \1: {key: "@\1.vkey@", ', text, flags=re.M))
         super().__init__(folder, witnesses=["notary"], **options)
-        config = self.dir / "holdfast.yaml"
-        config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{free_port()}", 1))
+        self.keep_port()
 
 
 class Service:

@@ -9,7 +9,7 @@ import time
 import urllib.parse
 
 import pytest
-from holdfast import HANG_SECONDS, Client, disclose, run
+from holdfast import HANG_SECONDS, Client, disclose, free_port, run
 from raw import Wire
 
 STREAM = pathlib.Path("/usr/lib/nginx/modules/ngx_stream_module.so")
@@ -23,9 +23,7 @@ def nginx(tmp_path):
     running = []
 
     def start(block, before=""):
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            port = free.getsockname()[1]
+        port = free_port()
         folder = tmp_path / f"nginx-{port}"
         folder.mkdir()
         user = "user root;" if os.geteuid() == 0 else ""  # else its worker could not enter the folder

@@ -24,10 +24,7 @@ def start(folder, adopt=True, more=""):
     """Its port stays the same after a restart, as profiles need."""
     one = Holdfast(folder)
     turn_on_enrolment(one, more)
-    one.start(adopt=adopt)
-    config = one.dir / "holdfast.yaml"
-    config.write_text(config.read_text().replace('\nlisten: "127.0.0.1:0"', f'\nlisten: "{one.url.removeprefix("https://")}"'))
-    return one
+    return one.keep_port().start(adopt=adopt)
 
 
 @pytest.fixture

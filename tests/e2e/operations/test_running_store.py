@@ -156,9 +156,8 @@ def test_an_import_goes_on_over_a_restart(holdfast):
         file.write("subject,name,email,zip,birthdate,language\n")
         for number in range(60_000):
             file.write(f"p{number},N,p{number}@example.org,94105,1990-04-01,en\n")
-    port = re.search(r":(\d+)$", holdfast.url).group(1)
-    config = holdfast.dir / "holdfast.yaml"
-    config.write_text(re.sub(r"(?m)^listen: .*", f"listen: 127.0.0.1:{port}", config.read_text()))
+    holdfast.stop()
+    holdfast.keep_port().start()
     done = []
     importing = threading.Thread(target=lambda: done.append(
         holdfast.cli("import", "profile", rows, "--server", holdfast.url, check=False)))

@@ -16,7 +16,7 @@ import urllib.parse
 
 import pytest
 
-from holdfast import BINARY, HANG_SECONDS, ROOT, run
+from holdfast import BINARY, HANG_SECONDS, ROOT, free_port, run
 from webdriver import CHROMEDRIVER, Browser
 from workload_rig import AGREED, Image, Mock, Site, descendants, needs_root, program_of, wait_until
 
@@ -104,8 +104,7 @@ def filled(line):
 
 
 def own_port():
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        return f"--publish=web=127.0.0.1:{free.getsockname()[1]}"
+    return f"--publish=web=127.0.0.1:{free_port()}"
 
 
 @pytest.fixture
@@ -170,8 +169,7 @@ def test_origins_that_a_browser_blocks_become_lines_for_the_agreement(project):
 
 
 def test_one_command_opens_a_staff_port(project):
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        desk = f"--publish=desk=127.0.0.1:{free.getsockname()[1]}"
+    desk = f"--publish=desk=127.0.0.1:{free_port()}"
     (project / "agreement.yaml").write_text(
         f"{AGREEMENT}      desk: {{port: 8000, to: staff, limit: 1GiB per address and hour, https: {{hosts: [desk.localhost]}}}}\n"
         "    staff: {to: company, use: essential.service, approved-by: trustee, for-at-most: 1h, rights: none}\n")
