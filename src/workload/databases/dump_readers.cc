@@ -132,6 +132,7 @@ void SavedMysqlReader::take_statement(ByteView line) {
   } else if (line.starts_with("-- Holdfast: ") && line.ends_with(" unlocked\n")) {
     is_unlocked_ = true;
   }
+  if (line == "-- Holdfast: one transaction\n") has_one_transaction_ = true;
   if (line.starts_with("-- Server version")) version_ = line;
   if (line.starts_with("USE `")) tables_[database_ = name_in_backticks(line)];
   if (line.starts_with("CREATE TABLE ")) choose_table(line, "dump program");

@@ -92,6 +92,8 @@ class SavedMysqlReader {
   const Tables& tables() const { return tables_; }
   /// True if it has tables without transactions that could change while they were dumped.
   bool is_unlocked() const { return is_unlocked_; }
+  /// True if the lack of a lock changed its notation. Only another dump without the lock has the same checksums.
+  bool has_one_transaction() const { return has_one_transaction_; }
   const DumpedValues& values() const { return values_; }
   /// The tables and views that it omits because the server could not open them.
   const std::set<std::string>& broken() const { return broken_; }
@@ -108,7 +110,7 @@ class SavedMysqlReader {
   std::string database_, version_;
   std::uint64_t* rows_ = nullptr;  ///< It is set together with `summed_`.
   TableValues* summed_ = nullptr;
-  bool has_float_ = false, is_in_row_ = false;
+  bool has_float_ = false, is_in_row_ = false, has_one_transaction_ = false;
   bool counts_rows_, is_unlocked_ = false, is_in_routine_ = false, is_in_insert_ = false, is_escaped_ = false;
   char quote_ = 0, last_ = 0;  ///< `last_` is the last character outside quotes that is no space.
 };

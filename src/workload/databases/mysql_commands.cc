@@ -118,7 +118,8 @@ exact_rows() {
 
 /// One transaction of the dump program reads most of InnoDB's tables. A second one reads those with a FLOAT, and other
 /// engines have no versions. A lock on both kinds lasts until the transactions have begun and the latter kind is
-/// dumped.
+/// dumped. Without the lock, two transactions could see different data, so the second one reads all of InnoDB's tables.
+/// It cannot read the history of a system-versioned table, so a server that has one is left to the first.
 ///
 /// On MySQL, FLUSH TABLES would block a table's readers until its longest query ends, even after a timeout. On MariaDB,
 /// LOCK TABLES would let a waiting write to MyISAM block the dump itself. lock_wait_timeout applies to each table, so
@@ -127,7 +128,7 @@ exact_rows() {
 ///
 /// The dump program stops at a table or view that cannot be opened, so those are left out.
 constexpr const char* kMysqlSave = R"sh(
-history=$(offered "$dumper" --dump-history) positions=$(offered "$dumper" --set-gtid-purged =OFF)
+may_lock=$1 history=$(offered "$dumper" --dump-history) positions=$(offered "$dumper" --set-gtid-purged =OFF)
 settings=$(offered "$dumper" --init-command "=SET $unlimited")
 dump() { connect "$dumper" --single-transaction --no-tablespaces $history $positions $settings "$@"; }
 unversioned="engine NOT IN ('InnoDB', 'MEMORY')" table="$(quoted table_schema), '.', $(quoted table_name)"
@@ -154,11 +155,11 @@ dump_tables() {
     dump "$@" -- $names
   done
 }
-save_locked() {
+save_apart() {
   [ "$mode" = versioned ] || dump_tables "$unversioned AND NOT ($floats)"
   [ "$exact" = 0 ] || dump_tables "$floats" --no-data --skip-triggers
   [ "$exact" = 0 ] || [ "$mode" = versioned ] || { rows=$(exact_rows "$unversioned"); printf '%s\n' "$rows" | sql --quick; }
-  sql -e "KILL $holder" 2>/dev/null || [ "$mode" = versioned ] || echo '-- Holdfast: unlocked'
+  [ -z "$holder" ] || sql -e "KILL $holder" 2>/dev/null || [ "$mode" = versioned ] || echo '-- Holdfast: unlocked'
 }
 save() {
   { [ -z "$databases" ] || dump --routines --events $broken $apart --databases -- $databases || echo failed >&4; } | {
@@ -167,13 +168,14 @@ save() {
       start=$start$line$IFS
       case $line in 'CREATE TABLE '*) break ;; esac
     done
-    [ "$exact" = 0 ] || [ "$(sql -e "SELECT is_used_lock('holdfast_locked_$holder')")" = "$holder" ] ||
+    [ "$exact" = 0 ] || [ -z "$holder" ] || [ "$(sql -e "SELECT is_used_lock('holdfast_locked_$holder')")" = "$holder" ] ||
       fail 'the dump did not begin within ten seconds'
     echo "$header 2 $mode"
     printf %s "$users"
     echo "$divider"
     for each in $broken; do printf '%s\n' "-- Holdfast: broken ${each#*=}"; done
-    [ -z "$holder" ] || save_locked
+    [ "$exact" != all ] || echo '-- Holdfast: one transaction'
+    [ -z "$apart" ] || save_apart
     printf %s "$start"
     cat
   }
@@ -188,14 +190,23 @@ save_exact() {
   }
   dump_tables "$floats" --no-data --no-create-info
 }
+save_unlocked() {
+  holder= apart= exact=0
+  [ "$mode" = versioned ] || mode=unlocked
+  is_needed=$(sql -e "SELECT sum($floats) > 0 AND sum(table_type = 'SYSTEM VERSIONED') = 0 $tables")
+  [ "$is_needed" = 1 ] || { save; return; }
+  exact=all floats="table_type = 'BASE TABLE' AND (engine = 'InnoDB' OR $floats)"
+  apart=$(sql -e "SELECT $ignore $tables AND ($unversioned OR $floats)")
+  save_exact
+}
 choose() {
-  users= holder= apart= exact=0 locked="($unversioned OR $floats)"
+  users= locked="($unversioned OR $floats)"
   databases=$(sql -e "SELECT schema_name $schemas ORDER BY 1")
   [ "$user" != root ] || users=$(save_accounts)$IFS
   mode=$(sql -e "SELECT CASE WHEN count(*) = 0 THEN 'versioned' WHEN sum(data_length) > 134217728 THEN 'unlocked'
     ELSE 'locked' END $tables AND $unversioned")
   lock=$(sql -e "SET group_concat_max_len = 16777216; SELECT concat('LOCK TABLES ', group_concat($table, ' READ')) $tables AND $locked")
-  [ "$lock" != NULL ] && [ "$mode" != unlocked ] || { save; return; }
+  [ "$lock" != NULL ] && [ "$mode" != unlocked ] && $may_lock || { save_unlocked; return; }
   apart=$(sql -e "SELECT $ignore $tables AND $locked")
   exact=$(sql -e "SELECT count(*) $tables AND $floats")
   case "$server $user $mode" in *MariaDB*' root '* | *MariaDB*' locked') lock='FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK' ;; esac
@@ -207,10 +218,8 @@ choose() {
     trap 'exit 1' PIPE TERM
     if ! { read -r holder && [ "$(sql -e "SELECT get_lock('holdfast_waiting_$holder', 2)")" = 1 ] && read -r granted; }; then
       sql -e "KILL $holder" 2>/dev/null || :
-      holder= apart= exact=0
-      [ "$mode" = versioned ] || mode=unlocked
-    fi
-    if [ "$exact" = 0 ]; then save; else save_exact; fi
+      save_unlocked
+    elif [ "$exact" = 0 ]; then save; else save_exact; fi
   }
 }
 exec 3>&1
@@ -272,8 +281,8 @@ std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::strin
   return out;
 }
 
-std::vector<std::string> mysql_save_command(const MysqlOwner& owner) {
-  return mysql_command(owner, std::string(kMysqlExactRows) + kMysqlSave);
+std::vector<std::string> mysql_save_command(const MysqlOwner& owner, bool may_lock) {
+  return mysql_command(owner, std::string(kMysqlExactRows) + kMysqlSave, {may_lock ? "true" : "false"});
 }
 
 std::vector<std::string> mysql_restore_command(const MysqlOwner& owner) { return mysql_command(owner, kMysqlRestore); }

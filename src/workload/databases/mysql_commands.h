@@ -25,7 +25,7 @@ inline constexpr const char* kFindMysqlScript =
 std::vector<std::string> mysql_command(const MysqlOwner& owner, const std::string& script,
                                        const std::vector<std::string>& arguments = {});
 /// It prints nothing until it has fixed its view.
-std::vector<std::string> mysql_save_command(const MysqlOwner& owner);
+std::vector<std::string> mysql_save_command(const MysqlOwner& owner, bool may_lock = true);
 std::vector<std::string> mysql_restore_command(const MysqlOwner& owner);
 /// Runs the SQL of its input, after it has created `database` if that is named and missing.
 std::vector<std::string> mysql_load_command(const MysqlOwner& owner, const std::string& database);

@@ -114,7 +114,8 @@ Result<void> RestoreComparison::compare_mysql(const sealed::VolumeSpec& volume, 
   SavedMysqlReader dump(true), again(true);
   HF_CHECK(read(volume, [&dump](ByteView bytes) { dump.add(bytes); }));
   HF_CHECK(compare_tables(volume, listed, dump.tables(), restored.server.tables));
-  HF_CHECK(dump_again(volume, mysql_save_command(owner), [&again](ByteView bytes) { again.add(bytes); }));
+  const std::vector<std::string> save = mysql_save_command(owner, !dump.has_one_transaction());
+  HF_CHECK(dump_again(volume, save, [&again](ByteView bytes) { again.add(bytes); }));
   return compare_sums(volume, dump.values(), again.values());
 }
 

@@ -131,9 +131,13 @@ def test_floats_come_back_exactly_and_a_broken_view_or_a_query_limit_stops_nothi
     assert "12345.669921875" in saved and sql(two, WALLET_VALUES) == saved and sql(two, "SELECT count(*) FROM users") == ["200"]
 
 
-def test_a_long_query_makes_the_snapshot_block_nobody_for_long(trustee):
+def test_a_long_query_makes_the_snapshot_block_nobody_for_long_and_rounds_nothing(trustee):
     one = start(trustee, WITH_ROOT).says("web: up")
-    sql(one, SHOP + "INSERT INTO orders VALUES (1); CREATE TABLE wallets (balance float); INSERT INTO wallets VALUES (12345.67)")
+    sql(one, SHOP + WALLETS + """INSERT INTO orders VALUES (1); CREATE TABLE wallets (balance float); INSERT INTO wallets VALUES (12345.67);
+        CREATE TABLE notes (text text, order_id int, FOREIGN KEY (order_id) REFERENCES orders (id)); INSERT INTO notes VALUES ('Zoë', 1);
+        CREATE TRIGGER emptied BEFORE INSERT ON notes FOR EACH ROW SET NEW.text = ''""")
+    values = WALLET_VALUES + " ORDER BY 1; SELECT balance + 0e0 FROM wallets; SELECT * FROM notes, totals; SELECT count(*) FROM products"
+    saved = sql(one, values)
     assert trustee.snapshot()
     running = "FROM information_schema.processlist WHERE info LIKE '%sleep(90) %' AND id <> connection_id()"
     with ThreadPoolExecutor() as pool:
@@ -146,7 +150,25 @@ def test_a_long_query_makes_the_snapshot_block_nobody_for_long(trustee):
             sql(one, "UPDATE orders SET id = 3 WHERE id = 2; SELECT * FROM orders")
             longest = max(longest, time.monotonic() - began)
         sql(one, "".join(f"KILL {each};" for each in sql(one, f"SELECT id {running}")))
-    assert taken.result() and longest < 15 and one.says("FLOAT values are saved with six digits: shop: wallets"), one.printed() + one.logged()
+    assert taken.result() and longest < 15 and "and is proven" in trustee.test().stdout, one.printed() + one.logged()
+    assert one.stop() == 0
+    assert sql(Machine(trustee, "two", ("--restore", taken.result())).says("restored snapshot"), values) == saved
+
+
+@pytest.mark.parametrize("engine", ["InnoDB", "MyISAM"])
+def test_floats_are_exact_beside_tables_that_are_too_large_to_lock(trustee, engine):
+    one = start(trustee, WITH_ROOT).says("web: up")
+    sql(one, f"""CREATE TABLE wallets (balance float) ENGINE={engine}; INSERT INTO wallets VALUES (12345.67); CREATE TABLE orders SELECT 1 AS id;
+        CREATE TABLE photos (photo longblob) ENGINE=MyISAM;
+        INSERT INTO photos SELECT repeat('x', 1000000) FROM information_schema.collations LIMIT 140""")
+    assert trustee.snapshot() and "and is proven" in trustee.test().stdout, one.printed() + one.logged()
+
+
+@pytest.mark.skipif(bool(MYSQL), reason="only MariaDB has system versioning")
+def test_a_rounded_float_prevents_the_proof(trustee):
+    one = start(trustee, WITH_ROOT).says("web: up")
+    sql(one, "CREATE TABLE wallets (balance float) WITH SYSTEM VERSIONING; INSERT INTO wallets VALUES (12345.67)")
+    assert trustee.snapshot() and one.says("FLOAT values are saved with six digits: shop: wallets"), one.printed() + one.logged()
     assert "NOT PROVEN" in trustee.test().stdout and one.says("its dump has only six digits of each FLOAT")
 
 
