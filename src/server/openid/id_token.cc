@@ -3,6 +3,7 @@
 #include <cjose/cjose.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <memory>
@@ -23,9 +24,21 @@ std::unexpected<Error> wrong(std::string what) {
   return fail(Code::unauthenticated, "openid.token", "", "the issuer's ID token is not valid: " + std::move(what));
 }
 
+/// cjose 0.6.2 aborts the process on some text with a misplaced '=', so it gets only what passes here.
+bool is_base64url(std::string_view text) {
+  return from_base64url(text.substr(0, text.find_last_not_of('=') + 1)).has_value();
+}
+
+/// These are all the members that cjose decodes, including those of a private key.
+bool is_decodable(const json::object& jwk) {
+  constexpr std::array kNumbers{"n", "e", "x", "y", "d", "p", "q", "dp", "dq", "qi"};
+  return std::ranges::all_of(kNumbers, [&](const char* name) { return is_base64url(json_string(jwk, name)); });
+}
+
 /// RFC 7518 asks for RSA of 2048 bits at least (§3.3), and for P-256 (§3.4). cjose checks neither.
 bool is_allowed_key(const json::object& jwk, bool is_rsa) {
   if (json_string(jwk, "kty") != (is_rsa ? "RSA" : "EC") || json_string(jwk, "use") == "enc") return false;
+  if (!is_decodable(jwk)) return false;
   if (!is_rsa) return json_string(jwk, "crv") == "P-256";
   Bytes modulus = from_base64url(json_string(jwk, "n")).value_or("");
   modulus.erase(0, modulus.find_first_not_of('\0'));
@@ -96,7 +109,7 @@ Result<json::object> check_id_token(std::string_view token, const json::object& 
   }
   const auto header = parse_part(token.substr(0, first));
   auto claims = parse_part(token.substr(first + 1, second - first - 1));
-  if (!header || !claims) return wrong("it is not a signed token");
+  if (!header || !claims || !is_base64url(token.substr(second + 1))) return wrong("it is not a signed token");
   HF_CHECK(check_signature(*header, token, keys));
   const std::string issuer = json_string(*claims, "iss");
   // Google documents both spellings (Core §15.6.2).

@@ -137,6 +137,17 @@ TEST_P(IdToken, IsRefusedWithoutItsSignature) {
   EXPECT_EQ(found(with(header_, "kid", "two"), kClaims), "openid.key");
 }
 
+TEST_P(IdToken, IsRefusedIfItsSignatureOrKeyIsNotBase64) {
+  const std::string token = signer_.token(header_, kClaims);
+  const json::object key = signer_.jwk("one");
+  EXPECT_TRUE(check_id_token(token + "==", keys_, kExpected));
+  for (const char* damaged : {"A=AA", "AAAAA==="}) {
+    EXPECT_FALSE(check_id_token(token.substr(0, token.rfind('.') + 1) + damaged, keys_, kExpected));
+    for (const char* member : {key.contains("e") ? "e" : "y", "d"})
+      EXPECT_FALSE(check_id_token(token, {{"keys", json::array{with(key, member, damaged)}}}, kExpected)) << member;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Algorithms, IdToken, testing::Values("RS256", "ES256"));
 
 }  // namespace
