@@ -119,7 +119,7 @@ exact_rows() {
 /// One transaction of the dump program reads most of InnoDB's tables. A second one reads those with a FLOAT, and other
 /// engines have no versions. A lock on both kinds lasts until the transactions have begun and the latter kind is
 /// dumped. Without the lock, two transactions could see different data, so the second one reads all of InnoDB's tables.
-/// It cannot read the history of a system-versioned table, so a server that has one is left to the first.
+/// It cannot read a broken table or a system-versioned one's history, so a server that has either is left to the first.
 ///
 /// On MySQL, FLUSH TABLES would block a table's readers until its longest query ends, even after a timeout. On MariaDB,
 /// LOCK TABLES would let a waiting write to MyISAM block the dump itself. lock_wait_timeout applies to each table, so
@@ -194,6 +194,7 @@ save_unlocked() {
   holder= apart= exact=0
   [ "$mode" = versioned ] || mode=unlocked
   is_needed=$(sql -e "SELECT sum($floats) > 0 AND sum(table_type = 'SYSTEM VERSIONED') = 0 $tables")
+  [ -z "$broken" ] || sql -e "SELECT concat('SELECT 1 FROM ', $table, ' LIMIT 0;') $tables AND engine = 'InnoDB'" | sql 2>/dev/null || is_needed=0
   [ "$is_needed" = 1 ] || { save; return; }
   exact=all floats="table_type = 'BASE TABLE' AND (engine = 'InnoDB' OR $floats)"
   apart=$(sql -e "SELECT $ignore $tables AND ($unversioned OR $floats)")

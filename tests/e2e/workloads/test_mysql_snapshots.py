@@ -162,6 +162,12 @@ def test_floats_are_exact_beside_tables_that_are_too_large_to_lock(trustee, engi
         CREATE TABLE photos (photo longblob) ENGINE=MyISAM;
         INSERT INTO photos SELECT repeat('x', 1000000) FROM information_schema.collations LIMIT 140""")
     assert trustee.snapshot() and "and is proven" in trustee.test().stdout, one.printed() + one.logged()
+    one.stop()
+    (one.volumes / "database/shop/orders.ibd").unlink()
+    one = Machine(trustee, "one", ("--secrets", trustee.folder / "secrets"))
+    wait_until(lambda: one.logged().count("web: up") == 2, one.printed)
+    assert sql(one, "SELECT count(*) FROM wallets") == ["1"]
+    assert is_marked(trustee) and one.says("a broken view or table is not saved: shop.orders"), one.printed() + one.logged()
 
 
 @pytest.mark.skipif(bool(MYSQL), reason="only MariaDB has system versioning")
