@@ -86,7 +86,8 @@ dumper=$(command -v mariadb-dump || command -v mysqldump) || fail 'this containe
 /// setting, because a test compares the text. @size ends a statement after a megabyte.
 constexpr const char* kMysqlExactRows = R"sh(
 key="crc32(concat(table_schema, '.', table_name))"
-floats="table_type = 'BASE TABLE' AND engine IN ('InnoDB', 'MyISAM', 'Aria') AND $key IN ($(sql -e "SET group_concat_max_len = 16777216;
+stored="table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND engine NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'OQGRAPH', 'SPIDER')"
+floats="$stored AND $key IN ($(sql -e "SET group_concat_max_len = 16777216;
   SELECT ifnull(group_concat(DISTINCT $key), -1) FROM information_schema.columns
   WHERE CAST(table_schema AS BINARY) NOT IN $system AND data_type = 'float' AND numeric_scale IS NULL"))"
 exact_rows() {
@@ -101,17 +102,21 @@ exact_rows() {
       concat(', IF(length($bytes) > @half, ifnull(quote(CONVERT(substr($bytes, @half + 1) USING latin1)),
         exp(length($bytes))), '''')'))) END"
   echo "SET time_zone = '+00:00', character_set_results = binary, @half = 8388600;
-    SELECT 'SET NAMES utf8mb4, time_zone = ''+00:00'', sql_mode = ''NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'', foreign_key_checks = 0;';"
-  chosen=$(sql -e "SELECT concat('table_schema = ', quote(table_schema), ' AND table_name = ', quote(table_name),
+    SELECT 'SET NAMES utf8mb4, time_zone = ''+00:00'', sql_mode = ''NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'', foreign_key_checks = 0${history:+, system_versioning_insert_history = 1};';"
+  chosen=$(sql -e "SELECT concat(table_type = 'SYSTEM VERSIONED' AND '$history' <> '', ' table_schema = ', quote(table_schema), ' AND table_name = ', quote(table_name),
     ' AND hex(concat(table_schema, table_name)) = ', quote(hex(concat(table_schema, table_name)))) $tables AND $floats AND $1")
-  for condition in $chosen; do
+  for each in $chosen; do
+    has_history=${each%% *} condition=${each#* }
+    has_hidden_period="$has_history AND count(IF(generation_expression = 'ROW START', 1, NULL)) = 0"
     printf '%s\n' "SET group_concat_max_len = 16777216; SELECT concat('SET @size = 1000000; SELECT ',
       quote(concat('USE ', $(quoted 'min(table_schema)'), ';\n-- Holdfast: exact rows of ', $(quoted 'min(table_name)'), '\nDO 0')),
       '; SELECT IF((@size := IF(@size > 1000000, 0, @size) + 100', group_concat(IF($is_number, '', concat(' + ifnull(length(', $name, '), 0)')) SEPARATOR ''),
       ') > 1000000, ', quote(concat(';\nINSERT INTO ', $(quoted 'min(table_name)'), ' (',
-      group_concat($name $order), ') VALUES (')), ', '',(''), ', group_concat($value $order SEPARATOR ', '','', '),
-      ', '')'' FROM ', $(quoted 'min(table_schema)'), '.', $(quoted 'min(table_name)'), '; SELECT '';'';')
-      FROM information_schema.columns WHERE $condition AND coalesce(generation_expression, '') = '';"
+      group_concat($name $order), IF($has_hidden_period, ',row_start,row_end', ''), ') VALUES (')), ', '',(''), ', group_concat($value $order SEPARATOR ', '','', '),
+      IF($has_hidden_period, ', '','', quote(row_start), '','', quote(row_end)', ''),
+      ', '')'' FROM ', $(quoted 'min(table_schema)'), '.', $(quoted 'min(table_name)'), IF($has_history, ' FOR SYSTEM_TIME ALL', ''), '; SELECT '';'';')
+      FROM information_schema.columns WHERE $condition
+      AND (coalesce(generation_expression, '') = '' OR $has_history AND generation_expression IN ('ROW START', 'ROW END'));"
   done | sql
 }
 )sh";
@@ -119,7 +124,6 @@ exact_rows() {
 /// One transaction of the dump program reads most of InnoDB's tables. A second one reads those with a FLOAT, and other
 /// engines have no versions. A lock on both kinds lasts until the transactions have begun and the latter kind is
 /// dumped. Without the lock, two transactions could see different data, so the second one reads all of InnoDB's tables.
-/// It cannot read a broken table or a system-versioned one's history, so a server that has either is left to the first.
 ///
 /// On MySQL, FLUSH TABLES would block a table's readers until its longest query ends, even after a timeout. On MariaDB,
 /// LOCK TABLES would let a waiting write to MyISAM block the dump itself. lock_wait_timeout applies to each table, so
@@ -193,10 +197,11 @@ save_exact() {
 save_unlocked() {
   holder= apart= exact=0
   [ "$mode" = versioned ] || mode=unlocked
-  is_needed=$(sql -e "SELECT sum($floats) > 0 AND sum(table_type = 'SYSTEM VERSIONED') = 0 $tables")
-  [ -z "$broken" ] || sql -e "SELECT concat('SELECT 1 FROM ', $table, ' LIMIT 0;') $tables AND engine = 'InnoDB'" | sql 2>/dev/null || is_needed=0
+  is_needed=$(sql -e "SELECT sum($floats) > 0 $tables")
   [ "$is_needed" = 1 ] || { save; return; }
-  exact=all floats="table_type = 'BASE TABLE' AND (engine = 'InnoDB' OR $floats)"
+  broken_keys=$([ -z "$broken" ] || sql -e "SELECT concat('SELECT 1 FROM ', $table, ' LIMIT 0;\nSELECT '',', $key,
+    ''' FROM dual WHERE @@error_count > 0;') $tables AND $stored" | sql --force 2>/dev/null || :)
+  exact=all floats="$stored AND (engine = 'InnoDB' OR $floats) AND $key NOT IN (-1$broken_keys)"
   apart=$(sql -e "SELECT $ignore $tables AND ($unversioned OR $floats)")
   save_exact
 }

@@ -171,11 +171,16 @@ def test_floats_are_exact_beside_tables_that_are_too_large_to_lock(trustee, engi
 
 
 @pytest.mark.skipif(bool(MYSQL), reason="only MariaDB has system versioning")
-def test_a_rounded_float_prevents_the_proof(trustee):
+def test_floats_are_exact_in_a_tables_history(trustee):
     one = start(trustee, WITH_ROOT).says("web: up")
-    sql(one, "CREATE TABLE wallets (balance float) WITH SYSTEM VERSIONING; INSERT INTO wallets VALUES (12345.67)")
-    assert trustee.snapshot() and one.says("FLOAT values are saved with six digits: shop: wallets"), one.printed() + one.logged()
-    assert "NOT PROVEN" in trustee.test().stdout and one.says("its dump has only six digits of each FLOAT")
+    sql(one, """CREATE TABLE wallets (balance float) WITH SYSTEM VERSIONING; CREATE TABLE fees (fee float, since timestamp(6) AS ROW START,
+        till timestamp(6) AS ROW END, PERIOD FOR SYSTEM_TIME (since, till)) WITH SYSTEM VERSIONING;
+        INSERT INTO wallets VALUES (12345.67); INSERT INTO fees (fee) VALUES (12345.67); UPDATE wallets SET balance = 1; DELETE FROM fees""")
+    values = """SELECT balance + 0e0, row_start, row_end FROM wallets FOR SYSTEM_TIME ALL ORDER BY 2;
+        SELECT fee + 0e0, since, till FROM fees FOR SYSTEM_TIME ALL; SELECT * FROM wallets"""
+    saved, good = sql(one, values), trustee.snapshot()
+    assert good and "and is proven" in trustee.test().stdout and one.stop() == 0, one.printed() + one.logged()
+    assert saved.count("12345.669921875") == 2 and sql(Machine(trustee, "two", ("--restore", good)).says("restored snapshot"), values) == saved
 
 
 def test_a_dump_of_another_database_is_loaded_into_the_apps(trustee):
